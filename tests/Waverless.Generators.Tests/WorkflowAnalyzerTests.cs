@@ -294,7 +294,15 @@ public sealed class WorkflowAnalyzerTests
         "flow.Race"
     )]
     [InlineData("try { } finally { foreach (var one in ids) await flow.Call(one); }", "WhenAll")]
-    [InlineData("try { } catch { await flow.Call(id); throw; } await flow.Call(id);", "rename")]
+    [InlineData(
+        "try { } catch (OperationCanceledException) { await flow.Call(id); throw; } await flow.Call(id);",
+        "rename"
+    )]
+    [InlineData("try { await A(); } catch { await A(); throw; }", "OnFailure")]
+    [InlineData(
+        "await flow.Race(async () => { try { } finally { await flow.Sleep(day); } });",
+        "around"
+    )]
     [InlineData("try { } finally { await new Many(flow).DisposeAsync(); }", "WhenAll")]
     [InlineData(
         "try { } finally { await B(); } async Task B() { await A(); await B(); }",
@@ -349,6 +357,7 @@ public sealed class WorkflowAnalyzerTests
     [InlineData("Waverless:Defaults", true, "Exception", "WVL032 Error")]
     [InlineData("Waverless:Defaults", true, "OperationCanceledException", "WVL032 Error")]
     [InlineData("Waverless:Defaults", false, "Exception", "WVL032 Warning")]
+    [InlineData("Waverless:Defaults", false, "OperationCanceledException", "WVL032 Warning")]
     [InlineData("other", true, "Exception", "WVL032 Warning")]
     public async Task Only_native_code_with_the_defaults_refuses_a_swallowed_cancellation(
         string setting,
@@ -363,6 +372,32 @@ public sealed class WorkflowAnalyzerTests
         var finding = Assert.Single(await AnalyzeAsync(Workflow(code), isNative: isNative));
 
         Assert.Equal(expected, $"{finding.Id} {finding.Severity}");
+    }
+
+    [Theory]
+    [InlineData("try { await A(); } finally { await A(); await Gated(); }", "")]
+    [InlineData("try { ok = await A(); } finally { if (ok) await Gated(); }", "WVL034")]
+    [InlineData("Task t; try { await A(); } finally { t = A(); } await t;", "WVL034")]
+    [InlineData("try { } catch (IOException) { } catch { await A(); throw; }", "")]
+    [InlineData("try { } catch (IOException) { } catch { ok = await A(); throw; }", "WVL034")]
+    [InlineData("try { await A(); } catch { } await flow.Sleep(day);", "WVL032")]
+    [InlineData("async Task B() { try { await A(); } catch { } } await B();", "")]
+    [InlineData("async Task B() { try { await A(); } catch { } } await B(); await A();", "WVL032")]
+    public async Task Cleanup_that_depends_on_a_replay_causes_a_warning(
+        string code,
+        string expected
+    )
+    {
+        const string Start = """
+            var (setting, ok) = ("Waverless:Defaults", false);
+            var gate = new SemaphoreSlim(1);
+            Task<bool> A() => flow.Call<bool>("a", 1);
+            async Task Gated() { await gate.WaitAsync(); await A(); gate.Release(); }
+            """;
+
+        var findings = await AnalyzeAsync(Workflow(Start + code));
+
+        Assert.Equal(expected, string.Join(' ', findings.Select(one => one.Id)));
     }
 
     private static string Workflow(string statements) =>

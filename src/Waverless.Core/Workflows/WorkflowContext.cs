@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -22,6 +23,9 @@ namespace Waverless.Workflows;
 /// </remarks>
 public sealed class WorkflowContext
 {
+    // A stack trace can show a wrong position for an inlined call, and only an await corrects it.
+    private const MethodImplOptions KeepsPosition = MethodImplOptions.NoInlining;
+
     private WorkflowOperations? _turn;
     private RepeatableRandom? _random;
     private int _guids;
@@ -243,6 +247,7 @@ public sealed class WorkflowContext
     /// <param name="type">JSON metadata of the input.</param>
     /// <returns>Id of the workflow.</returns>
     /// <exception cref="InvocationRefusedException">The function is not deployed.</exception>
+    [MethodImpl(KeepsPosition)]
     public string StartDetached<T>(string function, T input, JsonTypeInfo<T> type)
     {
         ArgumentException.ThrowIfNullOrEmpty(function);
@@ -254,6 +259,7 @@ public sealed class WorkflowContext
     /// <inheritdoc cref="StartDetached{T}(string, T, JsonTypeInfo{T})"/>
     [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
     [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    [MethodImpl(KeepsPosition)]
     public string StartDetached<T>(string function, T input) =>
         StartDetached(function, input, WebJson.TypeOf<T>());
 
@@ -262,6 +268,7 @@ public sealed class WorkflowContext
     /// Time to wait. A negative time ends at once, but <see cref="Timeout.InfiniteTimeSpan"/> never ends.
     /// </param>
     /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
+    [MethodImpl(KeepsPosition)]
     public Task Sleep(TimeSpan time) =>
         Turn
             .Run.Begin(HistoryKind.Sleep, "", item => WorkflowOperations.WithDueTime(item, time))
@@ -270,12 +277,14 @@ public sealed class WorkflowContext
     /// <inheritdoc cref="Sleep(TimeSpan)"/>
     /// <param name="time">Time to wait.</param>
     /// <param name="ct">Ends the wait. Only the workflow's own code may cancel this token.</param>
+    [MethodImpl(KeepsPosition)]
     public Task Sleep(TimeSpan time, CancellationToken ct) =>
         Turn.Run.Branches.Cancellable(() => Sleep(time), ct);
 
     /// <summary>Pauses the workflow until a time. Continues at once if that time has passed.</summary>
     /// <param name="time">The time.</param>
     /// <exception cref="OperationCanceledException">The workflow was cancelled.</exception>
+    [MethodImpl(KeepsPosition)]
     public Task SleepUntil(DateTimeOffset time) =>
         Turn
             .Run.Begin(
@@ -385,20 +394,8 @@ public sealed class WorkflowContext
     /// <param name="batch">Writes and messages. Keys must be in the partition of the workflow.</param>
     /// <exception cref="ArgumentException">The batch has conditions or timers.</exception>
     /// <exception cref="InvocationRefusedException">The function may not write a key.</exception>
-    public void Write(KvBatch batch)
-    {
-        ArgumentNullException.ThrowIfNull(batch);
-        if (batch.Commit.ReadsBeforeWrite || batch.Timers is { Count: > 0 })
-        {
-            throw new ArgumentException(
-                "A workflow cannot write a batch with conditions or timers. Call a function instead.",
-                nameof(batch)
-            );
-        }
-
-        Serializer.Losses.Report(batch.Loss);
-        Turn.Write(batch);
-    }
+    [MethodImpl(KeepsPosition)]
+    public void Write(KvBatch batch) => Turn.Write(batch);
 
     /// <summary>
     /// Adds a compensation. If the workflow fails or is cancelled later, its compensations run in reverse

@@ -12,8 +12,7 @@ internal static class HiddenCancellations
         IOperation operation,
         string flow,
         WorkflowCode code,
-        bool isStrict,
-        bool isNative
+        bool isStrict
     ) =>
         operation switch
         {
@@ -22,14 +21,17 @@ internal static class HiddenCancellations
                     CatchesAll(clause, block)
                     || (
                         isStrict
-                        && isNative
                         && clause.ExceptionType.Name == nameof(OperationCanceledException)
                         && Swallows(clause, block)
                     )
-                ) && IsFollowedByEffects(block, orSteps: true) => Diagnostic.Create(
+                )
+                    && (
+                        IsFollowedByEffects(block, orSteps: true)
+                        || (isStrict && Continues(block, code))
+                    ) => Diagnostic.Create(
                 Rules.HiddenCancellation,
                 clause.Syntax.GetFirstToken().GetLocation(),
-                "catch only 'StepFailedException'"
+                $"catch only 'StepFailedException', rethrow, or clean up in '{flow}.OnFailure'"
             ),
             IAwaitOperation
             {
@@ -77,23 +79,52 @@ internal static class HiddenCancellations
             );
 
     /// <summary>Returns whether effects can follow, in a function that never checks the token.</summary>
-    private static bool IsFollowedByEffects(IOperation place, bool orSteps)
+    private static bool IsFollowedByEffects(IOperation place, bool orSteps) =>
+        After(place)
+            .TakeWhile(one => orSteps || one is not IAwaitOperation)
+            .Any(one =>
+                one.CallsContext("Write", "StartDetached", "ContinueAsNew")
+                || (orSteps && (one.CallsContext("Step", "Call") || one.PassesContext()))
+            ) && !ChecksToken(place);
+
+    /// <summary>Returns whether an await or effect can follow in the function, or in its caller.</summary>
+    private static bool Continues(IOperation place, WorkflowCode code)
     {
-        var operations = place.Body().OwnOperations().ToList();
+        var function = place.SemanticModel!.GetEnclosingSymbol(place.Syntax.SpanStart);
+        return !ChecksToken(place)
+            && code.InWorkflows.Select(one => one.Operation)
+                .Where(one =>
+                    one is IInvocationOperation call
+                    && SymbolEqualityComparer.Default.Equals(
+                        call.TargetMethod.OriginalDefinition,
+                        function
+                    )
+                )
+                .Append(place)
+                .Any(one =>
+                    IsFollowedByEffects(one, orSteps: true)
+                    || (!ChecksToken(one) && After(one).Any(next => next is IAwaitOperation))
+                );
+    }
+
+    private static IEnumerable<IOperation> After(IOperation place)
+    {
         var from =
             place.Ancestors().OfType<ILoopOperation>().LastOrDefault()?.Syntax.SpanStart
             ?? place.Syntax.Span.End;
-        return operations
-                .Where(one => one.Syntax.SpanStart >= from && one != place)
-                .TakeWhile(one => orSteps || one is not IAwaitOperation)
-                .Any(one =>
-                    one.CallsContext("Write", "StartDetached", "ContinueAsNew")
-                    || (orSteps && (one.CallsContext("Step", "Call") || one.PassesContext()))
-                )
-            && !operations.Exists(one =>
+        return place
+            .Body()
+            .OwnOperations()
+            .Where(one => one.Syntax.SpanStart >= from && one != place);
+    }
+
+    private static bool ChecksToken(IOperation place) =>
+        place
+            .Body()
+            .OwnOperations()
+            .Any(one =>
                 MemberUse.Of(one)?.Member.Name
                     is "ThrowIfCancellationRequested"
                         or "IsCancellationRequested"
             );
-    }
 }

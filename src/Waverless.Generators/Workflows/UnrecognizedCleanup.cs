@@ -13,21 +13,104 @@ internal static class UnrecognizedCleanup
         "always run one step with a fixed name, and decide inside it";
 
     /// <summary>Reports a mistake in workflow code. Returns null if there is none.</summary>
+    /// <remarks>With IL, trials decide only behind a semaphore, and among several handlers.</remarks>
     public static Diagnostic? Check(IOperation operation, string flow) =>
+        Report(
+            operation,
+            RethrowingClauseOf(operation) is { Parent: ITryOperation { Catches.Length: > 1 } }
+                && operation.Ancestors().OfType<IAwaitOperation>().FirstOrDefault()
+                    is { Parent: not IExpressionStatementOperation }
+                && BeginsSteps(operation)
+                    ? $"skip clean-up that uses a result in one of several 'catch' blocks; "
+ + $"move it to '{flow}.OnFailure'"
+                : operation.Ancestors().Any(IsFinally)
+                && CalleeOf(operation) is { } callee
+                && AwaitsSemaphore(callee, [])
+                && (
+                    FindTrialProblem(operation, flow) is not null
+                    || callee.OwnOperations().Any(IsWait)
+                )
+                    ? "skip this clean-up behind a semaphore; await the semaphore in the block itself, "
+                        + $"or use '{flow}.OnFailure'"
+                : IsAwaitedAfterFinally(operation)
+                    ? "skip this step, because it is awaited after its 'finally' block; await it in the block"
+                : null
+        );
+
+    /// <summary>Like <see cref="Check"/>, for a native program.</summary>
+    public static Diagnostic? CheckNative(IOperation operation, string flow) =>
+        Report(
+            operation,
+            RethrowingClauseOf(operation)
+                    is { ExceptionType.Name: not nameof(OperationCanceledException) }
+                && (IsWait(operation) || BeginsSteps(operation))
+                    ? $"stop a 'catch' block that has begun; move this step to '{flow}.OnFailure'"
+                : IsWait(operation)
+                && operation.Ancestors().Any(IsFinally)
+                && operation.ReceiverOfLambda().CallsContext("Race")
+                    ? "end this wait early; put the 'try' block around the race"
+                : FindTrialProblem(operation, flow)
+        );
+
+    private static Diagnostic? Report(IOperation step, string? problem) =>
+        problem is null
+            ? null
+            : Diagnostic.Create(Rules.SkippedCleanup, step.Syntax.GetLocation(), problem);
+
+    private static bool IsFinally(IOperation block) =>
+        (block.Parent as ITryOperation)?.Finally == block;
+
+    private static bool IsAwaitedAfterFinally(IOperation step) =>
+        step
+            is IInvocationOperation
+            {
+                Parent: not (
+                    IExpressionStatementOperation
+                    or IAssignmentOperation { Target: IDiscardOperation }
+                )
+            }
+        && step.Ancestors().LastOrDefault(IsFinally) is { } block
+        && !block
+            .OwnOperations()
+            .Any(one => one is IAwaitOperation && one.Syntax.Span.End >= step.Syntax.Span.End)
+        && BeginsSteps(step);
+
+    private static bool IsWait(IOperation operation) =>
+        operation.CallsContext("Sleep", "SleepUntil", "WaitForEvent", "TryWaitForEvent");
+
+    private static bool BeginsSteps(IOperation call) =>
+        NameOf(call) is not null
+        || call.PassesContext()
+        || (CalleeOf(call) is { } callee && CountSteps(callee, []) > 0);
+
+    private static ICatchClauseOperation? RethrowingClauseOf(IOperation operation) =>
+        (operation as IInvocationOperation)
+            ?.Ancestors()
+            .OfType<ICatchClauseOperation>()
+            .FirstOrDefault(clause =>
+                clause
+                    .Handler.OwnOperations()
+                    .Any(one => one is IThrowOperation { Exception: null })
+            );
+
+    private static bool AwaitsSemaphore(IOperation code, HashSet<SyntaxNode> seen) =>
+        seen.Add(code.Syntax)
+        && code.OwnOperations()
+            .Any(one =>
+                one
+                    is IInvocationOperation
+                    {
+                        TargetMethod: { Name: "WaitAsync", ContainingType.Name: "SemaphoreSlim" }
+                    }
+                || (CalleeOf(one) is { } callee && AwaitsSemaphore(callee, seen))
+            );
+
+    private static string? FindTrialProblem(IOperation operation, string flow) =>
         operation switch
         {
-            IInvocationOperation call
-                when NameOf(call) is not null
-                    || call.PassesContext()
-                    || (CalleeOf(call) is { } callee && CountSteps(callee, []) > 0) => FindProblem(
-                call,
-                flow
-            ),
+            IInvocationOperation call when BeginsSteps(call) => FindProblem(call, flow),
             _ => DisposalOf(operation) is { } code ? FindProblem(operation, code, flow) : null,
-        }
-            is { } problem
-            ? Diagnostic.Create(Rules.SkippedCleanup, operation.Syntax.GetLocation(), problem)
-            : null;
+        };
 
     /// <summary>Returns what a cancellation can do to the disposal of a resource, and the fix.</summary>
     private static string? FindProblem(IOperation resource, IOperation disposal, string flow)
@@ -60,8 +143,7 @@ internal static class UnrecognizedCleanup
     /// <summary>Returns what a cancellation can do to a step, and the fix. Null for a safe step.</summary>
     private static string? FindProblem(IInvocationOperation step, string flow)
     {
-        var cleanup = step.Ancestors()
-            .FirstOrDefault(one => (one.Parent as ITryOperation)?.Finally == one);
+        var cleanup = step.Ancestors().FirstOrDefault(IsFinally);
         if (cleanup?.Parent is not ITryOperation block)
         {
             return FollowsCatchWithItsName(step)
@@ -103,16 +185,7 @@ internal static class UnrecognizedCleanup
         foreach (var one in code.OwnOperations().Where(one => one.Syntax.SpanStart <= end))
         {
             var steps =
-                one.CallsContext(
-                    "Step",
-                    "Call",
-                    "Sleep",
-                    "SleepUntil",
-                    "WaitForEvent",
-                    "TryWaitForEvent"
-                ) || one.PassesContext()
-                    ? 1
-                    : 0;
+                one.CallsContext("Step", "Call") || IsWait(one) || one.PassesContext() ? 1 : 0;
             if (CalleeOf(one) is { } callee)
             {
                 if (!known.TryGetValue(callee.Syntax, out var inner))

@@ -99,7 +99,7 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
             .ToList();
         foreach (var (operation, flow) in code.InWorkflows)
         {
-            var hidden = HiddenCancellations.Check(operation, flow, code, isStrict, isNative);
+            var hidden = HiddenCancellations.Check(operation, flow, code, isStrict);
             findings.Add(
                 UnrepeatableValues.Check(operation, flow, code)
                     ?? UnrecordedWaits.Check(operation, flow, code)
@@ -107,9 +107,10 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
                     ?? LostState.Check(operation, flow)
                     ?? LostSteps.Check(operation, flow, isStrict)
                     ?? (
-                        isStrict && isNative
-                            ? AsError(UnrecognizedCleanup.Check(operation, flow) ?? hidden)
-                            : hidden
+                        !isStrict ? hidden
+                        : isNative
+                            ? AsError(UnrecognizedCleanup.CheckNative(operation, flow) ?? hidden)
+                        : UnrecognizedCleanup.Check(operation, flow) ?? hidden
                     )
             );
         }

@@ -46,6 +46,7 @@ internal sealed class Branches(TurnScheduler scheduler, CancellationToken workfl
     private const int SkippedMax = WorkflowLimits.StepsMax;
 
     private readonly AsyncLocal<Branch?> _branch = new();
+    private Dictionary<Task, Task>? _races;
     private (int Position, int Count) _skipped;
 
     /// <summary>The branch that the calling code belongs to. Null if there is none.</summary>
@@ -88,7 +89,9 @@ internal sealed class Branches(TurnScheduler scheduler, CancellationToken workfl
                 tasks.Add(Start(branch, sources[^1].Token));
             }
 
-            winner = tasks.IndexOf(await TurnScheduler.ContinueInline(FirstOf(tasks)));
+            var first = FirstOf(tasks);
+            tasks.ForEach(task => (_races ??= [])[task] = first);
+            winner = tasks.IndexOf(await TurnScheduler.ContinueInline(first));
         }
         finally
         {
@@ -101,6 +104,10 @@ internal sealed class Branches(TurnScheduler scheduler, CancellationToken workfl
         await tasks[winner];
         return winner;
     }
+
+    /// <summary>Returns the task that decides the race of a branch. Null if there is none.</summary>
+    public Task? RaceOf(Branch branch) =>
+        Tasks[branch.Number] is { } task ? _races?.GetValueOrDefault(task) : null;
 
     /// <summary>Begins a wait that also ends when a token is cancelled.</summary>
     public T Cancellable<T>(Func<T> begin, CancellationToken ct) =>

@@ -14,7 +14,7 @@ internal sealed class CaughtExceptions(bool capturesFrames)
     /// <summary>The exceptions that the calling method and its callers have received.</summary>
     public ImmutableList<Entry> Current => _current.Value ?? [];
 
-    /// <summary>Number of exceptions in all methods.</summary>
+    /// <summary>Number of exceptions in all methods, without rethrows.</summary>
     public int Count { get; private set; }
 
     public void OnThrown(Exception thrown)
@@ -31,7 +31,7 @@ internal sealed class CaughtExceptions(bool capturesFrames)
             _last = new(thrown) { Frame = capturesFrames ? CodeFrame.CaptureFirst() : null },
             .. Current.Where(one => one != earlier).Take(KeptMax - 1),
         ];
-        Count++;
+        Count += earlier is null ? 1 : 0;
     }
 
     public sealed class Entry(Exception exception)

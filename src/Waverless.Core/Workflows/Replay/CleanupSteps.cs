@@ -14,6 +14,9 @@ internal sealed class StepOrigin
     /// <summary>Index of the step in the history.</summary>
     public required int Position { get; init; }
 
+    /// <summary>Number of steps, except writes, that were refused at the same position.</summary>
+    public required int Ordinal { get; init; }
+
     /// <summary>Index of the input that resumed the code.</summary>
     public required int Input { get; init; }
 
@@ -34,6 +37,9 @@ internal sealed class StepOrigin
 
     /// <summary>The calling methods. Null if they were not captured.</summary>
     public required CodeFrame[]? Frames { get; set; }
+
+    /// <summary>The awaits that depend on the step. Null if they were not read.</summary>
+    public List<CodeFrame>? Awaits { get; set; }
 
     public bool PrecedesRethrow => Caught?.Any(one => one.IsRethrown) == true;
 
@@ -64,6 +70,7 @@ internal sealed class CleanupSteps(WorkflowRun run)
         Dictionary<StepKey, (int All, int Cleanup)>
     >? _trials;
     private int _newTrials;
+    private (int Position, int Count) _traced;
     private int _skips;
     private bool _isLateResult;
 
@@ -71,6 +78,8 @@ internal sealed class CleanupSteps(WorkflowRun run)
     public Func<List<HistoryItem>, WorkflowRun>? CreateTrial { get; set; }
 
     public StepPlaces Places => field ??= new(run);
+
+    public AwaitPositions Awaits => field ??= new(run);
 
     /// <summary>Whether the run is a trial that captures the callers of all steps.</summary>
     public bool CapturesFrames { get; set; }
@@ -136,10 +145,13 @@ internal sealed class CleanupSteps(WorkflowRun run)
         var needsFrames = run.IsTrial
             ? CapturesFrames
             : isCancelled || run.Cancellation.IsRequested || run.Branches.Number > 0;
-        return new()
+        var ordinal = _traced.Position == run.Cursor.Position ? _traced.Count : 0;
+        _traced = (run.Cursor.Position, kind == HistoryKind.Write ? ordinal : ordinal + 1);
+        var origin = new StepOrigin
         {
             Key = new(run.Branches.Number, kind, name, pauseMs),
             Position = run.Cursor.Position,
+            Ordinal = ordinal,
             Input = Input,
             Cause = Cause,
             IsIndirect = run.Scheduler.IsIndirect,
@@ -149,6 +161,17 @@ internal sealed class CleanupSteps(WorkflowRun run)
             Request = isCancelled ? ++Requests : 0,
             Thrown = run.Branches.Current?.Lost is null ? 0 : Thrown,
         };
+        if (
+            (isCancelled || run.StopsWork)
+            && run.Cursor.Next is null
+            && !run.IsTrial
+            && Places.IsAvailable
+        )
+        {
+            Awaits.Predict(origin);
+        }
+
+        return origin;
     }
 
     public void OnBegun(OpenStep step, StepOrigin? origin)
@@ -156,6 +179,10 @@ internal sealed class CleanupSteps(WorkflowRun run)
         if (origin is not null)
         {
             Begun.Add(step.Origin = origin);
+            if (origin.Frames is not null)
+            {
+                Awaits.Watch(step, origin);
+            }
         }
     }
 

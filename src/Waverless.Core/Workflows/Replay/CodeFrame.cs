@@ -18,6 +18,11 @@ internal readonly record struct CodeFrame(MethodBase Method, int Offset)
 {
     private const byte StoreLocalShort = 0x13;
     private const byte LoadThis = 0x02;
+    private const byte StoreFirstLocal = 0x0A;
+    private const byte LoadZero = 0x16;
+    private const byte LoadByte = 0x1F;
+    private const byte LoadNumber = 0x20;
+    private const byte Duplicate = 0x25;
     private const byte Pop = 0x26;
     private const byte Call = 0x28;
     private const byte CallVirtual = 0x6F;
@@ -44,6 +49,42 @@ internal readonly record struct CodeFrame(MethodBase Method, int Offset)
 
     /// <summary>Returns the innermost calling method.</summary>
     public static CodeFrame CaptureFirst() => ReadStack().FirstOrDefault(frame => frame.IsCode);
+
+    /// <summary>Returns the await at which a C# state machine waits. Otherwise null.</summary>
+    [UnconditionalSuppressMessage(
+        "Trimming",
+        "IL2075",
+        Justification = "Reads only members that have been used."
+    )]
+    public static CodeFrame? OfSuspended(object machine)
+    {
+        var type = machine.GetType();
+        if (
+            type.Assembly == typeof(CodeFrame).Assembly
+            || type.GetField("<>1__state")?.GetValue(machine) is not (int state and >= 0)
+            || type.GetMethod("MoveNext", BindingFlags.Instance | BindingFlags.NonPublic)
+                is not { } method
+        )
+        {
+            return null;
+        }
+
+        byte[] number = state switch
+        {
+            <= 8 => [(byte)(LoadZero + state)],
+            <= sbyte.MaxValue => [LoadByte, (byte)state],
+            _ => [LoadNumber, .. BitConverter.GetBytes(state)],
+        };
+        ReadOnlySpan<byte> il = method.GetMethodBody()?.GetILAsByteArray();
+        var offset = il.IndexOf([LoadThis, .. number, Duplicate, StoreFirstLocal, StoreField]);
+        return offset < 0 ? null : new(method, offset) { IsExact = true };
+    }
+
+    /// <summary>Whether the position comes from <see cref="OfSuspended"/>, not from a stack trace.</summary>
+    public bool IsExact { get; private init; }
+
+    /// <summary>Distinguishes the calls for which a stack trace shows the same position.</summary>
+    public int NativeOffset { get; private init; }
 
     public Type? Type => Method?.DeclaringType;
 
@@ -82,7 +123,8 @@ internal readonly record struct CodeFrame(MethodBase Method, int Offset)
     public bool EntersFinally(bool isWrite, IEnumerable<CodeFrame> earlier)
     {
         var frame = this;
-        return Count(
+        return !IsExact
+            && Count(
                 (clause, il, at) =>
                     clause.TryOffset <= at
                     && at < EndOf(clause)
@@ -144,13 +186,21 @@ internal readonly record struct CodeFrame(MethodBase Method, int Offset)
             .LastOrDefault()
             ?.Count() == 1;
 
+    public bool IsAt(CodeFrame? place) =>
+        place is { Method: not null } other
+        && Offset == other.Offset
+        && Method.HasSameMetadataDefinitionAs(other.Method);
+
     public override string ToString() => $"{Type?.Name}:{Method.MetadataToken}:{Offset} ";
 
     private static IEnumerable<CodeFrame> ReadStack() =>
         (IsAvailable ? new StackTrace().GetFrames() : []).Select(frame => new CodeFrame(
             frame.GetMethod()!,
             frame.GetILOffset()
-        ));
+        )
+        {
+            NativeOffset = frame.GetNativeOffset(),
+        });
 
     private static int EndOf(ExceptionHandlingClause clause) =>
         clause.HandlerOffset + clause.HandlerLength;

@@ -99,13 +99,17 @@ internal sealed class PoolDiversion : IDisposable
     )]
     public static ExecutionContext? ContextOf(object item)
     {
-        // With a debugger or task tracing, the method is wrapped.
-        var method = Unwrap(Unwrap(item, AwaiterAction), WrappedAction);
+        var method = MethodOf(item);
         var state = method is Task task
             ? StateOf(task)
             : method?.GetType().GetField("Context")?.GetValue(method);
         return state as ExecutionContext;
     }
+
+    /// <summary>Returns the method or task that a continuation resumes.</summary>
+    /// <remarks>With a debugger or task tracing, the method is wrapped.</remarks>
+    public static object? MethodOf(object? item) =>
+        Unwrap((item as Action)?.Target ?? Unwrap(item, AwaiterAction), WrappedAction);
 
     /// <summary>Returns whether an item only completes a task such as that of <c>WhenAll</c>.</summary>
     public static bool IsCombinator(object item) => item.GetType() == Combinator;

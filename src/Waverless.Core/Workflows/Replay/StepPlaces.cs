@@ -50,11 +50,14 @@ internal sealed class StepPlaces(WorkflowRun run)
 
         var lost = step.Branch?.Lost;
         var (frames, isComplete) = FindCallers(step, lost, isCertain: true);
-        return IsInFinally(step, frames) || PrecedesRethrow(step, lost) ? true
+        return IsInFinally(step, frames)
+            || (!isComplete && IsAwaitedInFinally(step, lost))
+            || PrecedesRethrow(step, lost)
+                ? true
             : isComplete
             && frames.TrueForAll(frame =>
                 frame is { IsCSharp: true, Offset: > 0 }
-                && (step.Key.Kind == HistoryKind.Write || !frame.HasFinally())
+                && (frame.IsExact || step.Key.Kind == HistoryKind.Write || !frame.HasFinally())
             )
                 ? false
             : null;
@@ -85,6 +88,15 @@ internal sealed class StepPlaces(WorkflowRun run)
             )
             || (step.Key.Kind == HistoryKind.Write && frame.Offset == 0)
         );
+
+    /// <summary>Returns whether a step shares the block of the branch that has resumed it.</summary>
+    /// <remarks>The await alone proves nothing, because the block can await earlier work.</remarks>
+    private bool IsAwaitedInFinally(StepOrigin step, Branch? lost) =>
+        FindCallers(step, lost)
+            .Frames.Exists(frame =>
+                frame.IsInFinally()
+                && run.Cleanup.Awaits.AwaitsOf(step).Exists(one => frame.IsAt(one))
+            );
 
     private bool PrecedesRethrow(StepOrigin step, Branch? lost)
     {

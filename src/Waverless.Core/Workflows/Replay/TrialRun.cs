@@ -19,6 +19,7 @@ internal sealed class TrialRun
     private readonly WorkflowRun _real;
     private readonly int _refused;
     private readonly bool _allowsRest;
+    private readonly int _watchedMax;
     private List<StepOrigin>? _future;
     private bool _hasThrown;
 
@@ -26,9 +27,16 @@ internal sealed class TrialRun
     /// <param name="position">Number of history items to replay.</param>
     /// <param name="refused">Number of requests of cancelled code that throw after the last input.</param>
     /// <param name="allowsRest">Whether all other steps may begin.</param>
-    public TrialRun(WorkflowRun real, int position, int refused, bool allowsRest = false)
+    /// <param name="watchedMax">Number of steps for <see cref="Refuse"/>. 0 for other trials.</param>
+    public TrialRun(
+        WorkflowRun real,
+        int position,
+        int refused,
+        bool allowsRest = false,
+        int watchedMax = 0
+    )
     {
-        (_real, _refused, _allowsRest) = (real, refused, allowsRest);
+        (_real, _refused, _allowsRest, _watchedMax) = (real, refused, allowsRest, watchedMax);
         Run = real.Cleanup.CreateTrial!(real.History.GetRange(0, position));
         Run.Trial = this;
         Run.Scheduler.Caught = new(capturesFrames: allowsRest);
@@ -59,7 +67,7 @@ internal sealed class TrialRun
         }
 
         // While a handler without await runs, a stack trace shows the position that threw.
-        if (tried.Frames!.Any(frame => frame == caught[0].Frame && frame.HasPlainFinally()))
+        if (tried.Frames!.Any(frame => frame.IsAt(caught[0].Frame) && frame.HasPlainFinally()))
         {
             return true;
         }
@@ -72,6 +80,12 @@ internal sealed class TrialRun
             : null;
     }
 
+    /// <summary>Refuses the first steps at a position, and returns them with their awaits.</summary>
+    public static List<StepOrigin> Refuse(WorkflowRun real, int position, int count) =>
+        new TrialRun(real, position, AllRequests, watchedMax: count)._steps.ConvertAll(step =>
+            step.Origin!
+        );
+
     /// <summary>Returns a step that has no effect. Null if the run must refuse the step.</summary>
     public OpenStep? Begin(HistoryKind kind, StepOrigin? origin)
     {
@@ -79,6 +93,18 @@ internal sealed class TrialRun
         if (origin is null)
         {
             return step;
+        }
+
+        if (_watchedMax > 0)
+        {
+            if (kind == HistoryKind.Write || _steps.Count == _watchedMax)
+            {
+                return step;
+            }
+
+            origin.Frames = CodeFrame.Capture();
+            var stopped = origin.Branch?.Lost is null ? Run.Cancellation.Intercept(kind) : null;
+            return Add(stopped ?? Run.Branches.Skip(kind, 0), origin);
         }
 
         if (
@@ -100,9 +126,7 @@ internal sealed class TrialRun
         }
 
         origin.Frames ??= _allowsRest && origin.Caught is [_, ..] ? CodeFrame.Capture() : null;
-        step.Origin = origin;
-        _steps.Add(step);
-        return step;
+        return Add(step, origin);
     }
 
     /// <summary>Lets all steps succeed, and returns the open steps and the steps that follow.</summary>
@@ -132,6 +156,14 @@ internal sealed class TrialRun
         Dictionary<StepKey, (int All, int Cleanup)> counts = [];
         Run.Advance(() => counts = ThrowAndCount());
         return counts;
+    }
+
+    private OpenStep Add(OpenStep step, StepOrigin origin)
+    {
+        step.Origin = origin;
+        _steps.Add(step);
+        Run.Cleanup.Awaits.Watch(step, origin);
+        return step;
     }
 
     private void End(OpenStep step, HistoryItem result)

@@ -54,6 +54,9 @@ internal sealed class TurnScheduler : SynchronizationContext
     /// <summary>Null unless the run is a trial.</summary>
     public CaughtExceptions? Caught { get; set; }
 
+    /// <summary>Called after each continuation, when no method of the workflow is running.</summary>
+    public Action? Suspended { get; set; }
+
     public override void Post(SendOrPostCallback d, object? state)
     {
         lock (_ready)
@@ -182,6 +185,7 @@ internal sealed class TurnScheduler : SynchronizationContext
             SetSynchronizationContext(this);
             IsIndirect = false;
             code();
+            Suspended?.Invoke();
             var direct = _ready.Count;
             while (Take() is { } next)
             {
@@ -189,6 +193,7 @@ internal sealed class TurnScheduler : SynchronizationContext
                 IsIndirect = direct-- <= 0;
                 HasMissedCancellation = _isCancelling && (IsIndirect || !_isResult);
                 next.Callback(next.State);
+                Suspended?.Invoke();
             }
         }
         finally

@@ -183,7 +183,22 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
 
     /// <summary>Adds writes and messages to the next commit.</summary>
     /// <exception cref="InvocationRefusedException">The writes are not allowed.</exception>
-    public void Write(KvBatch batch, string? start = null)
+    public void Write(KvBatch batch)
+    {
+        ArgumentNullException.ThrowIfNull(batch);
+        if (batch.Commit.ReadsBeforeWrite || batch.Timers is { Count: > 0 })
+        {
+            throw new ArgumentException(
+                "A workflow cannot write a batch with conditions or timers. Call a function instead.",
+                nameof(batch)
+            );
+        }
+
+        run.Serializer.Losses.Report(batch.Loss);
+        Write(batch, start: null);
+    }
+
+    private void Write(KvBatch batch, string? start)
     {
         var step = run.Begin(
             HistoryKind.Write,

@@ -193,6 +193,64 @@ public sealed class CleanupShapeTests
         );
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Conditional_cleanup_pauses_and_continues_behind_a_semaphore(bool isLoser)
+    {
+        await using var s = new ScriptedFlow();
+        await StopAsync(
+            s,
+            isLoser,
+            async flow =>
+            {
+                using var gate = new SemaphoreSlim(1);
+                async Task FreeAsync(string name)
+                {
+                    await gate.WaitAsync();
+                    await s.RunAsync(flow, $"wait {name}");
+                    gate.Release();
+                }
+
+                var count = 0;
+                try
+                {
+                    count = await flow.Step("slow", () => s.WorkAsync("slow"));
+                }
+                finally
+                {
+                    if (count > 0)
+                    {
+                        await flow.Sleep(Second);
+                        await Task.WhenAll(FreeAsync("a"), FreeAsync("b"));
+                    }
+                }
+
+                await s.RunAsync(flow, "next");
+            }
+        );
+
+        Assert.Equal("slow a b", s.Log);
+    }
+
+    [Fact]
+    public async Task Work_stops_after_a_rethrown_failure_and_a_swallowed_cancellation()
+    {
+        await using var s = new ScriptedFlow();
+        await s.StartAsync(async flow =>
+        {
+            try
+            {
+                await RunAsync(flow, "failure", name => s.RunAsync(flow, $"slow{name}"));
+            }
+            catch (OperationCanceledException) { }
+
+            await s.RunAsync(flow, "charge");
+        });
+
+        Assert.Equal("Cancelled slowa slowb", await s.CancelAsync());
+    }
+
     private static async Task<string> StopAsync(
         ScriptedFlow s,
         bool isLoser,
