@@ -383,6 +383,15 @@ public sealed class WorkflowAnalyzerTests
     [InlineData("try { await A(); } catch { } await flow.Sleep(day);", "WVL032")]
     [InlineData("async Task B() { try { await A(); } catch { } } await B();", "")]
     [InlineData("async Task B() { try { await A(); } catch { } } await B(); await A();", "WVL032")]
+    [InlineData("try { await A(); } catch when (!ok) { } await A();", "WVL032")]
+    [InlineData(
+        "try { await A(); } catch (Exception e) when (e is IOException) { } await A();",
+        ""
+    )]
+    [InlineData(
+        "async Task B() { try { await A(); } catch { return; } } await B(); await A();",
+        "WVL032"
+    )]
     public async Task Cleanup_that_depends_on_a_replay_causes_a_warning(
         string code,
         string expected

@@ -16,19 +16,9 @@ internal static class HiddenCancellations
     ) =>
         operation switch
         {
-            ICatchClauseOperation { Filter: null, Parent: ITryOperation block } clause
-                when (
-                    CatchesAll(clause, block)
-                    || (
-                        isStrict
-                        && clause.ExceptionType.Name == nameof(OperationCanceledException)
-                        && Swallows(clause, block)
-                    )
-                )
-                    && (
-                        IsFollowedByEffects(block, orSteps: true)
-                        || (isStrict && Continues(block, code))
-                    ) => Diagnostic.Create(
+            ICatchClauseOperation { Parent: ITryOperation block } clause
+                when Swallows(clause, block, isStrict)
+                    && IsFollowed(clause, block, code, isStrict) => Diagnostic.Create(
                 Rules.HiddenCancellation,
                 clause.Syntax.GetFirstToken().GetLocation(),
                 $"catch only 'StepFailedException', rethrow, or clean up in '{flow}.OnFailure'"
@@ -48,14 +38,44 @@ internal static class HiddenCancellations
             _ => null,
         };
 
-    private static bool CatchesAll(ICatchClauseOperation clause, ITryOperation block) =>
-        clause.ExceptionType.FullName() is "System.Exception" or "System.Object"
-        && !block.Catches.Any(one => one.ExceptionType.Name == nameof(OperationCanceledException))
-        && Swallows(clause, block);
+    private static bool Swallows(
+        ICatchClauseOperation clause,
+        ITryOperation block,
+        bool isStrict
+    ) =>
+        (
+            clause.ExceptionType.FullName() is "System.Exception" or "System.Object"
+                ? !block.Catches.Any(one =>
+                    one.ExceptionType.Name == nameof(OperationCanceledException)
+                )
+                : isStrict && clause.ExceptionType.Name == nameof(OperationCanceledException)
+        )
+        && (clause.Filter is null || (isStrict && !Discriminates(clause.Filter, clause)))
+        && block.Body.OwnOperations().Any(one => one is IAwaitOperation)
+        && !clause.Handler.OwnOperations().Any(one => one is IThrowOperation);
 
-    private static bool Swallows(ICatchClauseOperation clause, ITryOperation block) =>
-        block.Body.OwnOperations().Any(one => one is IAwaitOperation)
-        && !clause.Handler.OwnOperations().Any(one => one is IThrowOperation or IReturnOperation);
+    /// <summary>Returns whether a filter inspects the exception or a cancellation token.</summary>
+    private static bool Discriminates(IOperation filter, ICatchClauseOperation clause) =>
+        filter
+            .DescendantsAndSelf()
+            .Any(one =>
+                one.Type?.Name is nameof(CancellationToken) or nameof(CancellationTokenSource)
+                || (
+                    one is ILocalReferenceOperation variable
+                    && clause.Locals.Contains(variable.Local)
+                )
+            );
+
+    private static bool IsFollowed(
+        ICatchClauseOperation clause,
+        ITryOperation block,
+        WorkflowCode code,
+        bool isStrict
+    ) =>
+        (
+            !clause.Handler.OwnOperations().Any(one => one is IReturnOperation)
+            && (isStrict ? Continues(block) : IsFollowedByEffects(block, orSteps: true))
+        ) || (isStrict && !ChecksToken(block) && CallerContinues(block, code));
 
     private static bool IsOnlyCompared(IAwaitOperation winner) =>
         (winner.UsesOfVariable() ?? [winner]).All(use =>
@@ -87,24 +107,34 @@ internal static class HiddenCancellations
                 || (orSteps && (one.CallsContext("Step", "Call") || one.PassesContext()))
             ) && !ChecksToken(place);
 
-    /// <summary>Returns whether an await or effect can follow in the function, or in its caller.</summary>
-    private static bool Continues(IOperation place, WorkflowCode code)
+    /// <summary>Returns whether an await or effect can follow in the same function.</summary>
+    private static bool Continues(IOperation place) =>
+        IsFollowedByEffects(place, orSteps: true)
+        || (!ChecksToken(place) && After(place).Any(next => next is IAwaitOperation));
+
+    /// <remarks>The callers in other types are unknown, and count as continuing.</remarks>
+    private static bool CallerContinues(IOperation place, WorkflowCode code)
     {
         var function = place.SemanticModel!.GetEnclosingSymbol(place.Syntax.SpanStart);
-        return !ChecksToken(place)
-            && code.InWorkflows.Select(one => one.Operation)
-                .Where(one =>
-                    one is IInvocationOperation call
-                    && SymbolEqualityComparer.Default.Equals(
-                        call.TargetMethod.OriginalDefinition,
-                        function
-                    )
+        return (
+                function
+                    is IMethodSymbol
+                    {
+                        MethodKind: MethodKind.Ordinary,
+                        DeclaredAccessibility: not Accessibility.Private
+                    }
+                && !function
+                    .GetAttributes()
+                    .Any(one => one.AttributeClass?.Name == "WorkflowAttribute")
+            )
+            || code.InWorkflows.Any(one =>
+                one.Operation is IInvocationOperation call
+                && SymbolEqualityComparer.Default.Equals(
+                    call.TargetMethod.OriginalDefinition,
+                    function
                 )
-                .Append(place)
-                .Any(one =>
-                    IsFollowedByEffects(one, orSteps: true)
-                    || (!ChecksToken(one) && After(one).Any(next => next is IAwaitOperation))
-                );
+                && Continues(call)
+            );
     }
 
     private static IEnumerable<IOperation> After(IOperation place)
