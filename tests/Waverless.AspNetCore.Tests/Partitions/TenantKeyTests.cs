@@ -35,8 +35,10 @@ public sealed class TenantKeyTests
     private const string Json = "application/json";
     private const string Form = "application/x-www-form-urlencoded";
 
-    [FullRunFact]
-    public async Task A_claim_fills_values_with_its_name_and_other_values_get_403()
+    [FullRunTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_claim_fills_values_with_its_name_and_no_other_value_arrives(bool isStrict)
     {
         static void Key(FunctionBuilder f) =>
             f.Post()
@@ -66,6 +68,7 @@ public sealed class TenantKeyTests
                             Task.FromResult(seen.Writer.TryWrite(order.Shop)),
                         Key
                     ),
+            options => options.StrictBinding = isStrict,
             host: app =>
                 app.Use(
                     (context, next) =>
@@ -111,7 +114,8 @@ public sealed class TenantKeyTests
         node.Client.DefaultRequestHeaders.Add("Prefer", "respond-async");
         foreach (var path in new[] { "job", "flow" })
         {
-            Assert.Equal("403", await PostAsync(path, """{"shop":8}"""));
+            Assert.Equal(isStrict ? "403" : "202", await PostAsync(path, """{"shop":8}"""));
+            Assert.True(isStrict || await seen.Reader.ReadAsync() == 7);
             Assert.Equal("202", await PostAsync(path, """{"shop":0}"""));
             Assert.Equal(7, await seen.Reader.ReadAsync());
             Assert.Equal("202", await PostAsync(path, "{}"));

@@ -38,6 +38,9 @@ internal sealed class PartitionKeySource(string name)
     /// <summary>Returns whether the copy in the payload is bound. A simple parameter can ignore it.</summary>
     public Func<bool> BindsPayload { get; set; } = static () => true;
 
+    /// <summary>Returns whether the key replaces another value of a JSON member, without a refusal.</summary>
+    public Func<bool> ReplacesMember { get; set; } = static () => false;
+
     /// <summary>Returns the key in a payload, in normal form. Null if the payload has none.</summary>
     public string? InPayload(ReadOnlySpan<byte> payload) => Find(default, payload).Key;
 
@@ -136,7 +139,10 @@ internal sealed class PartitionKeySource(string name)
         var isGiven = false;
         foreach (var place in Copies)
         {
-            if (place is { Part: KeyInputPart.Payload, Path: [] } && (isGiven || !BindsPayload()))
+            if (
+                place.Part == KeyInputPart.Payload
+                && (place.Path.IsEmpty ? isGiven || !BindsPayload() : ReplacesMember())
+            )
             {
                 continue;
             }

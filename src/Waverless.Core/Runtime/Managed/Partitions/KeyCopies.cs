@@ -88,7 +88,8 @@ internal static class KeyCopies
         }
 
         var given = place.ReadCopy(default, whole.Span);
-        if (given.Contradicts(source.Respell(context.Call.PartitionKey!)))
+        var own = source.Respell(context.Call.PartitionKey!);
+        if (given.Contradicts(own) && !source.ReplacesMember())
         {
             throw Refuse(context, source, place.ToString());
         }
@@ -99,11 +100,14 @@ internal static class KeyCopies
             new MemberWriter(
                 writer,
                 place,
-                given.Key is null ? member => JsonOf(context, source, member) : null
+                given.Key != own ? member => JsonOf(context, source, member) : null
             ).Write(document.RootElement, type, 0);
         }
 
-        return new(into.WrittenMemory);
+        // The member of a type with its own converter cannot be replaced.
+        return given.Contradicts(own) && place.ReadCopy(default, into.WrittenSpan).Contradicts(own)
+            ? throw Refuse(context, source, place.ToString())
+            : new(into.WrittenMemory);
     }
 
     /// <summary>Returns null for invalid JSON, which the deserializer reports with its position.</summary>

@@ -55,6 +55,7 @@ internal sealed class PartitionKeyBinding(FunctionDeclaration function, HostJson
         if (exclusive is not null)
         {
             source.Copies = [.. FindCopies(places)];
+            source.ReplacesMember = () => !host.IsStrict;
             source.BindsPayload = Body is null ? () => !host.IsStrict : source.BindsPayload;
         }
     }
