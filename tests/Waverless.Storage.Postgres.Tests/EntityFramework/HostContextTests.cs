@@ -55,7 +55,9 @@ public sealed class HostContextTests : IAsyncLifetime
             await RefusedAsync();
             await db.Database.OpenConnectionAsync();
             await using var raw = await db.Database.GetDbConnection().BeginTransactionAsync();
+#pragma warning disable WVL043 // The test provokes the mistake.
             await RefusedAsync();
+#pragma warning restore WVL043
             await Get<IKvStore>().SetTextAsync("k", "v");
             await MailAsync(Get<IJobs>().OutsideTransaction(), "outside");
         }
