@@ -22,7 +22,7 @@ internal static class UnrecognizedCleanup
                     is { Parent: not IExpressionStatementOperation }
                 && BeginsSteps(operation)
                     ? $"skip clean-up that uses a result in one of several 'catch' blocks; "
- + $"move it to '{flow}.OnFailure'"
+                        + $"move it to '{flow}.OnFailure'"
                 : operation.Ancestors().Any(IsFinally)
                 && CalleeOf(operation) is { } callee
                 && AwaitsSemaphore(callee, [])
