@@ -52,9 +52,9 @@ public sealed class HotKeySimulationTests
             sim.Nodes.Keys.ToList().ForEach(sim.Crash);
             await Task.WhenAll(sim.All.Select(id => sim.BootAsync(id.Value)));
             await sim.Loop.DelayAsync(20);
-            var stored = await sim.Nodes[1].GetAsync("app", "list");
+            var stored = await sim.Nodes[1].GetAsync("app", "list") ?? "";
             var results = await Task.WhenAll(calls.Where(call => call.IsCompletedSuccessfully));
-            Assert.Distinct(stored!.Split(','));
+            Assert.Distinct(stored.Split(','));
             Assert.Contains(results, result => result.IsCompleted);
             Assert.All(
                 results.Where(result => result.IsCompleted),
