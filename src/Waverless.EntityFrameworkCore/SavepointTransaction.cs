@@ -15,6 +15,9 @@ internal sealed class SavepointTransaction(NpgsqlTransaction outer, FunctionData
     : IDbContextTransaction,
         IInfrastructure<DbTransaction>
 {
+    // Npgsql reuses the object of an ended transaction for other connections.
+    private readonly NpgsqlConnection? _connection = outer.Connection;
+
     public Guid TransactionId { get; } = Guid.NewGuid();
 
     /// <summary>Name of the savepoint.</summary>
@@ -35,7 +38,10 @@ internal sealed class SavepointTransaction(NpgsqlTransaction outer, FunctionData
         {
             try
             {
-                return !IsWhole && !HasEnded && outer.Connection?.State == ConnectionState.Open;
+                return !IsWhole
+                    && !HasEnded
+                    && outer.Connection == _connection
+                    && _connection?.State == ConnectionState.Open;
             }
             catch (ObjectDisposedException)
             {
