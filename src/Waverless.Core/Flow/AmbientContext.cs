@@ -13,11 +13,12 @@ internal sealed class AmbientContext
 
     // Null for the context of an invocation or a request.
     private readonly string? _key;
+    private AmbientTenant? _selected;
     private WorkContext _context;
     private AmbientSender? _sender;
 
     private AmbientContext(string? key, AmbientContext? outer) =>
-        (_key, _outer, _root) = (key, outer, outer?._root ?? this);
+        (_key, _outer, _root, _selected) = (key, outer, outer?._root ?? this, outer?._selected);
 
     /// <summary>Null if the calling code inherits nothing.</summary>
     public static AmbientContext? Current => Running.Value;
@@ -25,8 +26,15 @@ internal sealed class AmbientContext
     public WorkContext Inherited =>
         _root._context.Named(_key) with
         {
-            Baggage = Sender?.Baggage?.Invoke() ?? _root._context.Baggage,
+            Baggage = (Sender?.Baggage?.Invoke() ?? _root._context.Baggage).With(
+                BaggageTag.Tenant,
+                Tenant.Key
+            ),
         };
+
+    /// <summary>The tenant of the innermost <c>TenantScope</c>, or else of the function or request.</summary>
+    public AmbientTenant Tenant =>
+        _selected ?? new(_root._context.Baggage.TenantKey ?? Sender?.Tenant?.Invoke());
 
     public AmbientSender? Sender => _root._sender;
 
@@ -34,6 +42,15 @@ internal sealed class AmbientContext
     public string? NamedKey => _key;
 
     public static AmbientContext BeginKey(string key) => Running.Value = new(key, Running.Value);
+
+    /// <exception cref="InvalidOperationException">The caller is a function of another tenant.</exception>
+    public static AmbientContext BeginTenant(AmbientTenant tenant) =>
+        Current?._root._context.Baggage.TenantKey is { } own && own != tenant.Key
+            ? throw new InvalidOperationException(
+                $"The function runs for the tenant '{FairnessKeys.Of(own)}', and cannot leave that tenant. "
+                    + "Send a message to a function with [AcrossTenants]."
+            )
+            : Running.Value = new(Current?._key, Current) { _selected = tenant };
 
     /// <summary>Applies to the calling asynchronous method, and to the code that it calls.</summary>
     public static void Enter(in WorkContext context, AmbientSender? sender = null) =>
@@ -60,6 +77,14 @@ internal sealed class AmbientContext
     }
 }
 
+/// <summary>The tenant of the calling code.</summary>
+/// <param name="Key">The tenant in the normal form of partition keys. Null if there is none.</param>
+/// <param name="IsAcross">Whether the code has declared that it works on all tenants.</param>
+internal readonly record struct AmbientTenant(string? Key, bool IsAcross = false)
+{
+    public static AmbientTenant Current => AmbientContext.Current?.Tenant ?? default;
+}
+
 /// <summary>A running function or HTTP request, as a source of values for the work that it starts.</summary>
 /// <param name="Scope">Returns the service scope.</param>
 /// <param name="User">Returns the user of a request. Null for a function.</param>
@@ -72,6 +97,9 @@ internal sealed record AmbientSender(
 {
     /// <summary>Returns the owner of the jobs that a request starts. Null for a function.</summary>
     public Func<string?>? Owner { get; init; }
+
+    /// <summary>Returns the tenant of a request in normal form. Null for a function.</summary>
+    public Func<string?>? Tenant { get; init; }
 
     /// <summary>0 for a request.</summary>
     public ulong InvocationId { get; init; }

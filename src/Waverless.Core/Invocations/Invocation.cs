@@ -166,6 +166,9 @@ public sealed class Invocation
     internal WorkContext Inherited =>
         Context with
         {
+            Baggage = App?.Manifest.Tenancy is null
+                ? Context.Baggage
+                : Context.Baggage.With(BaggageTag.Tenant, PartitionKey),
             FairnessKey = FairnessKey,
             IsKeyImplied = !Context.HasNamedKey && FairnessKey is not null,
             Priority = HasOwnPriority ? EventPosition.NormalPriority : Context.Priority,

@@ -422,6 +422,7 @@ internal sealed class Node : IAsyncDisposable
             Metrics = new DeploymentMetrics(node.Parts.Meters),
             Limits = node.Limits,
             DataCheck = layouts,
+            Tenants = node.Parts.Contexts.Tenants,
         };
 
     private static Repartitioner CreateLayouts(

@@ -39,6 +39,9 @@ internal sealed class AppSources
     /// <summary>Partition rules of the entity types that the host has registered.</summary>
     public List<(string App, PartitionRule Rule)> Rules { get; } = [];
 
+    /// <summary>Null if the host has no tenants.</summary>
+    public TenantSettings? Tenants { get; set; }
+
     /// <summary>Returns the functions with the attributes that apply in a host.</summary>
     public List<FunctionRegistration> FunctionsFor(Behaviors behaviors) =>
         Functions.ConvertAll(function => function.For(behaviors));

@@ -165,7 +165,8 @@ internal sealed class AppStartup(
                 sources.FunctionsFor(behaviors),
                 sources.Shares,
                 sources.Settings,
-                sources.Rules
+                sources.Rules,
+                sources.Tenants
             )
             .Select(package =>
                 package.WithCode(CodeVersion is { Length: > 0 } set ? set : ProgramVersion.Current)

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Jobs;
@@ -37,6 +38,7 @@ internal sealed class ContextServices(IServiceProvider root, ContextRule rule)
         {
             Services = services,
             Carried = services.GetService<CarriedServices>(),
+            Tenants = services.GetService<TenantSettings>(),
             Hooks = [.. services.GetServices<HeaderHook>()],
             HostCultures = behaviors.PropagateContext
                 ? OnNewThread(() => (CultureInfo.CurrentCulture, CultureInfo.CurrentUICulture))

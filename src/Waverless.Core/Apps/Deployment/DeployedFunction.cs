@@ -39,7 +39,11 @@ internal sealed class DeployedFunction
             && manifest.Kvs.IsEmpty
             && manifest.Triggers.IsEmpty
             && manifest.Sends.IsEmpty;
-        if (app.Manifest.IsKeyed && manifest.PartitionBy is null)
+        if (app.Manifest.Tenancy is not null)
+        {
+            NeedsFirstPartition = WritesUnpartitioned = manifest.Tenants == TenantMode.Across;
+        }
+        else if (app.Manifest.IsKeyed && manifest.PartitionBy is null)
         {
             var rules = KeyPartitioner.RulesOf(app.Manifest);
             var written = manifest.WrittenPatterns.ToList();

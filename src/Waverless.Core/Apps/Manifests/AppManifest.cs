@@ -42,6 +42,9 @@ public sealed record AppManifest
     /// </summary>
     internal bool IsKeyed { get; init; }
 
+    /// <summary>Null unless the partition key of the app is the tenant.</summary>
+    internal AppTenancy? Tenancy { get; init; }
+
     /// <summary>Partition rules in addition to the rules of the functions' keys.</summary>
     internal ImmutableArray<PartitionRule> Rules { get; init; } = [];
 

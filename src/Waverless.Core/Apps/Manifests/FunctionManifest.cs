@@ -106,6 +106,8 @@ public sealed record FunctionManifest
     /// <summary>Source of the partition key of a .NET function. Null if it declares none.</summary>
     internal PartitionKeySource? PartitionBy { get; init; }
 
+    internal TenantMode Tenants { get; init; }
+
     /// <summary>
     /// Whether an event contains the value that the key had when the event was created (<c>value:
     /// at_event</c>).

@@ -84,6 +84,11 @@ internal static class ManifestText
             );
         }
 
+        foreach (var pattern in manifest.Tenancy?.Shared ?? [])
+        {
+            Line(text, $"shared by tenants {pattern}");
+        }
+
         foreach (var rule in manifest.Rules)
         {
             Line(text, $"rule {rule.Pattern} {rule.Placeholder}");

@@ -55,6 +55,9 @@ internal sealed class AppDeployer(
     /// <summary>Level of the log line for each deployed version.</summary>
     public LogLevel DeployedLevel { get; set; } = LogLevel.Information;
 
+    /// <summary>Null if the host has no tenants.</summary>
+    public TenantSettings? Tenants { get; init; }
+
     public AppLoader Loader => loader;
 
     /// <summary>
@@ -77,6 +80,7 @@ internal sealed class AppDeployer(
         Action? prepare = null
     )
     {
+        version = Tenants?.Apply(version) ?? version;
         await _deployGate.EnterAsync(ct);
         try
         {
@@ -146,6 +150,7 @@ internal sealed class AppDeployer(
     /// </exception>
     public async Task ValidateAsync(AppVersion version, bool mustStart, CancellationToken ct)
     {
+        version = Tenants?.Apply(version) ?? version;
         catalog.Current.Apps.TryGetValue(version.App, out var current);
         if (current?.Version.Hash == version.Hash)
         {

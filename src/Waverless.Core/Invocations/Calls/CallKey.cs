@@ -35,6 +35,11 @@ internal readonly record struct CallKey(
             return new(PartitionKeyText.Normalize(text));
         }
 
+        if (function.App.Manifest.Tenancy is not null)
+        {
+            inherited ??= request.Context.Baggage.TenantKey;
+        }
+
         if (function.Manifest.PartitionBy is not { } source)
         {
             return new(

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Flow;
@@ -21,6 +22,9 @@ internal sealed class ContextRule(Behaviors behaviors)
     public IServiceProvider? Services { get; init; }
 
     public CarriedServices? Carried { get; init; }
+
+    /// <summary>Null if the host has not called <c>UseTenants</c>.</summary>
+    public TenantSettings? Tenants { get; init; }
 
     public HeaderHook[] Hooks { get; init; } = [];
 

@@ -16,7 +16,8 @@ internal static class ManagedApps
         IEnumerable<FunctionRegistration> registrations,
         IReadOnlyCollection<(string App, AppShare Share)>? shares = null,
         IReadOnlyCollection<AppBuilder>? settings = null,
-        IReadOnlyCollection<(string App, PartitionRule Rule)>? rules = null
+        IReadOnlyCollection<(string App, PartitionRule Rule)>? rules = null,
+        TenantSettings? tenants = null
     )
     {
         var all = registrations.ToList();
@@ -45,7 +46,8 @@ internal static class ManagedApps
                         [.. functions.Select(f => f.Declaration)],
                         settings?.FirstOrDefault(one => one.Name == app),
                         [.. (shares ?? []).Where(item => item.App == app).Select(i => i.Share)],
-                        RulesOf(app, functions, rules ?? [])
+                        RulesOf(app, functions, rules ?? []),
+                        tenants
                     ),
                 StringComparer.Ordinal
             ),
@@ -133,7 +135,8 @@ internal static class ManagedApps
         List<FunctionDeclaration> declared,
         AppBuilder? settings,
         ImmutableArray<AppShare> shares,
-        ImmutableArray<PartitionRule> rules
+        ImmutableArray<PartitionRule> rules,
+        TenantSettings? tenants
     )
     {
         var functions = declared.ConvertAll(one => settings?.WithDefaults(one) ?? one.Manifest);
@@ -171,6 +174,7 @@ internal static class ManagedApps
             Shares = shares,
             Rules = rules,
         };
+        manifest = tenants?.Apply(manifest) ?? manifest;
         manifest = KeyedApps.IsKeyed(manifest) ? KeyedApps.Complete(manifest, declared) : manifest;
         return AppPackage.Create(settings?.ApplyTo(manifest) ?? manifest);
     }

@@ -22,6 +22,9 @@ internal enum BaggageTag : ushort
 
     /// <summary>The identity of the user to which jobs belong.</summary>
     Owner = 41,
+
+    /// <summary>The tenant of <c>UseTenants</c>, in the normal form of partition keys.</summary>
+    Tenant = 43,
 }
 
 /// <summary>The values of a <see cref="WorkContext"/> that the node passes on without using them.</summary>
@@ -58,6 +61,9 @@ internal readonly record struct Baggage
     public int MemoryBytes => sizeof(char) * (_packed?.Length ?? 0);
 
     public string? Scoped => this[BaggageTag.Scoped];
+
+    /// <inheritdoc cref="BaggageTag.Tenant"/>
+    public string? TenantKey => this[BaggageTag.Tenant];
 
     public string? Owner => this[BaggageTag.Owner];
 

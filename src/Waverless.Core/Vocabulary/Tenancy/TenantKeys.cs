@@ -1,0 +1,23 @@
+using System.Text;
+
+namespace Waverless.Tenancy;
+
+/// <summary>The prefix under which a tenant's keys are stored. Part of the disk format.</summary>
+/// <remarks>Tenants are in the normal form of partition keys. Applies only to apps with tenants.</remarks>
+internal static class TenantKeys
+{
+    public const string Prefix = "~tenant/";
+
+    public static byte[] PrefixOf(string tenant) => Encoding.ASCII.GetBytes($"{Prefix}{tenant}/");
+
+    /// <summary>Returns the length of the prefix with its tenant. 0 if a stored key has none.</summary>
+    public static int PrefixLength(ReadOnlySpan<byte> stored) =>
+        stored.StartsWith("~tenant/"u8)
+        && stored[Prefix.Length..].IndexOf((byte)'/') is > 0 and var end
+            ? Prefix.Length + end + 1
+            : 0;
+
+    /// <summary>Returns a stored key as its tenant names it.</summary>
+    public static ReadOnlySpan<byte> Local(ReadOnlySpan<byte> stored) =>
+        stored[PrefixLength(stored)..];
+}
