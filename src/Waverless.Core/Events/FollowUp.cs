@@ -37,6 +37,11 @@ internal static class FollowUp
             source.App != target.App ? null
             : function.App.TryFind(source.Function, out var ended) ? WorkKeys.Of(ended, cause)
             : cause.PartitionKey;
+        if (function.App.Manifest.Tenancy is not null)
+        {
+            inherited ??= cause.Context.Baggage.TenantKey;
+        }
+
         var (key, layout) = (WorkKeys.Of(function, payload, inherited), function.App.Partitions);
         return (layout.IdOfValue(layout.IsKeyed ? key : null), key);
     }

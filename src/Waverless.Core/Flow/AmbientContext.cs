@@ -1,4 +1,5 @@
 using System.Security.Claims;
+using Waverless.Apps;
 using Waverless.Events;
 
 namespace Waverless.Flow;
@@ -23,23 +24,39 @@ internal sealed class AmbientContext
     /// <summary>Null if the calling code inherits nothing.</summary>
     public static AmbientContext? Current => Running.Value;
 
-    public WorkContext Inherited =>
-        _root._context.Named(_key) with
+    public WorkContext Inherited
+    {
+        get
         {
-            Baggage = (Sender?.Baggage?.Invoke() ?? _root._context.Baggage).With(
-                BaggageTag.Tenant,
-                Tenant.Key
-            ),
-        };
+            var tenant = Tenant;
+            var context = _root._context.Named(_key) with
+            {
+                Baggage = Sender?.Baggage?.Invoke() ?? _root._context.Baggage,
+                Access = tenant.Access,
+            };
+            return context.WithTenant(tenant.Key);
+        }
+    }
 
     /// <summary>The tenant of the innermost <c>TenantScope</c>, or else of the function or request.</summary>
     public AmbientTenant Tenant =>
-        _selected ?? new(_root._context.Baggage.TenantKey ?? Sender?.Tenant?.Invoke());
+        _selected
+        ?? (
+            Sender?.Tenant is { } ofRequest
+                ? new(ofRequest(), TenantAccess.Denied)
+                : new(_root._context.Baggage.TenantKey, _root._context.Access)
+        );
+
+    public bool HasTenantScope => _selected is not null;
 
     public AmbientSender? Sender => _root._sender;
 
     /// <summary>Key of the innermost <c>FairnessScope</c>. Null if there is none.</summary>
     public string? NamedKey => _key;
+
+    /// <summary>Returns the current context if an invocation has entered it as a sender, or else null.</summary>
+    public static AmbientContext? Of(ulong invocationId) =>
+        Current is { } current && current.Sender?.InvocationId == invocationId ? current : null;
 
     public static AmbientContext BeginKey(string key) => Running.Value = new(key, Running.Value);
 
@@ -79,10 +96,39 @@ internal sealed class AmbientContext
 
 /// <summary>The tenant of the calling code.</summary>
 /// <param name="Key">The tenant in the normal form of partition keys. Null if there is none.</param>
-/// <param name="IsAcross">Whether the code has declared that it works on all tenants.</param>
-internal readonly record struct AmbientTenant(string? Key, bool IsAcross = false)
+/// <param name="Access">The rights of the code if it has no tenant.</param>
+internal readonly record struct AmbientTenant(string? Key, TenantAccess Access = default)
 {
+    /// <summary>The tenant as a <c>TenantScope</c> has spelled it. See <see cref="As"/>.</summary>
     public static AmbientTenant Current => AmbientContext.Current?.Tenant ?? default;
+
+    public bool IsAcross => Access == TenantAccess.Across;
+
+    /// <summary>Returns the tenant of the calling code in the standard spelling of the host's ids.</summary>
+    /// <exception cref="ArgumentException">The id is no value of the type.</exception>
+    public static AmbientTenant As(Type? idType)
+    {
+        var current = Current;
+        return current with { Key = TenantSettings.Respell(current.Key, idType) };
+    }
+
+    /// <summary>Returns the tenant to which a service is confined. Null across tenants.</summary>
+    /// <param name="service">Name of the service, for errors.</param>
+    /// <param name="given">Tenant that the caller has named, in normal form. Null if there is none.</param>
+    /// <exception cref="InvalidOperationException">There is no tenant, or the caller names another.</exception>
+    public string? Demand(string service, string? given = null) =>
+        Key is not null && (given ?? Key) != Key
+            ? throw new InvalidOperationException(
+                $"The code runs for the tenant '{FairnessKeys.Of(Key)}', and cannot use {service} for "
+                    + $"'{FairnessKeys.Of(given)}'. Omit the key."
+            )
+        : IsAcross ? given
+        : Key
+            ?? (Access == TenantAccess.Denied ? null : given)
+            ?? throw new InvalidOperationException(
+                $"{service} needs a tenant, but the calling code has none. Use TenantScope.Begin or "
+                    + "TenantScope.BeginAcross."
+            );
 }
 
 /// <summary>A running function or HTTP request, as a source of values for the work that it starts.</summary>

@@ -164,16 +164,25 @@ public sealed class Invocation
 
     /// <summary>The context of work that the invocation starts.</summary>
     internal WorkContext Inherited =>
-        Context with
+        (
+            App?.Manifest.Tenancy is null && TenantKey is null
+                ? Context.OrImplied(PartitionKey)
+                : (Context with { FairnessKey = null, Baggage = Own(Context.Baggage) }).OrImplied(
+                    TenantKey
+                )
+        ) with
         {
-            Baggage = App?.Manifest.Tenancy is null
-                ? Context.Baggage
-                : Context.Baggage.With(BaggageTag.Tenant, PartitionKey),
-            FairnessKey = FairnessKey,
-            IsKeyImplied = !Context.HasNamedKey && FairnessKey is not null,
+            Access = Function.Tenants == TenantMode.Across ? TenantAccess.Across : default,
             Priority = HasOwnPriority ? EventPosition.NormalPriority : Context.Priority,
             FollowsEvent = Context.FollowsEvent || Event is not null,
         };
+
+    /// <summary>The tenant in normal form. Null if there is none, and across tenants.</summary>
+    internal string? TenantKey =>
+        App?.Manifest.Tenancy is null ? Context.Baggage.TenantKey : PartitionKey;
+
+    /// <summary>Replaces the sender's tenant in received baggage with that of the invocation.</summary>
+    internal Baggage Own(Baggage received) => received.With(BaggageTag.Tenant, TenantKey);
 
     /// <summary>Whether the call came from another process. Used for tracing.</summary>
     internal bool IsFromOutside { get; init; }

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Kv.Messages;
 
 namespace Waverless.Jobs;
@@ -16,6 +17,7 @@ internal static class JobMessage
     /// <param name="options">Options of the job.</param>
     /// <param name="payload">Payload of the job. Empty if it is not known yet.</param>
     /// <param name="inherited">Partition key of the sender. Null if it has none.</param>
+    /// <param name="sender">Context of the sender, which has the tenant.</param>
     /// <exception cref="ArgumentException">The address or a key is invalid.</exception>
     public static JobId NewId(
         CatalogSnapshot catalog,
@@ -24,7 +26,8 @@ internal static class JobMessage
         string function,
         JobOptions options,
         ReadOnlyMemory<byte> payload = default,
-        string? inherited = null
+        string? inherited = null,
+        in WorkContext sender = default
     )
     {
         var message = Message.Create(function, payload, options.ToMessage());
@@ -48,7 +51,7 @@ internal static class JobMessage
             throw new ArgumentException(refused.Reason);
         }
 
-        message = message.Bind(catalog, app ?? target.App, inherited) with { Spread = key };
+        message = message.Bind(catalog, app ?? target.App, inherited, sender) with { Spread = key };
         return new JobId(key, message.PartitionIn(catalog, target.App));
     }
 

@@ -43,7 +43,17 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
         var scope = catalog.Apps.GetValueOrDefault(app) is { Partitions.IsKeyed: true }
             ? key
             : null;
-        var tenant = context.Baggage.Tenant;
+        var hasTenants = catalog.Apps.GetValueOrDefault(app)?.Manifest.Tenancy is not null;
+        if (hasTenants && (context.Baggage.TenantKey ?? key) != key)
+        {
+            return CommitResult.Rejected(
+                CommitRejection.NotDeliverable,
+                $"A function across tenants cannot change the timer '{timers[0].Name}' of a tenant in its "
+                    + "transaction. Use ITimers.OutsideTransaction(), or send a message."
+            );
+        }
+
+        var tenant = hasTenants ? null : context.Baggage.Tenant;
         foreach (var change in timers)
         {
             var (name, timer) = change;
@@ -89,7 +99,13 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
                 );
             }
 
-            var found = WorkKeys.Find(function, given: null, timer.Payload.Span, key);
+            var found = WorkKeys.Find(
+                function,
+                given: null,
+                timer.Payload.Span,
+                key,
+                context.Named(change.FairnessKey)
+            );
             if (found.Error is { } error)
             {
                 return CommitResult.Rejected(
@@ -99,8 +115,10 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
             }
 
             if (
-                function is { Manifest.PartitionBy: not null, App.Partitions.IsKeyed: true }
-                && found.Key is null
+                (
+                    function.NeedsTenant()
+                    || function is { Manifest.PartitionBy: not null, App.Partitions.IsKeyed: true }
+                ) && found.Key is null
             )
             {
                 return CommitResult.Rejected(
@@ -119,7 +137,10 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
                 // Earlier releases, which can run an app without keys, could not parse the cron expression.
                 Context =
                     timer.When.Cron is null || function.App.Manifest.IsKeyed || context.PrefersTags
-                        ? context.Named(change.FairnessKey).For(scope).Lasting
+                        ? function
+                            .ContextFor(context.Named(change.FairnessKey), key)
+                            .For(scope)
+                            .Lasting
                         : new() { Baggage = context.Baggage },
             };
             Set(commit, stored, record, nowMs);

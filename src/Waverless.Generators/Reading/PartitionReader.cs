@@ -47,18 +47,34 @@ internal sealed class PartitionReader(
     /// <summary>Checks the key, and returns the builder calls that its attribute needs.</summary>
     public IEnumerable<string> Read()
     {
+        // The host checks the key of a function with [EachTenant] or [AcrossTenants].
+        var hasTenants = SettingsReader
+            .SourcesOf(method)
+            .SelectMany(SettingsReader.SettingsOf)
+            .Any(one => one.AttributeClass!.ContainingNamespace.Name == "Tenancy");
         var source = SettingsReader
             .SourcesOf(method)
             .Find(one => one.Find(Names.PartitionBy) is not null);
         if (source?.Find(Names.PartitionBy) is not { } key)
         {
-            CheckKeyless();
+            if (!hasTenants)
+            {
+                CheckKeyless();
+            }
+
             return [];
         }
 
         // The host's options decide whether the key of an interface applies, so the host checks that key.
         var payload = _inputs.Find(one => one.Source == Argument.Payload).Parameter;
-        if (source is ITypeSymbol ? IsHttp : source.ContainingType.TypeKind != TypeKind.Interface)
+        if (
+            !hasTenants
+            && (
+                source is ITypeSymbol
+                    ? IsHttp
+                    : source.ContainingType.TypeKind != TypeKind.Interface
+            )
+        )
         {
             Check(key, payload);
         }

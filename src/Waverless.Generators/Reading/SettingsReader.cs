@@ -64,7 +64,7 @@ internal static class SettingsReader
                     AttributeClass:
                     {
                         ContainingAssembly.Name: "Waverless.Core",
-                        ContainingNamespace.Name: "Functions"
+                        ContainingNamespace.Name: "Functions" or "Tenancy"
                     }
                 }
         where !attribute.Is(Names.Functions) && !attribute.Is(Names.Client)

@@ -44,7 +44,17 @@ internal sealed class AppSources
 
     /// <summary>Returns the functions with the attributes that apply in a host.</summary>
     public List<FunctionRegistration> FunctionsFor(Behaviors behaviors) =>
-        Functions.ConvertAll(function => function.For(behaviors));
+        Functions.ConvertAll(function =>
+        {
+            var applied = function.For(behaviors);
+            applied
+                .Declaration
+                .Partition
+                ?.IsTenant =
+                    Tenants?.Excluded.Contains(applied.Address.App) == false
+                    && applied.Manifest.Tenants != TenantMode.Across;
+            return applied;
+        });
 
     public void Add(string path) => _paths.Add(path);
 

@@ -13,6 +13,37 @@ public sealed class TenantsBuilder
 
     internal TenantSettings Settings { get; }
 
+    /// <summary>Takes the tenant from a claim of the signed-in user.</summary>
+    /// <param name="claim">Type of the claim, such as <c>tid</c>.</param>
+    public TenantsBuilder FromClaim(string claim)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(claim);
+        Settings.Source = new($"the claim '{claim}'", Claim: claim);
+        return this;
+    }
+
+    /// <summary>Takes the tenant from an HTTP header, which a trusted gateway must set.</summary>
+    /// <param name="header">Name of the header.</param>
+    public TenantsBuilder FromHeader(string header)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(header);
+        Settings.Source = new($"the header '{header}'", Header: header);
+        return this;
+    }
+
+    /// <summary>Makes all spellings of an id one tenant, and refuses other texts.</summary>
+    /// <typeparam name="T"><see cref="Guid"/>, <see cref="int"/> or <see cref="long"/>.</typeparam>
+    public TenantsBuilder IdType<T>()
+        where T : struct
+    {
+        Settings.IdType = default(T) is Guid or int or long
+            ? typeof(T)
+            : throw new ArgumentException(
+                $"IdType is {typeof(T).Name}; expected Guid, int or long."
+            );
+        return this;
+    }
+
     /// <summary>Declares keys that all tenants can read. Only code without a tenant can write them.</summary>
     /// <param name="app">Name of the app.</param>
     /// <param name="pattern">Pattern of the keys, such as <c>plan_{}</c>.</param>

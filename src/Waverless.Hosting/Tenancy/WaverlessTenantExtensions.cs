@@ -1,5 +1,6 @@
 using Waverless.Hosting;
 using Waverless.Hosting.Tenancy;
+using Waverless.Tenancy;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -20,6 +21,7 @@ public static class WaverlessTenantExtensions
         if (sources.Tenants is null)
         {
             builder.Services.AddSingleton(sources.Tenants = new());
+            builder.Services.AddSingleton<ICurrentTenant, CurrentTenant>();
         }
 
         configure(new(builder, sources.Tenants));

@@ -4,6 +4,7 @@ using Waverless.Apps.Reading;
 using Waverless.Functions;
 using Waverless.Hosting;
 using Waverless.Runtime.Managed;
+using Waverless.Tenancy;
 
 namespace Waverless.AspNetCore.Partitions;
 
@@ -85,6 +86,7 @@ public sealed class AppSettingsTests
             nameof(FunctionAttribute.BacklogPerKey)
         ),
         ("timer", nameof(FunctionBuilder.Timer), nameof(TimerAttribute)),
+        ("tenants", nameof(FunctionTenantExtensions.EachTenant), nameof(EachTenantAttribute)),
     ];
 
     [Fact]

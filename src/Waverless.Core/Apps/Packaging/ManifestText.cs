@@ -155,6 +155,11 @@ internal static class ManifestText
             Line(text, $"messages {function.Messages}");
         }
 
+        if (function.Tenants != TenantMode.Own)
+        {
+            Line(text, $"tenants {function.Tenants}");
+        }
+
         if (function.Debounce is { } debounce)
         {
             Line(text, $"debounce {debounce.Quiet} {debounce.DelayMax}");

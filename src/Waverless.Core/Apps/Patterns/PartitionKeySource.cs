@@ -32,6 +32,9 @@ internal sealed class PartitionKeySource(string name)
     /// <inheritdoc cref="AppManifest.KeyType"/>
     public Type? AppKeyType { get; set; }
 
+    /// <summary>Whether the key is the tenant, so that every place only has a copy.</summary>
+    public bool IsTenant { get; set; }
+
     /// <summary>The values that receive the key of an exclusive place, and must not differ from it.</summary>
     public ImmutableArray<PartitionKeyPlace> Copies { get; set; } = [];
 
@@ -45,7 +48,10 @@ internal sealed class PartitionKeySource(string name)
     public string? InPayload(ReadOnlySpan<byte> payload) => Find(default, payload).Key;
 
     /// <summary>Returns the key in an event, in normal form. Null if the event has none.</summary>
-    public string? InEvent(EventRecord record) => Find(record).Key;
+    public string? InEvent(EventRecord record) =>
+        IsTenant && record is { PartitionKey: { } tenant, Context.Baggage.TenantKey: not null }
+            ? tenant
+            : Find(record).Key;
 
     /// <summary>Searches a key change, a stored request, or the payload of another event.</summary>
     public FoundKey Find(EventRecord record)
@@ -129,13 +135,14 @@ internal sealed class PartitionKeySource(string name)
             : key;
 
     /// <summary>Searches the input of a new call, and compares the key with its copies.</summary>
-    public FoundKey FindChecked(in KeyInput input, ReadOnlySpan<byte> payload)
-    {
-        if (Copies.IsEmpty || Places[0].Read(input, payload) is not { Key: not null } key)
-        {
-            return Find(input, payload);
-        }
+    public FoundKey FindChecked(in KeyInput input, ReadOnlySpan<byte> payload) =>
+        !Copies.IsEmpty && Places[0].Read(input, payload) is { Key: not null } key
+            ? Compare(key, input, payload)
+            : Find(input, payload);
 
+    /// <summary>Returns a key, or an error if the input has a copy that differs.</summary>
+    public FoundKey Compare(FoundKey key, in KeyInput input, ReadOnlySpan<byte> payload)
+    {
         var isGiven = false;
         foreach (var place in Copies)
         {
@@ -158,7 +165,7 @@ internal sealed class PartitionKeySource(string name)
                 return Mismatch(place.ToString());
             }
 
-            isGiven |= copy.Key is not null;
+            isGiven |= copy.Key is not null && !place.IsExclusive;
         }
 
         return key;
@@ -167,10 +174,11 @@ internal sealed class PartitionKeySource(string name)
     /// <summary>Returns the error for a value that contradicts the key of the exclusive place.</summary>
     public FoundKey Mismatch(string place) =>
         new(
-            Error: $"comes from {Places[0]}, but {place} differs; expected the same value once, or none"
+            Error: $"comes from {(IsTenant ? "the caller" : Places[0])}, but {place} differs; "
+                + "expected the same value once, or none"
         )
         {
-            IsDenied = Places[0].Part == KeyInputPart.Claim,
+            IsDenied = IsTenant || Places[0].Part == KeyInputPart.Claim,
         };
 
     /// <summary>Returns the message for a <see cref="FoundKey.Error"/>.</summary>

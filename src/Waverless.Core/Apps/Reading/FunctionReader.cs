@@ -54,6 +54,12 @@ internal sealed class FunctionReader(ManifestContext context, FunctionManifest d
             Triggers = [.. conditions, .. keys.Triggers],
             Timer = TimerReader.Read(context, fields["timer"]),
             Home = HomeReader.Read(context, fields["partition"]),
+            Tenants = context.Scalars.Word(fields["tenants"], "each", "across") switch
+            {
+                null => TenantMode.Own,
+                0 => TenantMode.Each,
+                _ => TenantMode.Across,
+            },
         };
         if (fields["debounce"] is { } debounce)
         {

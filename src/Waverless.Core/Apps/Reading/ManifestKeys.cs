@@ -63,6 +63,7 @@ internal static class ManifestKeys
         "timer",
         "debounce",
         "partition",
+        "tenants",
         .. Settings,
     ];
 

@@ -178,11 +178,11 @@ internal sealed class LaneBatch(
             ? pending.Record.PartitionKey ?? (object)pending
         : WorkKeys.Of(_keyed, pending.Record);
 
-    // A batch has one service scope and one culture.
-    private (string?, string?) TenantOf(PendingEvent pending) =>
+    // A batch has one tenant, one service scope and one culture.
+    private (string?, string?, string?) TenantOf(PendingEvent pending) =>
         pending.Record.Context.Baggage is { IsEmpty: false } baggage
         && parts.SeparatesTenants
         && !ReferenceEquals(_batch, KeySet.Batch)
-            ? (baggage.Scoped, baggage[BaggageTag.Culture])
+            ? (baggage.TenantKey, baggage.Scoped, baggage[BaggageTag.Culture])
             : default;
 }

@@ -108,7 +108,7 @@ internal sealed class PendingEvent
     /// The result must not depend on the app's layout, because a lane can load events before that is known.
     /// Without a declaration, the key of an old message does depend on it.
     /// </remarks>
-    public void ScopeOrder(PartitionKeySource? source)
+    public void ScopeOrder(PartitionKeySource? source, bool hasTenants = false)
     {
         if (Record.Kind == EventKind.Message && HeldEvent.IsDebounced(Record))
         {
@@ -120,12 +120,13 @@ internal sealed class PendingEvent
 
         // The ordering key of a workflow is its id, which is unique in the whole app.
         if (
-            source is not null
+            (source is not null || hasTenants)
             && OrderScope is null
             && IsOrdered
             && Record.Kind == EventKind.Message
             && !WorkflowInput.IsIn(Record.Key.Span)
-            && (source.InEvent(Record) ?? Record.PartitionKey) is { } key
+            && (source?.InEvent(Record) ?? Record.PartitionKey ?? Record.Context.Baggage.TenantKey)
+                is { } key
         )
         {
             OrderScope = key;

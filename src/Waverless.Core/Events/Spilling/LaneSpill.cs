@@ -34,7 +34,7 @@ internal sealed class LaneSpill(
     // The ordering keys of spilled timer events.
     private HashSet<KvKey>? _timers;
 
-    private (ulong Version, PartitionKeySource? Source) _scope;
+    private (ulong Version, PartitionKeySource? Source, bool HasTenants) _scope;
 
     /// <summary>Null until the lane has had a cancellation or termination that passes pauses.</summary>
     public SpilledStops? Stops { get; private set; }
@@ -62,12 +62,13 @@ internal sealed class LaneSpill(
                 catalog.Version,
                 catalog.TryFind(address.App, address.Function, out var found)
                     ? found.Manifest.PartitionBy
-                    : null
+                    : null,
+                found?.App.Manifest.Tenancy is not null
             );
         }
 
         HasSeenTimer |= pending.Record.Kind == EventKind.Timer;
-        pending.ScopeOrder(_scope.Source);
+        pending.ScopeOrder(_scope.Source, _scope.HasTenants);
     }
 
     /// <summary>Adds an event that was just committed, unless a read has already found it.</summary>

@@ -48,6 +48,7 @@ internal sealed class AppLoader(AppCatalog catalog, IReadOnlyList<IFunctionRunti
     {
         SharingRules.Check(manifest, FindManifest);
         KeySetRules.Check(manifest);
+        TenantDeclarations.Check(manifest);
         if (manifest.Scheduler is { } name && Schedulers?.Names.Contains(name) == false)
         {
             throw new AppRejectedException(

@@ -5,6 +5,7 @@ using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Events;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 
 namespace Waverless.Invocations;
 
@@ -37,7 +38,7 @@ internal readonly record struct CallKey(
 
         if (function.App.Manifest.Tenancy is not null)
         {
-            inherited ??= request.Context.Baggage.TenantKey;
+            return OfTenant(function, request);
         }
 
         if (function.Manifest.PartitionBy is not { } source)
@@ -115,13 +116,22 @@ internal readonly record struct CallKey(
         return found.Key == call.PartitionKey ? found.Text : null;
     }
 
-    /// <summary>Searches the input of a call for the declared key.</summary>
-    public static FoundKey Find(PartitionKeySource source, InvocationRequest request)
+    /// <summary>Searches the input of a call for the declared key, or compares it with a tenant.</summary>
+    public static FoundKey Find(
+        PartitionKeySource source,
+        InvocationRequest request,
+        string? tenant = null
+    )
     {
+        FoundKey Search(in KeyInput input, ReadOnlySpan<byte> body) =>
+            tenant is null
+                ? source.FindChecked(input, body)
+                : source.Compare(new(tenant), input, body);
+
         try
         {
             var (input, bytes) = RequestInput.Split(request);
-            var found = source.FindChecked(input with { IsUnread = true }, default);
+            var found = Search(input with { IsUnread = true }, default);
             if (!found.NeedsPayload || request.Payload.Reader is not null)
             {
                 return found;
@@ -131,8 +141,8 @@ internal readonly record struct CallKey(
             return
                 input.IsRequest
                 && Charset.Of(request.Payload.ContentType, out _) is { } other and not UTF8Encoding
-                ? source.FindChecked(input, Encoding.UTF8.GetBytes(other.GetString(body)))
-                : source.FindChecked(input, body);
+                ? Search(input, Encoding.UTF8.GetBytes(other.GetString(body)))
+                : Search(input, body);
         }
         catch (Exception e)
             when (e
@@ -145,6 +155,34 @@ internal readonly record struct CallKey(
         {
             return new(Error: "cannot be read, because the payload does not match its media type");
         }
+    }
+
+    private static CallKey OfTenant(DeployedFunction function, InvocationRequest request)
+    {
+        var found = TenantRule.Select(function, request.Context, request.PartitionKey);
+        if (found.Key is not null && function.Manifest.PartitionBy is { } source)
+        {
+            found = Find(source, request, found.Key);
+        }
+        else if (found == default && function.NeedsTenant())
+        {
+            found = new(Error: TenantRule.Missing) { IsDenied = true };
+        }
+
+        return found.Error is not { } error
+            ? new(found.Key, NeedsPayload: found.NeedsPayload)
+            : new(
+                null,
+                InvocationResult.Fail(
+                    found.IsDenied
+                        ? InvocationStatus.PermissionDenied
+                        : InvocationStatus.BadPayload,
+                    TenantRule.Describe(function, error)
+                ) with
+                {
+                    IsDenied = found.IsDenied,
+                }
+            );
     }
 
     private static string Expected(PartitionKeySource source, InvocationRequest request)

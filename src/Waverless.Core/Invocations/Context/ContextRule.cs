@@ -26,6 +26,12 @@ internal sealed class ContextRule(Behaviors behaviors)
     /// <summary>Null if the host has not called <c>UseTenants</c>.</summary>
     public TenantSettings? Tenants { get; init; }
 
+    /// <summary>The part of the calling code's context that decides the tenant. Runs no hooks.</summary>
+    public WorkContext TenantContext =>
+        Tenants is not null && AmbientContext.Current?.Inherited is { } context
+            ? context.WithTenant(TenantSettings.Respell(context.Baggage.TenantKey, Tenants.IdType))
+            : default;
+
     public HeaderHook[] Hooks { get; init; } = [];
 
     /// <summary>The cultures of a thread that has set none. Null to pass on no cultures.</summary>
@@ -72,8 +78,17 @@ internal sealed class ContextRule(Behaviors behaviors)
     )
     {
         var ambient = AmbientContext.Current;
-        var context = Narrow(ambient?.Inherited ?? default, "An injected service");
+        var context = Tenants is null
+            ? Narrow(ambient?.Inherited ?? default, "An injected service")
+            : TenantContext;
         var baggage = context.Baggage;
+        if (Tenants is null && baggage.TenantKey is not null && ambient!.HasTenantScope)
+        {
+            throw new InvalidOperationException(
+                "The calling code has a TenantScope, but the host has no tenants. Call UseTenants."
+            );
+        }
+
         if (HasCallers && (user ?? ambient?.Sender?.User?.Invoke()) is { } caller)
         {
             baggage = baggage.With(BaggageTag.Caller, IdOf(caller));
@@ -120,6 +135,12 @@ internal sealed class ContextRule(Behaviors behaviors)
     /// <summary>Returns the <see cref="Idempotency.RecordScope.Tenant"/> of an idempotency key.</summary>
     public string? TenantOfKey(Baggage sender)
     {
+        if (Tenants is not null)
+        {
+            // The same text as for CarryScoped, whose records therefore stay valid.
+            return Uri.EscapeDataString(FairnessKeys.Of(sender.TenantKey) ?? "");
+        }
+
         if (behaviors.PropagateContext)
         {
             return sender.Tenant ?? (HasTenants ? "" : null);
@@ -149,7 +170,8 @@ internal sealed class ContextRule(Behaviors behaviors)
         var key = behaviors.PropagateContext ? request.PartitionKey : null;
         if (
             request.Hops > 0
-            || OfHost(scope, request.User, request.Baggage.Owner is not null).WithLongKey(key)
+            || ForUser(OfHost(scope, request.User, request.Baggage.Owner is not null), request)
+                .WithLongKey(key)
                 is not { IsEmpty: false } sender
         )
         {
@@ -231,6 +253,30 @@ internal sealed class ContextRule(Behaviors behaviors)
                     + "Give the user a shorter claim 'sub'."
             )
             : found;
+
+    // The tenant of an HTTP request is already that of the calling code.
+    private WorkContext ForUser(in WorkContext sender, InvocationRequest request)
+    {
+        if (
+            Tenants?.Source?.Claim is null
+            || request is not { User: { } user, Trigger: not TriggerKind.Http }
+        )
+        {
+            return sender;
+        }
+
+        var found = Tenants.OfUser(user);
+        return found.Error is not null || found.Contradicts(sender.Baggage.TenantKey ?? found.Key)
+            ? throw new InvocationRefusedException(
+                InvocationStatus.PermissionDenied,
+                $"'{request.Function}' was not called. The tenant of the user "
+                    + $"{found.Error ?? "differs from that of the calling code"}."
+            )
+            : sender.WithTenant(found.Key) with
+            {
+                Access = TenantAccess.Denied,
+            };
+    }
 
     private string? OwnerOf(ClaimsPrincipal? named, AmbientSender? sender) =>
         named is null || named == sender?.User?.Invoke()

@@ -106,7 +106,8 @@ internal sealed partial class FormatGate
     }
 
     private static string? FeatureOf(Baggage baggage, FormatLevel level) =>
-        baggage.Owner is not null && baggage[BaggageTag.Header] is null
+        baggage.TenantKey is not null ? "tenants (UseTenants)"
+        : baggage.Owner is not null && baggage[BaggageTag.Header] is null
             ? "the owners of jobs (AuthorizeUsers)"
         : baggage.NeedsTags ? "headers"
         : baggage.Scoped is not null && level < FormatLevel.Carried ? "CarryScoped()"

@@ -216,14 +216,34 @@ internal sealed record Message(
     /// <param name="catalog">Deployed apps.</param>
     /// <param name="app">App of the sender.</param>
     /// <param name="inherited">Partition key of the sender. Null if it has none.</param>
-    public Message Bind(CatalogSnapshot catalog, string app, string? inherited)
+    /// <param name="writer">Context of the commit's writer, which has the tenant.</param>
+    public Message Bind(
+        CatalogSnapshot catalog,
+        string app,
+        string? inherited,
+        in WorkContext writer = default
+    )
     {
         var target = Resolve(app);
         if (
-            IsBound
-            || !catalog.TryFind(target.App, target.Function, out var function)
+            !catalog.TryFind(target.App, target.Function, out var function)
             || !function.App.Manifest.IsKeyed
         )
+        {
+            return this;
+        }
+
+        if (function.App.Manifest.Tenancy is not null && TakesKey && ForwardedFromMs is null)
+        {
+            return BindTenant(
+                catalog,
+                function,
+                target.App == app ? inherited : null,
+                Sender?.Value ?? writer
+            );
+        }
+
+        if (IsBound)
         {
             return this;
         }
@@ -233,7 +253,8 @@ internal sealed record Message(
                 function,
                 Options.PartitionKey,
                 Payload.Span,
-                target.App == app ? inherited : null
+                target.App == app ? inherited : null,
+                writer
             )
             : default;
         return this with
@@ -243,6 +264,59 @@ internal sealed record Message(
             KeyError = found.Error,
             IsBound = true,
         };
+    }
+
+    // The commit checks a bound message again, because another scope can have created the message.
+    private Message BindTenant(
+        CatalogSnapshot catalog,
+        DeployedFunction function,
+        string? inherited,
+        WorkContext sender
+    )
+    {
+        sender = (
+            HasFinalKey ? sender with { FairnessKey = null } : sender.Named(Options.FairnessKey)
+        ) with
+        {
+            Baggage = SenderBaggage ?? sender.Baggage,
+        };
+        var found = PartitionKey is { } bound
+            ? TenantRule.Select(function, sender, PartitionKeyText.Display(bound))
+            : WorkKeys.Find(function, Options.PartitionKey, Payload.Span, inherited, sender);
+        var lacksTenant =
+            (found.Key ?? sender.Baggage.TenantKey) is null
+            && (NeedsTenant(Job?.Then) || NeedsTenant(Job?.OnFailure));
+        return this with
+        {
+            PartitionKey = found.Key,
+            KeyError =
+                KeyError
+                ?? found.Error
+                ?? (
+                    lacksTenant
+                        ? "is missing, but Then or OnFailure needs one. Use TenantScope.Begin"
+                        : null
+                ),
+            IsBound = true,
+        };
+
+        bool NeedsTenant(FunctionAddress? next) =>
+            next is { } at
+            && catalog.TryFind(at.App, at.Function, out var one)
+            && one.NeedsTenant();
+    }
+
+    /// <summary>Returns the context that a bound message inherits, with the tenant that it runs for.</summary>
+    public WorkContext ContextWith(CatalogSnapshot catalog, string app, in WorkContext writer)
+    {
+        var sender = Sender?.Value ?? writer;
+        sender = sender with { Baggage = BaggageWith(sender.Baggage) };
+        return sender.WithTenant(
+            PartitionKey is not null
+            && catalog.Apps.GetValueOrDefault(Resolve(app).App)?.Manifest.Tenancy is not null
+                ? PartitionKey
+                : sender.Baggage.TenantKey
+        );
     }
 
     /// <summary>Whether the sender decides the key. A workflow that has started keeps its own.</summary>

@@ -58,7 +58,7 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
         if (
             message is not { IsBound: true, TakesKey: true, ForwardedFromMs: null }
             || !catalog.TryFind(target.App, target.Function, out var found)
-            || found.Manifest.PartitionBy is null
+            || found is { Manifest.PartitionBy: null, App.Manifest.Tenancy: null }
             || UnreadableKeys.IsMarked(message)
         )
         {
@@ -66,7 +66,9 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
         }
 
         // Until the data has been repartitioned, the sender can be work from before the app had keys.
-        var mayLackKey = sender?.App == found.App && !found.App.Partitions.IsKeyed;
+        var mayLackKey =
+            found.NeedsFirstPartition
+            || (sender?.App == found.App && !found.App.Partitions.IsKeyed);
         var reason =
             message.KeyError is { } error ? WorkKeys.Invalid(found, error)
             : message.PartitionKey is null && !mayLackKey

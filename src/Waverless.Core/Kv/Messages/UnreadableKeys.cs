@@ -20,7 +20,8 @@ internal static class UnreadableKeys
             message is not { IsBound: true, Job: null, Request.IsEmpty: true }
             || message is { KeyError: null, PartitionKey: not null }
             || !catalog.TryFind(target.App, target.Function, out var function)
-            || function.Manifest is not { PartitionBy: { } source, IsWorkflow: false }
+            || function.Manifest
+                is not { PartitionBy: { IsTenant: false } source, IsWorkflow: false }
         )
         {
             return null;

@@ -17,21 +17,34 @@ internal static class WorkKeys
         ReadOnlySpan<byte> payload,
         string? inherited
     ) =>
-        function.Manifest.PartitionBy?.InPayload(payload)
-        ?? (function.NeedsFirstPartition ? null : inherited);
+        (
+            function.App.Manifest.Tenancy is null
+                ? function.Manifest.PartitionBy?.InPayload(payload)
+                : null
+        ) ?? (function.NeedsFirstPartition ? null : inherited);
 
     /// <summary>Returns the key of new work, or the reason why its sender must not start the work.</summary>
     /// <param name="function">Function that does the work.</param>
     /// <param name="given">Key that the sender has set, not encoded. Null if there is none.</param>
     /// <param name="payload">Input of the function.</param>
     /// <param name="inherited">Key of the invocation of the same app that starts the work.</param>
+    /// <param name="sender">Context of the sender, which has the tenant.</param>
     public static FoundKey Find(
         DeployedFunction function,
         string? given,
         ReadOnlySpan<byte> payload,
-        string? inherited
+        string? inherited,
+        in WorkContext sender
     )
     {
+        if (function.App.Manifest.Tenancy is not null)
+        {
+            var tenant = TenantRule.Select(function, sender, given, inherited);
+            return tenant.Key is null
+                ? tenant
+                : function.Manifest.PartitionBy?.Compare(tenant, default, payload) ?? tenant;
+        }
+
         if (function.Manifest.PartitionBy is not { } source)
         {
             return new(
@@ -67,6 +80,11 @@ internal static class WorkKeys
                 : null;
         }
 
+        if (function.Manifest.Tenants == TenantMode.Across)
+        {
+            return null;
+        }
+
         if (record.PartitionKey is not null || !app.Manifest.IsKeyed)
         {
             // A workflow keeps its key, so the message that starts the workflow keeps it too.
@@ -81,6 +99,21 @@ internal static class WorkKeys
         if (WorkflowInput.IsIn(record.Key.Span) && !WorkflowInput.IsStartIn(record.Key.Span))
         {
             return null;
+        }
+
+        if (app.Manifest.Tenancy is not null)
+        {
+            // Work from before UseTenants can have the tenant of CarryScoped, or a key in its input.
+            var baggage = record.Context.Baggage;
+            var tenant =
+                baggage.TenantKey
+                ?? TenantSettings
+                    .Parse(Uri.UnescapeDataString(baggage.Tenant ?? ""), app.Manifest.KeyType)
+                    .Key;
+            if (tenant is not null || !PredatesKeys(app.Partitions, record.CreatedMs))
+            {
+                return tenant;
+            }
         }
 
         return function.Manifest.PartitionBy?.InEvent(record)
@@ -201,12 +234,17 @@ internal static class WorkKeys
 
     /// <summary>Returns the reason for refusing work that lacks the key that its function declares.</summary>
     public static string Missing(DeployedFunction function, string fix) =>
-        $"'{function.Address}' is partitioned by '{function.Manifest.PartitionBy?.Name}', but neither the "
-        + $"payload nor the sender has a partition key. {fix}";
+        function.App.Manifest.Tenancy is not null
+            ? TenantRule.Describe(function)
+            : $"'{function.Address}' is partitioned by '{function.Manifest.PartitionBy?.Name}', but "
+                + $"neither the payload nor the sender has a partition key. {fix}";
 
     /// <summary>Returns the reason for refusing work with the given <see cref="FoundKey.Error"/>.</summary>
     public static string Invalid(DeployedFunction function, string error) =>
-        $"The partition key '{function.Manifest.PartitionBy?.Name}' of '{function.Address}' {error}.";
+        function.App.Manifest.Tenancy is not null
+            ? TenantRule.Describe(function, error)
+            : $"The partition key '{function.Manifest.PartitionBy?.Name}' of "
+                + $"'{function.Address}' {error}.";
 
     private static string? InDataKey(KeyPartitioner declared, ReadOnlySpan<byte> key) =>
         !key.StartsWith("@"u8) && declared.ValueIn(key) is { IsEmpty: false } value

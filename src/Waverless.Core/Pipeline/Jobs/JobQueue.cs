@@ -25,11 +25,22 @@ internal sealed class JobQueue(CommitPipeline commits)
         CancellationToken ct
     )
     {
-        message = Bind(commits.Binder.WithTenant(message, context), out var home, out var scope);
+        var (catalog, app) = (commits.Catalog, message.Target.App);
+        message = Bind(
+            commits.Binder.WithTenant(
+                catalog,
+                app,
+                message.Bind(catalog, app, null, context),
+                context
+            ),
+            out var home,
+            out var scope
+        );
         var id = new JobId(message.Job!.Key, home);
-        var once = message.Options.IdempotencyKey is null
-            ? null
-            : IdempotencyScope.OfMessage(message, home.App, scope);
+        var once =
+            message.Options.IdempotencyKey is null || message.KeyError is not null
+                ? null
+                : IdempotencyScope.OfMessage(message, home.App, scope);
         if (once is not null && await FindFormerAsync(message, ct) is { } earlier)
         {
             return earlier;
@@ -114,7 +125,7 @@ internal sealed class JobQueue(CommitPipeline commits)
     private Message Bind(Message message, out PartitionId home, out RecordScope scope)
     {
         var (catalog, app) = (commits.Catalog, message.Target.App);
-        var bound = message.Bind(catalog, app, inherited: null);
+        var bound = message.IsBound ? message : message.Bind(catalog, app, inherited: null);
         home = bound.PartitionIn(catalog, app);
         scope = RecordScope.In(
             catalog.Apps.GetValueOrDefault(app)?.Partitions,

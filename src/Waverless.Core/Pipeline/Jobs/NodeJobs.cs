@@ -50,7 +50,15 @@ internal sealed class NodeJobs(
             FunctionAddress.TryParse(function, out var target) ? target.App : null,
             ct
         );
-        var id = JobMessage.NewId(commits.Catalog, commits.Jobs, null, function, chosen, payload);
+        var id = JobMessage.NewId(
+            commits.Catalog,
+            commits.Jobs,
+            null,
+            function,
+            chosen,
+            payload,
+            sender: context
+        );
         var message = JobMessage.Create(id, function, payload.ToArray(), chosen);
         var queued = await Queue.EnqueueAsync(message, context, ct);
         return queued.Result.IsCommitted
@@ -66,7 +74,14 @@ internal sealed class NodeJobs(
 
     public string NewId(string function, JobOptions? options = null) =>
         JobMessage
-            .NewId(commits.Catalog, commits.Jobs, null, function, options ?? JobOptions.Default)
+            .NewId(
+                commits.Catalog,
+                commits.Jobs,
+                null,
+                function,
+                options ?? JobOptions.Default,
+                sender: commits.Contexts.TenantContext
+            )
             .ToString();
 
     public async ValueTask<Job?> FindAsync(string id, CancellationToken ct = default)

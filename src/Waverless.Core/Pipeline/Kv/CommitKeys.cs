@@ -68,7 +68,13 @@ internal static class CommitKeys
 
         if (!known)
         {
-            partition = commits.HomeOf(app, commit, origin.Messages, origin.Timers);
+            partition = commits.HomeOf(
+                app,
+                commit,
+                origin.Messages,
+                origin.Timers,
+                origin.InheritedKey
+            );
         }
 
         var limits = commits.Limits;

@@ -170,7 +170,7 @@ internal sealed class CommitPipeline(
         var invalid = CommitKeys.Check(this, app, home, commit, origin, out var partition);
         var mixed = home is null ? BatchKeys.RejectMixed(snapshot, app, commit) : null;
         var removed = KvRejection.IfRemoved(catalog, app, origin.Function, commit);
-        if ((removed ?? mixed ?? invalid) is { } refused)
+        if ((removed ?? mixed ?? invalid ?? origin.CheckFairness(snapshot, app)) is { } refused)
         {
             return new ValueTask<CommitResult>(refused);
         }
@@ -371,7 +371,8 @@ internal sealed class CommitPipeline(
         string app,
         Commit commit,
         IReadOnlyList<Message>? messages,
-        IReadOnlyList<TimerChange>? timers
+        IReadOnlyList<TimerChange>? timers,
+        string? key = null
     )
     {
         var reader = commit.Read();
@@ -385,7 +386,10 @@ internal sealed class CommitPipeline(
 
         return messages is [var first, ..] && timers is not { Count: > 0 }
             ? first.PartitionIn(catalog.Current, app)
-            : Catalog.Apps.GetValueOrDefault(app)?.Partitions.IdOf(0) ?? new PartitionId(app, 0);
+            : Catalog
+                .Apps.GetValueOrDefault(app)
+                ?.Partitions.IdOfValue(timers is { Count: > 0 } ? key : null)
+                ?? new PartitionId(app, 0);
     }
 
     /// <summary>Returns the rejection that a commit of a bound message would get now, or null.</summary>
@@ -437,7 +441,7 @@ internal sealed class CommitPipeline(
             var overloaded =
                 backlog.GetRejection(message.Resolve(app).App, origin.IsRoot)
                 ?? message.CheckHeaders(origin.Context.Baggage)
-                ?? Quotas.Check(app, message, message.Sender?.Value ?? origin.Context)
+                ?? Quotas.Check(app, message, message.ContextWith(snapshot, app, origin.Context))
                 ?? new DelayedLimit(engine, deferred).Check(
                     snapshot,
                     app,

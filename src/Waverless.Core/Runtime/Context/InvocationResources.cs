@@ -161,13 +161,21 @@ internal struct InvocationResources(
             RestoreCarried(scope);
         }
 
-        if (scope is not null || call.IsBatch)
+        if (
+            scope is not null
+            || call.IsBatch
+            || (environment.Contexts.Tenants is not null && call.TenantKey is null)
+        )
         {
             AmbientContext.Enter(call.Inherited, SenderOf(call, scope));
         }
 
         static AmbientSender SenderOf(Invocation call, IServiceProvider? scope) =>
-            new(() => scope) { InvocationId = call.Id, Baggage = () => call.CurrentBaggage };
+            new(() => scope)
+            {
+                InvocationId = call.Id,
+                Baggage = () => call.Own(call.CurrentBaggage),
+            };
     }
 
     /// <inheritdoc cref="CarriedServices.Restore"/>

@@ -1,3 +1,4 @@
+using Waverless.Events;
 using Waverless.Flow;
 
 namespace Waverless.Tenancy;
@@ -19,7 +20,7 @@ public sealed class TenantScope : IDisposable
     /// <summary>Begins a scope without a tenant, in which lists and stores cover all tenants.</summary>
     /// <remarks>Keys have their stored names, such as <c>~tenant/acme/invoice_1</c>.</remarks>
     /// <exception cref="InvalidOperationException">The caller is a function of a tenant.</exception>
-    public static TenantScope BeginAcross() => new(new(null, IsAcross: true));
+    public static TenantScope BeginAcross() => new(new(null, TenantAccess.Across));
 
     /// <summary>Restores the previous tenant.</summary>
     public void Dispose() => _ambient.EndKey();

@@ -73,6 +73,10 @@ internal static class WorkflowMessage
     )
     {
         var app = sender?.Address.App ?? start.Target.App;
+        var context =
+            (sender is null ? AmbientContext.Current : AmbientContext.Of(sender.Id))?.Inherited
+            ?? sender?.Inherited
+            ?? default;
         var target = catalog.Apps.GetValueOrDefault(start.Resolve(app).App);
         if (options?.PartitionKey is { } given)
         {
@@ -90,7 +94,7 @@ internal static class WorkflowMessage
 
         start = start
             .WithDefaultKey(FairnessKeys.Checked(options?.FairnessKey))
-            .Bind(catalog, app, sender?.PartitionKey);
+            .Bind(catalog, app, sender?.PartitionKey, context);
         return
             options?.Id is null && start.PartitionKey is { } key && target?.Partitions is { } layout
             ? start with

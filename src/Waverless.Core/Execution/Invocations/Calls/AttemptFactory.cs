@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.History;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 
 namespace Waverless.Invocations;
 
@@ -40,7 +41,7 @@ internal sealed class AttemptFactory(InvocationIds ids, TimeProvider time)
             Replay = replay,
             ResponseDeadline = deadline,
             Cascade = cascade?.Root ?? default,
-            Context = request.ToContext(),
+            Context = function.ContextFor(request.ToContext(), request.PartitionKey),
             IsFromOutside = request.Hops > 0 || IsServerRootSpan(request),
         };
     }
@@ -68,7 +69,7 @@ internal sealed class AttemptFactory(InvocationIds ids, TimeProvider time)
                 .After(now, time, function.Manifest.Limits.Timeout)
                 .Earlier(caller.Deadline),
             Cascade = caller.Cascade,
-            Context = context,
+            Context = function.ContextFor(context, caller.PartitionKey),
             CallDepth = caller.CallDepth + 1,
             Parent = caller.Invocation,
             RemoteCaller = caller.Invocation is null
@@ -119,7 +120,7 @@ internal sealed class AttemptFactory(InvocationIds ids, TimeProvider time)
                 HttpHead = head,
             },
             Replay = replay,
-            Context = entry.Context,
+            Context = function.ContextFor(entry.Context, partitionKey),
             Trace = TraceRef.From(Activity.Current?.Context ?? default),
         };
     }

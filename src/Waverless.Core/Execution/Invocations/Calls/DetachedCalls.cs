@@ -76,7 +76,11 @@ internal sealed class DetachedCalls(
 
         if (function.App.Declared.IsKeyed)
         {
-            var key = CallKey.Of(function, request.With(request.PartitionKey, read.Payload));
+            var sender = commits.Contexts.TenantContext.Named(request.FairnessKey);
+            var key = CallKey.Of(
+                function,
+                request.With(request.PartitionKey, read.Payload).With(sender)
+            );
             if (key.Rejection is not null)
             {
                 return new DetachedCall(default, key.Rejection);

@@ -73,7 +73,7 @@ internal sealed class NestedCalls(
                 return paused;
             }
 
-            var key = KeyOf(caller, function!, payload);
+            var key = KeyOf(caller, function!, payload, context);
             if (key.NeedsPayload)
             {
                 lease = budget.Open();
@@ -86,7 +86,7 @@ internal sealed class NestedCalls(
                 payload = read.Payload;
                 key = read.Rejection is { } unread
                     ? new(null, unread.WithFunction(callee))
-                    : KeyOf(caller, function, payload);
+                    : KeyOf(caller, function, payload, context);
             }
 
             if (key.Rejection is { } rejection)
@@ -134,7 +134,12 @@ internal sealed class NestedCalls(
         }
     }
 
-    private static CallKey KeyOf(in Caller caller, DeployedFunction function, in Payload payload) =>
+    private static CallKey KeyOf(
+        in Caller caller,
+        DeployedFunction function,
+        in Payload payload,
+        in WorkContext context
+    ) =>
         function.App.Declared.IsKeyed
             ? CallKey.Of(
                 function,
@@ -142,6 +147,7 @@ internal sealed class NestedCalls(
                 {
                     PartitionKey = caller.PartitionKey,
                     Hops = caller.Hops,
+                    Context = function.App.Manifest.Tenancy is null ? default : context,
                 },
                 caller.Address.App == function.Address.App ? caller.Invocation?.PartitionKey : null
             )

@@ -79,6 +79,13 @@ internal sealed class ReplayCalls(
     /// <summary>Returns the key in the input, which the user can edit, or else the recorded key.</summary>
     private static string? KeyOf(DeployedFunction function, HistoryEntry entry, in Payload input)
     {
+        if (function.App.Manifest.Tenancy is not null)
+        {
+            return function.NeedsFirstPartition
+                ? null
+                : entry.PartitionKey ?? entry.Context.Baggage.TenantKey;
+        }
+
         var source = function.Manifest.PartitionBy;
         if (entry.Trigger.IsKeyTrigger())
         {

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Concurrency;
+using Waverless.Flow;
 using Waverless.History;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -197,7 +198,8 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
                 function,
                 options,
                 payload,
-                run.Call.PartitionKey
+                run.Call.PartitionKey,
+                run.TenantContext
             )
             .ToString();
 
@@ -352,6 +354,11 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
         var isCommitted =
             outcome is { Result.IsCompleted: true, IsDuplicate: false, IsRolledBack: false }
             && !run.Call.IsDryRun;
+        if (run.Commits.Contexts.Tenants is not null)
+        {
+            AmbientContext.Enter(run.Call.Inherited);
+        }
+
         await middleware.ReportAsync(new(outcome.Result.Status, isCommitted));
         return
             middleware.Replacement is { } response

@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 using Waverless.Runtime;
 using Waverless.Runtime.Middleware;
 using Waverless.Transactions;
@@ -50,6 +51,21 @@ internal sealed class InvocationHosts(
     public ValueTask<InvocationResult> InvokeAsync(InvocationHost host)
     {
         var run = host.Run;
+
+        // Stored work can lack a tenant. A workflow takes its tenant from its status.
+        if (
+            run.Call is { PartitionKey: null, Function.IsWorkflow: false }
+            && run.Function.NeedsTenant()
+        )
+        {
+            return new(
+                InvocationResult.Fail(
+                    InvocationStatus.PermissionDenied,
+                    TenantRule.Describe(run.Function)
+                )
+            );
+        }
+
         return middleware is null
             ? run.Function.App.Loaded.InvokeAsync(run.Call, host, run.Attempt.Cancellation)
             : middleware.InvokeAsync(run.Function, run.Call, host, run.Attempt.Cancellation);

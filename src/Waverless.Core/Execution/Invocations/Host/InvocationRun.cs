@@ -131,6 +131,15 @@ internal sealed class InvocationRun : IDisposable
             ? ambient
             : null;
 
+    /// <summary>Tenant of a <c>TenantScope</c> in a function without a tenant, or null.</summary>
+    public string? SelectedTenant =>
+        Commits.Contexts.Tenants is { } tenants && Call.TenantKey is null
+            ? TenantSettings.Respell(Ambient?.Tenant.Key, tenants.IdType)
+            : null;
+
+    /// <inheritdoc cref="ContextRule.TenantContext"/>
+    public WorkContext TenantContext => Context.WithTenant(SelectedTenant);
+
     public bool IsAtomic { get; }
 
     /// <inheritdoc cref="FunctionCall.RunsEarly"/>
@@ -260,13 +269,12 @@ internal sealed class InvocationRun : IDisposable
     /// <summary>Returns the context of work that the function's code starts now.</summary>
     public WorkContext Outgoing()
     {
-        var (rule, ambient) = (Commits.Contexts, Ambient);
+        var (rule, ambient, baggage) = (Commits.Contexts, Ambient, Call.Own(Call.CurrentBaggage));
         var context = Context.Named(ambient?.NamedKey) with
         {
-            Baggage = rule.ReadsScopes
-                ? rule.Read(Call.CurrentBaggage, ambient?.Sender?.Scope())
-                : Call.CurrentBaggage,
+            Baggage = rule.ReadsScopes ? rule.Read(baggage, ambient?.Sender?.Scope()) : baggage,
         };
+        context = context.WithTenant(SelectedTenant);
         return context.PrefersTags && PartitionKeyText.IsTruncated(Call.PartitionKey)
             ? context.WithLongKey(CallKey.FindLongText(Call))
             : context;

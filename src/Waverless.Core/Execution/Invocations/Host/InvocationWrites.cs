@@ -41,7 +41,8 @@ internal readonly struct InvocationWrites(InvocationRun run)
             batch,
             buffered,
             run.Call.PartitionKey,
-            run.Commits.Limits
+            run.Commits.Limits,
+            run.TenantContext
         );
         ThrowIfTimersLackKey(batch);
         if (run.IsAtomic)

@@ -113,7 +113,8 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node) : IW
             batch,
             before: 0,
             run.Call.PartitionKey,
-            run.Commits.Limits
+            run.Commits.Limits,
+            run.TenantContext
         );
         run.EnsureTransaction().Writes.Check(batch.Commit, run.Commits);
     }

@@ -14,9 +14,9 @@ internal sealed class IdempotentJobs(InvocationRun run)
 
     public async ValueTask<string> EnqueueAsync(Message job, CancellationToken ct)
     {
-        job = job.Bind(run.Catalog, run.Call.Address.App, run.Call.PartitionKey);
         var context = run.Outgoing();
-        job = run.Commits.Binder.WithTenant(job, context);
+        job = job.Bind(run.Catalog, run.Call.Address.App, run.Call.PartitionKey, context);
+        job = run.Commits.Binder.WithTenant(run.Catalog, run.Call.Address.App, job, context);
         var batch = new KvBatch();
         batch.Add(job with { IsFromWorkflow = run.IsStep });
         OutgoingMessages.Validate(
@@ -25,7 +25,8 @@ internal sealed class IdempotentJobs(InvocationRun run)
             batch,
             0,
             run.Call.PartitionKey,
-            run.Commits.Limits
+            run.Commits.Limits,
+            run.TenantContext
         );
         try
         {

@@ -56,7 +56,8 @@ internal sealed class JoinedJobs(NodeJobs jobs, CommitPipeline commits, NodeRead
             null,
             function,
             options ?? JobOptions.Default,
-            payload
+            payload,
+            sender: Commits.Contexts.TenantContext
         );
         await SendAsync(
             null,

@@ -92,7 +92,12 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
     ) =>
         messages
             .Where(one => one.Options.OrderingKey is not null)
-            .Select(one => one.Bind(commits.Catalog, app, null) with { Target = one.Resolve(app) })
+            .Select(one =>
+                one.Bind(commits.Catalog, app, null, commits.Contexts.TenantContext) with
+                {
+                    Target = one.Resolve(app),
+                }
+            )
             .Any(one => commits.Outbox!.IsSending(OutboxEntry.OrderOf(one)!))
             ? commits.Outbox!.FlushAsync(retries: false, ct)
             : Task.CompletedTask;
@@ -244,7 +249,7 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
         await commits.OpenAsync(ready, app, ct);
         var entries = messages.ConvertAll(message => new OutboxEntry(
             app,
-            message.Bind(commits.Catalog, app, inherited: null) with
+            message.Bind(commits.Catalog, app, inherited: null, context) with
             {
                 Sender = new(context),
             }

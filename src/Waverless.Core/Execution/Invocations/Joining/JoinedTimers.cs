@@ -1,6 +1,9 @@
+using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Flow;
 using Waverless.Kv;
 using Waverless.Runtime;
+using Waverless.Tenancy;
 using Waverless.Timers;
 
 namespace Waverless.Invocations;
@@ -15,11 +18,13 @@ internal sealed class JoinedTimers(Func<string> app, CommitPipeline commits, Nod
     public string App => app();
 
     private AppTimers Timers =>
-        Reader is { Call: { PartitionKey: { } key, App.Manifest.IsKeyed: true } } run
+        Commits.Contexts.Tenants is { } tenants && !tenants.Excluded.Contains(App)
+            ? OfTenant(tenants.IdType)
+        : Reader is { Call: { PartitionKey: { } key, App.Manifest.IsKeyed: true } } run
         && run.Address.App == App
         && (_key is null || PartitionKeyText.Encode(_key) == key)
             ? new(App, Commits, Ready, key) { NormalKey = key }
-            : InScope(new AppTimers(App, Commits, Ready, _key));
+        : InScope(new AppTimers(App, Commits, Ready, _key));
 
     public ITimers OutsideTransaction() => (ITimers)With(null);
 
@@ -114,6 +119,13 @@ internal sealed class JoinedTimers(Func<string> app, CommitPipeline commits, Nod
         }
 
         return isFound;
+    }
+
+    private AppTimers OfTenant(Type? idType)
+    {
+        var given = _key is null ? null : TenantSettings.Respell(TenantIds.Encode(_key), idType);
+        var key = AmbientTenant.As(idType).Demand(nameof(ITimers), given);
+        return InScope(new AppTimers(App, Commits, Ready, FairnessKeys.Of(key)));
     }
 
     private bool IsOf(FunctionContext run, int partition)

@@ -41,7 +41,7 @@ internal static class IdempotentBatch
 
         var conditions = commit.ConditionCount;
         origin = commits.Binder.Bind(commits.Catalog, app, commit, origin, spread: key);
-        var home = commits.HomeOf(app, commit, origin.Messages, batch.Timers);
+        var home = commits.HomeOf(app, commit, origin.Messages, batch.Timers, origin.InheritedKey);
         var own = FingerprintOf(batch, isShort: false);
         var fingerprint = new PayloadFingerprint(
             own,
@@ -129,7 +129,9 @@ internal static class IdempotentBatch
         var scope = RecordScope.In(
             layout,
             key,
-            commits.Contexts.TenantOfKey(origin.Context.Baggage)
+            commits.Contexts.TenantOfKey(
+                (first?.ContextWith(commits.Catalog, app, origin.Context) ?? origin.Context).Baggage
+            )
         );
         return (
             scope,

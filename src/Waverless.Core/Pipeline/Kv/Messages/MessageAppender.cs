@@ -89,7 +89,7 @@ internal readonly ref struct MessageAppender(
                     ? options.PartitionKey
                     : null
             );
-        var inherited = message.Sender?.Value ?? origin.Context;
+        var inherited = message.ContextWith(catalog, app, origin.Context);
         var priority = (byte?)options.NamedPriority ?? inherited.Priority;
         var sender = message.HasFinalKey ? inherited with { FairnessKey = null } : inherited;
         var passesPriority =
@@ -102,7 +102,6 @@ internal readonly ref struct MessageAppender(
             .Named(options.FairnessKey)
             .OrImplied(message.PartitionKey ?? options.PartitionKey) with
         {
-            Baggage = message.BaggageWith(sender.Baggage),
             Priority = passesPriority ? priority : EventPosition.NormalPriority,
         };
         var job = message.Job?.OwnedBy(context.Baggage);

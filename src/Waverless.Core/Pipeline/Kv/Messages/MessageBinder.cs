@@ -12,10 +12,14 @@ internal sealed class MessageBinder(Behaviors behaviors, ContextRule contexts)
     private long _spread;
 
     /// <summary>Returns a message with the tenant of its idempotency key.</summary>
-    public Message WithTenant(Message message, in WorkContext writer) =>
+    public Message WithTenant(
+        CatalogSnapshot catalog,
+        string app,
+        Message message,
+        in WorkContext writer
+    ) =>
         message is { Options.IdempotencyKey: not null, KeyTenant: null }
-        && contexts.TenantOfKey(message.BaggageWith((message.Sender?.Value ?? writer).Baggage))
-            is { } tenant
+        && contexts.TenantOfKey(message.ContextWith(catalog, app, writer).Baggage) is { } tenant
             ? message with
             {
                 KeyTenant = tenant,
@@ -44,14 +48,21 @@ internal sealed class MessageBinder(Behaviors behaviors, ContextRule contexts)
             && (own.Manifest.IsKeyed || own.Declared.Count > 1 || own.Partitions.HasChanged)
         )
         {
-            key = WorkKeys.InCommit(own.Declared, commit);
+            key =
+                (own.Manifest.Tenancy is null ? null : origin.Context.Baggage.TenantKey)
+                ?? WorkKeys.InCommit(own.Declared, commit);
         }
 
         var messages = origin.Messages ?? [];
         Message[]? changed = null;
         for (var index = 0; index < messages.Count; index++)
         {
-            var bound = WithTenant(messages[index].Bind(catalog, app, key), origin.Context);
+            var bound = WithTenant(
+                catalog,
+                app,
+                messages[index].Bind(catalog, app, key, origin.Context),
+                origin.Context
+            );
             if (origin.IsHostBatch && UnreadableKeys.Mark(catalog, app, bound) is { } marked)
             {
                 if (behaviors.DeadLetterUnreadableKeys)

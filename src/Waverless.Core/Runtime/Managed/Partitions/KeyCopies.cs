@@ -134,11 +134,14 @@ internal static class KeyCopies
     /// <summary>Returns the declared key if its exclusive place has supplied it, or else null.</summary>
     private static PartitionKeySource? SourceOf(FunctionContext context) =>
         context.Call
-            is {
-                PartitionKey: { } key,
-                Function.PartitionBy: { Places: [{ IsExclusive: true } place, ..] } source
-            }
-        && (WebPayload.IsRequest(context) || Read(context, place).Key == key)
+            is { PartitionKey: { } key, Function.PartitionBy: { Places: [var place, ..] } source }
+        && (
+            source.IsTenant
+            || (
+                place.IsExclusive
+                && (WebPayload.IsRequest(context) || Read(context, place).Key == key)
+            )
+        )
             ? source
             : null;
 

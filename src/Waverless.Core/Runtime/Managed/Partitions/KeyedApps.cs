@@ -67,7 +67,7 @@ internal static class KeyedApps
         app = app with
         {
             IsKeyed = true,
-            KeyType = InferKeyType(app, functions, rules),
+            KeyType = app.KeyType ?? InferKeyType(app, functions, rules),
             Partitions = PartitionsDefault,
             Rules =
             [
@@ -78,7 +78,15 @@ internal static class KeyedApps
             [
                 .. app.Functions.Zip(
                     functions,
-                    (one, declared) => Check(one, declared, rules, errors)
+                    (one, declared) =>
+                        app.Tenancy is null ? Check(one, declared, rules, errors)
+                        : one.Tenants == TenantMode.Across
+                        && declared.Partition is { IsOfClass: true }
+                            ? one with
+                            {
+                                PartitionBy = null,
+                            }
+                        : one
                 ),
             ],
         };

@@ -12,10 +12,13 @@ internal sealed record PartitionDeclaration(PartitionByAttribute Key, bool IsOfC
 {
     private const string Kept = "A group and the arguments of its attributes are kept for binding.";
 
+    /// <summary>Whether the key is the tenant. Set before the function is bound.</summary>
+    public bool IsTenant { get; set; }
+
     /// <summary>Marks the parameters that receive the key, which a request can therefore omit.</summary>
     public EndpointDeclaration MarkCopies(EndpointDeclaration endpoint)
     {
-        if ((Key.Claim ?? Key.Header ?? Key.Query) is null)
+        if (!IsTenant && (Key.Claim ?? Key.Header ?? Key.Query) is null)
         {
             return endpoint;
         }
@@ -26,8 +29,10 @@ internal sealed record PartitionDeclaration(PartitionByAttribute Key, bool IsOfC
             one.Part is not null
             && (names.Equals(one.Name, Key.Name) || aliases.Contains(one.Name))
             && PartitionKeyPlace.Supports(Nullable.GetUnderlyingType(one.Type) ?? one.Type)
-            && !(one.Part == RequestPart.Header && names.Equals(one.Name, Key.Header))
-            && !(one.Part == RequestPart.Query && names.Equals(one.Name, Key.Query));
+            && (IsTenant || !IsSource(one));
+        bool IsSource(EndpointParameter one) =>
+            (one.Part == RequestPart.Header && names.Equals(one.Name, Key.Header))
+            || (one.Part == RequestPart.Query && names.Equals(one.Name, Key.Query));
         return endpoint with
         {
             Parameters =

@@ -15,6 +15,8 @@ internal sealed class PartitionKeyBinding(FunctionDeclaration function, HostJson
 
     private Type? Body => TypeOf(null, "");
 
+    private bool IsTenant => function.Partition!.IsTenant;
+
     /// <summary>Sets the places of the key and of its copies.</summary>
     /// <exception cref="SignatureException">A trigger of the function cannot supply the key.</exception>
     public void Bind(PartitionKeySource source, Type? appKeyType)
@@ -48,14 +50,14 @@ internal sealed class PartitionKeyBinding(FunctionDeclaration function, HostJson
                 AppKeyType = appKeyType,
             }
         );
-        source.AppKeyType = appKeyType;
+        (source.AppKeyType, source.IsTenant) = (appKeyType, IsTenant);
         source.Places = Validate(places) is { } reason
             ? throw new SignatureException($"Its partition key '{_key.Name}' {reason}.")
             : [.. places];
-        if (exclusive is not null)
+        if (exclusive is not null || (IsTenant && places.Count > 0))
         {
             source.Copies = [.. FindCopies(places)];
-            source.ReplacesMember = () => !host.IsStrict;
+            source.ReplacesMember = () => !host.IsStrict && !IsTenant;
             source.BindsPayload = Body is null ? () => !host.IsStrict : source.BindsPayload;
         }
     }
@@ -76,11 +78,12 @@ internal sealed class PartitionKeyBinding(FunctionDeclaration function, HostJson
                 },
                 Name = one.Name,
                 IsExclusive = false,
+                Path = [],
             };
 
         // Text is compared as a value of the key's type.
         return parameters
-            .Concat(places.Skip(1).Where(one => !one.IsComputed))
+            .Concat(places.Skip(IsTenant ? 0 : 1).Where(one => !one.IsComputed))
             .DistinctBy(one => (one.Part, one.Name))
             .Select(one => one.Type == typeof(string) ? one with { Type = key.Type } : one);
     }
@@ -99,6 +102,11 @@ internal sealed class PartitionKeyBinding(FunctionDeclaration function, HostJson
         {
             return $"is {computed}, which a request cannot set; expected a property with a setter or a "
                 + "constructor parameter";
+        }
+
+        if (IsTenant)
+        {
+            return null;
         }
 
         var mayInherit =

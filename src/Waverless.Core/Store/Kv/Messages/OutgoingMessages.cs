@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Invocations;
 
 namespace Waverless.Kv.Messages;
@@ -13,6 +14,7 @@ internal static class OutgoingMessages
     /// <param name="before">Number of messages that are already part of the same commit.</param>
     /// <param name="key">Partition key of the sender. Null if it has none.</param>
     /// <param name="limits">Limits of the store.</param>
+    /// <param name="context">Context of the sender, which has the tenant.</param>
     /// <exception cref="InvocationRefusedException">
     /// A message cannot be delivered, there are too many messages, or the batch has an idempotency
     /// key, which only host code can use.
@@ -23,7 +25,8 @@ internal static class OutgoingMessages
         KvBatch batch,
         int before,
         string? key,
-        KvLimits limits
+        KvLimits limits,
+        in WorkContext context = default
     )
     {
         if (batch.IdempotencyKey is not null)
@@ -52,7 +55,7 @@ internal static class OutgoingMessages
 
         foreach (var message in batch.Messages)
         {
-            var bound = message.Bind(catalog, sender.Address.App, key);
+            var bound = message.Bind(catalog, sender.Address.App, key, context);
             if (MessageRejection.Of(catalog, sender.Address.App, sender, bound) is { } refused)
             {
                 throw new InvocationRefusedException(refused.Status, refused.Reason);

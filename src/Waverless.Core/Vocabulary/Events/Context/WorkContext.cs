@@ -54,6 +54,9 @@ internal readonly record struct WorkContext
     /// <summary>Whether an event has started the work, which exempts it from quotas. Not stored.</summary>
     public bool FollowsEvent { get; init; }
 
+    /// <summary>The rights of a sender without a tenant. Not stored.</summary>
+    public TenantAccess Access { get; init; }
+
     /// <summary>Whether records have tagged fields, even if an earlier version could store them.</summary>
     public bool PrefersTags { get; init; }
 
@@ -61,10 +64,16 @@ internal readonly record struct WorkContext
     public bool HasFlow => FairnessKey is not null || Priority != EventPosition.NormalPriority;
 
     /// <summary>Whether there is nothing to pass on besides the trace.</summary>
-    public bool IsEmpty => !HasFlow && !FollowsEvent && Baggage.IsEmpty;
+    public bool IsEmpty => !HasFlow && !FollowsEvent && Baggage.IsEmpty && Access == default;
 
     /// <summary>The context of a timer or workflow, which outlives the trace of its creator.</summary>
-    public WorkContext Lasting => this with { Trace = default, FollowsEvent = false };
+    public WorkContext Lasting =>
+        this with
+        {
+            Trace = default,
+            FollowsEvent = false,
+            Access = default,
+        };
 
     public string? TraceState => (_keyOrRare as Rare)?.TraceState;
 
@@ -91,6 +100,15 @@ internal readonly record struct WorkContext
             }
             : this;
 
+    /// <summary>Sets the tenant, and makes it the fairness key unless one is named. Ignores null.</summary>
+    public WorkContext WithTenant(string? tenant) =>
+        tenant is null
+            ? this
+            : (HasNamedKey ? this : this with { FairnessKey = null }).OrImplied(tenant) with
+            {
+                Baggage = Baggage.With(BaggageTag.Tenant, tenant),
+            };
+
     /// <summary>Adds the text of a partition key if its normal form is truncated. Ignores null.</summary>
     public WorkContext WithLongKey(string? text) =>
         text is { Length: <= Baggage.LongKeyCharsMax }
@@ -113,4 +131,17 @@ internal readonly record struct WorkContext
         : new Rare(key, state, baggage);
 
     private sealed record Rare(string? Key, string? TraceState, Baggage Baggage);
+}
+
+/// <summary>The rights of code without a tenant in a host with <c>UseTenants</c>.</summary>
+internal enum TenantAccess : byte
+{
+    /// <summary>An explicit partition key selects a tenant.</summary>
+    Selects,
+
+    /// <summary>The code runs for a request or a user, and cannot select a tenant by a key.</summary>
+    Denied,
+
+    /// <summary>The code has declared that it works on all tenants.</summary>
+    Across,
 }
