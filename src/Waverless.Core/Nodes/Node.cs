@@ -9,10 +9,12 @@ using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 using Waverless.Locks;
 using Waverless.Repartitioning;
 using Waverless.Runtime;
 using Waverless.Scheduling.Warming;
+using Waverless.Tenancy;
 using Waverless.Timers;
 using Waverless.Workflows;
 
@@ -113,6 +115,8 @@ internal sealed class Node : IAsyncDisposable
     public ReplayCalls Replays => Execution.Replays;
 
     public LockLeases Locks => _writes.Locks;
+
+    public NodeTenants Tenants => _writes.Tenants;
 
     public NodeExecution Execution { get; }
 
@@ -423,6 +427,7 @@ internal sealed class Node : IAsyncDisposable
             Limits = node.Limits,
             DataCheck = layouts,
             Tenants = node.Parts.Contexts.Tenants,
+            HasCustomEngine = node.LocalEngine.As<IRepartitionable>() is null,
         };
 
     private static Repartitioner CreateLayouts(

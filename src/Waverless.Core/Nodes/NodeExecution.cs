@@ -4,6 +4,7 @@ using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
+using Waverless.Tenancy;
 using Waverless.Transactions;
 
 namespace Waverless.Nodes;
@@ -94,6 +95,7 @@ internal sealed class NodeExecution
             new SplitStage(events.Parts, node.Connection?.Placer),
             status,
             new ConsumedStage(),
+            new EachTenantStage(events.Parts, writes.Tenants, owners, parts.Settings.Kv),
             new RenameStage(events.Queues),
             new ForwardStage(events.Parts),
             new FlushStage(),

@@ -4,6 +4,7 @@ using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Locks;
 using Waverless.Repartitioning;
+using Waverless.Tenancy;
 using Waverless.Timers;
 using Waverless.Workflows;
 
@@ -15,7 +16,14 @@ internal sealed class NodeWrites
     public NodeWrites(NodeFoundation node, NodeEvents events)
     {
         var (parts, settings) = (node.Parts, node.Parts.Settings);
-        var system = new SystemCommits(parts.Engine, node.Catalog, parts.Time, settings.Quota);
+        var isBuiltIn = node.LocalEngine.As<IRepartitionable>() is not null;
+        var system = new SystemCommits(parts.Engine, node.Catalog, parts.Time, settings.Quota)
+        {
+            Tenants =
+                isBuiltIn && parts.Contexts.Tenants is { } tenants
+                    ? new(tenants, parts.Contexts.Services, settings.Quota)
+                    : null,
+        };
         Collector = new BlobCollector(
             parts.Engine,
             system,
@@ -84,7 +92,7 @@ internal sealed class NodeWrites
             parts.DelayClock,
             node.Stopping
         );
-        var isBuiltIn = node.LocalEngine.As<IRepartitionable>() is not null;
+        Tenants = new NodeTenants(Commits, system.Tenants, node.Readiness, parts.Time);
         Eraser = new KeyEraser(
             Commits,
             Collector,
@@ -116,6 +124,8 @@ internal sealed class NodeWrites
     public BlobStore Blobs { get; }
 
     public LockLeases Locks { get; }
+
+    public NodeTenants Tenants { get; }
 
     public KeyEraser Eraser { get; }
 

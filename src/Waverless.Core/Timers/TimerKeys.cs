@@ -11,7 +11,8 @@ namespace Waverless.Timers;
 /// </para>
 /// <para>
 /// Both keys end with <c>d/</c> (declared in a manifest) or <c>c/</c> (set by code), followed by the
-/// timer's name. A timer with a partition key has <c>k/KEY/</c> in their place.
+/// timer's name. A timer with a partition key has <c>k/KEY/</c> in their place. A declared timer that
+/// is due for a tenant has a further record with <c>e/TENANT/</c>.
 /// </para>
 /// </remarks>
 internal static class TimerKeys
@@ -41,7 +42,7 @@ internal static class TimerKeys
 
     /// <summary>Returns the partition key in the key of a timer. Null if there is none.</summary>
     public static string? ScopeOf(ReadOnlySpan<byte> timer) =>
-        timer.StartsWith("timer/k/"u8) ? Encoding.UTF8.GetString(timer).Split('/', 4)[2] : null;
+        HasScope(timer) ? Encoding.UTF8.GetString(timer).Split('/', 4)[2] : null;
 
     /// <summary>Returns the key of a timer.</summary>
     public static byte[] TimerOf(string name, bool isDeclared) =>
@@ -84,9 +85,15 @@ internal static class TimerKeys
     /// <summary>Returns whether the timer with this key was declared by a manifest.</summary>
     public static bool IsDeclared(ReadOnlySpan<byte> timer) => timer.StartsWith("timer/d/"u8);
 
+    /// <summary>Returns the key of the record with the <see cref="DueOccurrences"/> of a tenant.</summary>
+    public static byte[] TimerOfTenant(string function, string tenant) =>
+        Encoding.UTF8.GetBytes($"timer/e/{tenant}/{function}");
+
+    public static bool IsOfTenant(ReadOnlySpan<byte> timer) => timer.StartsWith("timer/e/"u8);
+
     /// <summary>Returns the name of the timer with this key.</summary>
     public static string NameOf(ReadOnlySpan<byte> timer) =>
-        Encoding.UTF8.GetString(timer).Split('/', timer.StartsWith("timer/k/"u8) ? 4 : 3)[^1];
+        Encoding.UTF8.GetString(timer).Split('/', HasScope(timer) ? 4 : 3)[^1];
 
     /// <summary>Throws if a name is not valid for a timer.</summary>
     /// <exception cref="ArgumentException">The name is empty or too long.</exception>
@@ -103,4 +110,7 @@ internal static class TimerKeys
             );
         }
     }
+
+    private static bool HasScope(ReadOnlySpan<byte> timer) =>
+        timer.StartsWith("timer/k/"u8) || IsOfTenant(timer);
 }

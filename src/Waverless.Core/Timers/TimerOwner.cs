@@ -33,7 +33,11 @@ internal sealed class TimerOwner(EventParts parts, bool isEnabled) : IEventOwner
     public async ValueTask<Commit?> FindEndAsync(FunctionLane lane, PendingEvent pending)
     {
         var (name, home, id) = (NameOf(pending)!, lane.Partition.Id, pending.Id);
-        if (await HasEndedAsync(home, pending.Position.Revision))
+        var isUndeclared =
+            TimerKeys.IsOfTenant(Encoding.UTF8.GetBytes(name))
+            && parts.Catalog.Current.TryFind(home.App, lane.Function, out var function)
+            && function.TenantTimer is null;
+        if (isUndeclared || await HasEndedAsync(home, pending.Position.Revision))
         {
             return new();
         }

@@ -14,7 +14,7 @@ namespace Waverless.Timers;
 /// <item>Version (1 byte).</item>
 /// <item>Kind (1 byte): 0 = interval, 1 = cron, 2 = once.</item>
 /// <item>Misfire policy (1 byte).</item>
-/// <item>Flags (1 byte): 1 = may overlap.</item>
+/// <item>Flags (1 byte): 1 = may overlap, 2 = <see cref="Due"/> replaces the payload.</item>
 /// <item>Next occurrence in Unix milliseconds (8 bytes).</item>
 /// <item>Interval, or time of a one-time timer, in milliseconds (8 bytes).</item>
 /// <item>Function, cron expression, zone and payload, each with a LEB128 length prefix.</item>
@@ -39,6 +39,9 @@ internal sealed record TimerRecord
     public required FunctionTimer When { get; init; }
 
     public ReadOnlyMemory<byte> Payload { get; init; }
+
+    /// <summary>The only occurrences for which the timer fires. Null to follow the schedule.</summary>
+    public DueOccurrences? Due { get; init; }
 
     /// <summary>Partition key of the code that set the timer. Null if it had none.</summary>
     public string? PartitionKey { get; init; }
@@ -87,6 +90,7 @@ internal sealed record TimerRecord
     {
         var function = Encoding.UTF8.GetBytes(Function);
         var zone = Encoding.UTF8.GetBytes(When.Zone);
+        var payload = Due is { } due ? due.Encode() : Payload;
         var isTagged = Context.PrefersTags
             ? !Context.IsEmpty
             : Context.Baggage is { NeedsTags: true } or { Scoped: not null };
@@ -100,7 +104,7 @@ internal sealed record TimerRecord
                 + PrefixedLength(function.Length)
                 + AnnotatedText.Bytes(cron, PartitionKey)
                 + PrefixedLength(zone.Length)
-                + PrefixedLength(Payload.Length)
+                + PrefixedLength(payload.Length)
                 + (fields is null ? 0 : PrefixedLength(fields.Length))
                 + (FiredAhead is null ? 0 : FiredAheadBytes)
         ];
@@ -110,7 +114,7 @@ internal sealed record TimerRecord
             : VersionWithFiredAhead;
         encoded[1] = (byte)KindOf(When);
         encoded[2] = (byte)When.Misfire;
-        encoded[3] = When.MayOverlap ? (byte)1 : (byte)0;
+        encoded[3] = (byte)((When.MayOverlap ? 1 : 0) | (Due is null ? 0 : 2));
         BinaryPrimitives.WriteInt64LittleEndian(encoded.AsSpan(NextOffset), NextMs);
         BinaryPrimitives.WriteInt64LittleEndian(
             encoded.AsSpan(NextOffset + sizeof(long)),
@@ -120,7 +124,7 @@ internal sealed record TimerRecord
         Append(ref rest, function);
         rest = rest[AnnotatedText.Write(rest, cron, PartitionKey)..];
         Append(ref rest, zone);
-        Append(ref rest, Payload.Span);
+        Append(ref rest, payload.Span);
         if (fields is not null)
         {
             Append(ref rest, fields);
@@ -176,16 +180,19 @@ internal sealed record TimerRecord
             Cron = encoded[1] == (byte)Kind.Cron ? cron : null,
             Zone = CronSyntax.IanaName(Encoding.UTF8.GetString(zone)),
             Misfire = (MisfirePolicy)encoded[2],
-            MayOverlap = encoded[3] == 1,
+            MayOverlap = encoded[3] is 1 or 3,
         };
-        return TrySetTime(ref timer, encoded[1], ms)
+        var hasDue = encoded[3] is 2 or 3;
+        var due = hasDue ? DueOccurrences.Decode(payload) : null;
+        return TrySetTime(ref timer, encoded[1], ms) && (!hasDue || due is not null)
             ? new TimerRecord
             {
                 Function = Encoding.UTF8.GetString(function),
                 When = timer,
                 PartitionKey = partitionKey,
                 Context = context,
-                Payload = payload.IsEmpty ? default : payload.ToArray(),
+                Due = due,
+                Payload = payload.IsEmpty || hasDue ? default : payload.ToArray(),
                 NextMs = BinaryPrimitives.ReadInt64LittleEndian(encoded[NextOffset..]),
                 FiredAhead = rest.IsEmpty
                     ? null

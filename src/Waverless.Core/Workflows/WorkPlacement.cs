@@ -78,6 +78,11 @@ internal static class WorkPlacement
         }
 
         var (name, own) = (TimerKeys.NameOf(key), timer.PartitionKey);
+        if (timer.Due is not null)
+        {
+            return (to.PartitionOfValue(own!), key.ToArray(), value.ToArray());
+        }
+
         if (!to.IsKeyed)
         {
             // The timers of two keys can get the same name here. The caller must keep both.

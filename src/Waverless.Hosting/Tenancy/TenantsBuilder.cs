@@ -68,4 +68,38 @@ public sealed class TenantsBuilder
         Settings.Excluded.Add(app);
         return this;
     }
+
+    /// <summary>Supplies the list of tenants, which by default has the tenants with stored keys.</summary>
+    /// <param name="list">Returns all ids. Runs across tenants, with the services of a new scope.</param>
+    public TenantsBuilder ListWith(
+        Func<IServiceProvider, CancellationToken, Task<IEnumerable<string>>> list
+    )
+    {
+        ArgumentNullException.ThrowIfNull(list);
+        Settings.List = list;
+        return this;
+    }
+
+    /// <summary>Limits the data of each tenant in each app, unless the app declares a quota.</summary>
+    /// <param name="bytes">Maximum size of the keys, values and blobs. Null if unlimited.</param>
+    /// <param name="keys">Maximum number of keys. Null if unlimited.</param>
+    public TenantsBuilder Quota(long? bytes = null, long? keys = null)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(bytes ?? 0, nameof(bytes));
+        ArgumentOutOfRangeException.ThrowIfNegative(keys ?? 0, nameof(keys));
+        Settings.Quota = new() { Bytes = bytes, Keys = keys };
+        return this;
+    }
+
+    /// <summary>Gives tenants individual quotas, which replace the declared quota in each app.</summary>
+    /// <param name="find">
+    /// Returns the quota for the id of a tenant, or null for the declared quota. Runs for each write, with
+    /// the host's root services, and must not block. An exception rejects the write as unavailable.
+    /// </param>
+    public TenantsBuilder QuotaWith(Func<IServiceProvider, string, AppQuota?> find)
+    {
+        ArgumentNullException.ThrowIfNull(find);
+        Settings.FindQuota = find;
+        return this;
+    }
 }

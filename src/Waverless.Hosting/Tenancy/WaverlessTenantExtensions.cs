@@ -1,5 +1,6 @@
 using Waverless.Hosting;
 using Waverless.Hosting.Tenancy;
+using Waverless.Nodes;
 using Waverless.Tenancy;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -22,6 +23,9 @@ public static class WaverlessTenantExtensions
         {
             builder.Services.AddSingleton(sources.Tenants = new());
             builder.Services.AddSingleton<ICurrentTenant, CurrentTenant>();
+            builder.Services.AddSingleton<ITenants>(services =>
+                services.GetRequiredService<Node>().Tenants
+            );
         }
 
         configure(new(builder, sources.Tenants));

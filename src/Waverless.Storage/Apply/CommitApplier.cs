@@ -99,7 +99,7 @@ internal sealed class CommitApplier
             return decision;
         }
 
-        if (_usage.Decide(state, commit, _check.Quota, _batch.Count == 0) is { } refusal)
+        if (_usage.Decide(state, commit, _check, _batch.Count == 0) is { } refusal)
         {
             return refusal;
         }

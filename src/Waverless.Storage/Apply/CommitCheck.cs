@@ -28,6 +28,9 @@ internal sealed class CommitCheck(
     /// </summary>
     public Usage? Quota { get; private set; }
 
+    /// <summary>Whether the last checked commit must keep to the quotas of tenants.</summary>
+    public bool HasTenantQuota { get; private set; }
+
     /// <summary>Bytes of the last commit's quota, also if the quota was waived.</summary>
     public long QuotaBytes
     {
@@ -72,7 +75,7 @@ internal sealed class CommitCheck(
         }
 
         var (condition, ranges) = (0, default(RangeChecks));
-        (Quota, DeferredMax, TouchesCounted) = (null, null, false);
+        (Quota, DeferredMax, TouchesCounted, HasTenantQuota) = (null, null, false, false);
         var reader = commit.Read();
         while (reader.TryRead(out var o))
         {
@@ -122,12 +125,13 @@ internal sealed class CommitCheck(
         }
 
         Quota = Quota is null ? null : new Usage(long.MaxValue, long.MaxValue);
-        DeferredMax = null;
+        (DeferredMax, HasTenantQuota) = (null, false);
     }
 
     /// <summary>Stores the quota or limits that an operation specifies, for later checks.</summary>
     private void Capture(in CommitOperation o)
     {
+        HasTenantQuota |= o.Tag == CommitTag.TenantQuota;
         if (o.Tag == CommitTag.Quota)
         {
             Quota = QuotaOf(o);

@@ -44,6 +44,9 @@ internal sealed class PartitionState
     /// </summary>
     public Usage? Usage { get; set; }
 
+    /// <summary>Usage by tenant. Null until the first commit with a tenant's quota.</summary>
+    public TenantMeter? Tenants { get; set; }
+
     /// <summary>Number of timers, delayed messages and idempotency keys.</summary>
     public DeferredCounts Deferred { get; set; }
 

@@ -1,3 +1,4 @@
+using System.Text;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
@@ -15,6 +16,7 @@ internal sealed class CommitFootprint
     private List<KvKey>? _changedKeys;
     private SortedKeys? _sortedKeys;
     private Usage? _quota;
+    private List<(string Tenant, Usage Max)>? _tenantQuotas;
     private DeferredCounts? _deferredMax;
 
     public CommitFootprint(Commit commit)
@@ -59,8 +61,19 @@ internal sealed class CommitFootprint
             && own > 0
             && (used is null || used + reserved + own > max);
 
-        return IsNear(state.Usage?.Keys, reserved.Keys, Growth.Keys, _quota?.Keys)
-            || IsNear(state.Usage?.Bytes, reserved.Bytes, Growth.Bytes, _quota?.Bytes)
+        bool IsNearQuota(Usage? used, Usage? max) =>
+            IsNear(used?.Keys, reserved.Keys, Growth.Keys, max?.Keys)
+            || IsNear(used?.Bytes, reserved.Bytes, Growth.Bytes, max?.Bytes);
+
+        for (var i = 0; i < _tenantQuotas?.Count; i++)
+        {
+            if (IsNearQuota(state.Tenants?.Of(_tenantQuotas[i].Tenant), _tenantQuotas[i].Max))
+            {
+                return true;
+            }
+        }
+
+        return IsNearQuota(state.Usage, _quota)
             || IsNear(state.Deferred.Timers, reserved.Timers, Growth.Timers, _deferredMax?.Timers)
             || IsNear(
                 state.Deferred.Messages,
@@ -108,6 +121,11 @@ internal sealed class CommitFootprint
                 return;
             case CommitTag.Quota:
                 _quota = CommitCheck.QuotaOf(o);
+                return;
+            case CommitTag.TenantQuota:
+                (_tenantQuotas ??= []).Add(
+                    (Encoding.UTF8.GetString(o.Key), CommitCheck.QuotaOf(o))
+                );
                 return;
             case CommitTag.DeferredMax:
                 var allowed = CommitCheck.QuotaOf(o);

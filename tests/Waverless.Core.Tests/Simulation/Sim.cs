@@ -48,6 +48,8 @@ internal sealed class Sim
 
     public List<TestApp> Apps { get; } = [];
 
+    public Invocations.ContextRule Contexts { get; set; } = new(new());
+
     /// <summary>Runtime with the apps' functions, which is kept when nodes restart.</summary>
     public ScriptedRuntime Runtime { get; } = new();
 

@@ -25,6 +25,7 @@ internal sealed class SimNode
             {
                 Engine = engine,
                 Runtimes = [runtime ?? sim.Runtime],
+                Contexts = sim.Contexts,
                 Threads = new SimThreads(_scheduler),
                 Time = sim.Time,
                 Scheduler = _scheduler,

@@ -36,7 +36,7 @@ public sealed class StagingTests
     }
 
     public static MatrixTheoryData<string, bool, bool> Rivals =>
-        new(["key", "range", "event", "quota", "delayed"], [false, true], [false, true]);
+        new(["key", "range", "event", "quota", "tenant", "delayed"], [false, true], [false, true]);
 
     [FullRunTheory]
     [MemberData(nameof(Rivals))]
@@ -79,6 +79,10 @@ public sealed class StagingTests
                 case "event":
                     commit.RequireEvent("f"u8, EventState.Ready, new(0, 0, revision, 0));
                     commit.Complete("f"u8, EventState.Ready, new(0, 0, revision, 0));
+                    break;
+                case "tenant":
+                    commit.Put(((KvKey)$"~tenant/acme/{key}").Span, default);
+                    commit.LimitTenant("acme", new(1, [Apps.AppTenancy.Rule]), new() { Keys = 1 });
                     break;
                 case "quota":
                     commit.Quota(1_000, keys: 2);

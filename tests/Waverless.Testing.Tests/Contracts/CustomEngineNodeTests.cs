@@ -38,6 +38,19 @@ public sealed class CustomEngineNodeTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
+    [Fact]
+    public async Task A_custom_engine_refuses_the_quotas_of_tenants()
+    {
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() =>
+            StartAsync(
+                false,
+                w => w.UseDefaults("1.2").UseTenants(tenants => tenants.Quota(keys: 1))
+            )
+        );
+
+        Assert.Contains("Quotas of tenants need a built-in storage engine", failure.Message);
+    }
+
     [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]

@@ -59,6 +59,12 @@ internal sealed class DeployedFunction
 
     public FunctionManifest Manifest { get; }
 
+    /// <summary>The declared timer if it fires for each tenant. Otherwise null.</summary>
+    public FunctionTimer? TenantTimer =>
+        Manifest.Tenants == TenantMode.Each && App.Manifest.Tenancy is not null
+            ? Manifest.Timer
+            : null;
+
     public int Index { get; }
 
     public FunctionAddress Address { get; }

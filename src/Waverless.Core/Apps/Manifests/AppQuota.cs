@@ -1,7 +1,8 @@
 namespace Waverless.Apps;
 
 /// <summary>
-/// Storage quota of an app. The quota is divided equally among the app's partitions.
+/// Storage quota of an app. The quota is divided equally among the app's partitions. In an app with
+/// tenants, each tenant has the whole quota.
 /// </summary>
 public sealed record AppQuota
 {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using Waverless.Kv;
 
 namespace Waverless.Apps;
@@ -44,6 +45,31 @@ internal sealed class KeyPartitioner
 
     public ImmutableArray<PartitionRule> Rules => _rules;
 
+    /// <summary>For each rule, the placeholder in one byte, the pattern in UTF-8, and the byte 255.</summary>
+    public byte[] EncodedRules =>
+        field ??= [
+            .. _rules.SelectMany(rule =>
+                (byte[])[(byte)rule.Placeholder, .. Encoding.UTF8.GetBytes(rule.Pattern.Text), 0xFF]
+            ),
+        ];
+
+    /// <summary>Reads <see cref="EncodedRules"/>. Returns null if the bytes are invalid.</summary>
+    public static KeyPartitioner? DecodeRules(ReadOnlySpan<byte> encoded)
+    {
+        var rules = new List<PartitionRule>();
+        while (
+            encoded.IndexOf((byte)0xFF) is > 0 and var end
+            && KeyPattern.TryParse(Encoding.UTF8.GetString(encoded[1..end]), out var pattern, out _)
+            && encoded[0] < pattern.PlaceholderCount
+        )
+        {
+            rules.Add(new(pattern, encoded[0]));
+            encoded = encoded[(end + 1)..];
+        }
+
+        return encoded.IsEmpty ? new(1, [.. rules]) : null;
+    }
+
     /// <summary>Returns the partition of a key, starting at 0.</summary>
     public int PartitionOf(ReadOnlySpan<byte> key) =>
         Count > 1 && ValueIn(key) is { IsEmpty: false } value ? PartitionOfValue(value) : 0;
@@ -84,7 +110,7 @@ internal sealed class KeyPartitioner
     /// <inheritdoc cref="PartitionOfValue(ReadOnlySpan{byte})"/>
     public int PartitionOfValue(string value) =>
         PartitionOfValue(
-            System.Text.Encoding.UTF8.GetBytes(IsKeyed ? PartitionKeyText.Normalize(value) : value)
+            Encoding.UTF8.GetBytes(IsKeyed ? PartitionKeyText.Normalize(value) : value)
         );
 
     /// <summary>

@@ -69,6 +69,17 @@ internal sealed class TenantSettings
             )
             : default;
 
+    /// <summary>Returns the ids of all tenants. Null to find the tenants in the stored keys.</summary>
+    public Func<IServiceProvider, CancellationToken, Task<IEnumerable<string>>>? List { get; set; }
+
+    /// <summary>Quota of each tenant in the apps that declare none. Null if unlimited.</summary>
+    public AppQuota? Quota { get; set; }
+
+    /// <summary>Returns the quota that replaces the declared quotas for a tenant, or null.</summary>
+    public Func<IServiceProvider, string, AppQuota?>? FindQuota { get; set; }
+
+    public bool HasQuota => Quota is not null || FindQuota is not null;
+
     /// <summary>Makes the tenant the partition key of an app, unless the app is excluded.</summary>
     public AppManifest Apply(AppManifest app) =>
         app.Tenancy is not null || Excluded.Contains(app.Name)

@@ -58,6 +58,8 @@ internal sealed class AppDeployer(
     /// <summary>Null if the host has no tenants.</summary>
     public TenantSettings? Tenants { get; init; }
 
+    public bool HasCustomEngine { get; init; }
+
     public AppLoader Loader => loader;
 
     /// <summary>
@@ -80,7 +82,7 @@ internal sealed class AppDeployer(
         Action? prepare = null
     )
     {
-        version = Tenants?.Apply(version) ?? version;
+        version = WithTenants(version);
         await _deployGate.EnterAsync(ct);
         try
         {
@@ -150,7 +152,7 @@ internal sealed class AppDeployer(
     /// </exception>
     public async Task ValidateAsync(AppVersion version, bool mustStart, CancellationToken ct)
     {
-        version = Tenants?.Apply(version) ?? version;
+        version = WithTenants(version);
         catalog.Current.Apps.TryGetValue(version.App, out var current);
         if (current?.Version.Hash == version.Hash)
         {
@@ -422,5 +424,20 @@ internal sealed class AppDeployer(
         }
 
         await app.Loaded.DisposeAsync();
+    }
+
+    private AppVersion WithTenants(AppVersion version)
+    {
+        version = Tenants?.Apply(version) ?? version;
+        return
+            HasCustomEngine
+            && version.Package.Manifest is { Tenancy: not null } app
+            && (app.Quota is not null || Tenants?.HasQuota == true)
+            ? throw new AppRejectedException(
+                app.Name,
+                AppRejectionCode.ManifestInvalid,
+                ["Quotas of tenants need a built-in storage engine. Remove the quota."]
+            )
+            : version;
     }
 }

@@ -36,7 +36,7 @@ internal struct CommitMark
                 Conditions++;
                 ReadsBeforeWrite = true;
                 break;
-            case CommitTag.Quota:
+            case CommitTag.Quota or CommitTag.TenantQuota:
                 ReadsBeforeWrite = true;
                 break;
             case CommitTag.DeferredMax or CommitTag.Writer or CommitTag.Relocate:

@@ -70,6 +70,7 @@ public ref struct CommitReader
                 && ReadValue(ref o)
                 && ReadNumber(ref o),
             CommitTag.Quota => ReadQuota(ref o),
+            CommitTag.TenantQuota => ReadKey(ref o) && ReadValue(ref o) && ReadQuota(ref o),
             CommitTag.DeferredMax => ReadQuota(ref o) && ReadIsReserve(ref o),
             CommitTag.Writer => ReadValue(ref o),
             CommitTag.Relocate => ReadNumber(ref o),

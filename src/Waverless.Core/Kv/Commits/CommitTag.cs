@@ -58,6 +58,12 @@ public enum CommitTag : byte
     /// </summary>
     Relocate = 9,
 
+    /// <summary>
+    /// Like <see cref="Quota"/>, for the tenant in <c>Key</c>. <c>Value</c> contains the rules that assign
+    /// keys to tenants. Only the built-in engines and their decorators receive this operation.
+    /// </summary>
+    TenantQuota = 10,
+
     /// <summary>Writes a value.</summary>
     Put = 16,
 

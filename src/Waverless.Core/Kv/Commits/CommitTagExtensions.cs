@@ -19,6 +19,7 @@ internal static class CommitTagExtensions
         && tag
             is not (
                 CommitTag.Quota
+                or CommitTag.TenantQuota
                 or CommitTag.DeferredMax
                 or CommitTag.RequireEvent
                 or CommitTag.Writer

@@ -1,3 +1,5 @@
+using System.Text;
+using Waverless.Apps;
 using Waverless.Binary;
 
 namespace Waverless.Kv;
@@ -31,6 +33,15 @@ internal static class PlatformOperations
                 .Number((ulong)allowed.Timers)
                 .Number((ulong)allowed.Messages)
                 .Byte(isReserve ? (byte)1 : (byte)0);
+
+        /// <inheritdoc cref="CommitTag.TenantQuota"/>
+        public void LimitTenant(string tenant, KeyPartitioner rules, AppQuota allowed) =>
+            commit
+                .Buffer.Begin(CommitTag.TenantQuota)
+                .Bytes(Encoding.UTF8.GetBytes(tenant))
+                .Bytes(rules.EncodedRules)
+                .Number((ulong)Math.Max(0, allowed.Bytes ?? long.MaxValue))
+                .Number((ulong)Math.Max(0, allowed.Keys ?? long.MaxValue));
 
         /// <summary>
         /// Adds the id of the invocation that makes the commit. The store writes this id to the change

@@ -18,6 +18,9 @@ internal sealed class SystemCommits(
     AppQuota? quota
 )
 {
+    /// <summary>Null if the host has no tenants, or a custom storage engine.</summary>
+    public TenantQuotas? Tenants { get; init; }
+
     public ValueTask<CommitResult> CommitAsync(
         PartitionId partition,
         Commit commit,
@@ -25,14 +28,32 @@ internal sealed class SystemCommits(
     )
     {
         var snapshot = catalog.Current;
-        AddQuota(commit, snapshot, partition.App);
+        if (AddQuota(commit, snapshot, partition.App, isFromFunction: false) is { } refusal)
+        {
+            return new(refusal);
+        }
+
         commit.Stamp(default, time.GetUtcNow().ToUnixTimeMilliseconds(), snapshot.Version);
         return engine.CommitAsync(partition, commit, ct);
     }
 
     /// <summary>Makes a commit check the app's storage quota, if the commit changes data.</summary>
-    public void AddQuota(Commit commit, CatalogSnapshot snapshot, string app)
+    /// <returns>A rejection if the quota is not known. Otherwise null.</returns>
+    public CommitResult? AddQuota(
+        Commit commit,
+        CatalogSnapshot snapshot,
+        string app,
+        bool isFromFunction
+    )
     {
+        if (
+            Tenants is not null
+            && snapshot.Apps.GetValueOrDefault(app) is { Manifest.Tenancy: not null } deployed
+        )
+        {
+            return Tenants.AddTo(commit, deployed, isFromFunction);
+        }
+
         if (commit.MutationCount > 0 && QuotaOf(snapshot, app) is { } allowed)
         {
             commit.Quota(
@@ -40,6 +61,8 @@ internal sealed class SystemCommits(
                 (ulong)(allowed.Keys ?? long.MaxValue)
             );
         }
+
+        return null;
     }
 
     private AppQuota? QuotaOf(CatalogSnapshot snapshot, string app) =>

@@ -207,7 +207,11 @@ internal sealed class CommitPipeline(
     )
     {
         var (commit, _, app, _, partition, snapshot, nowMs, delayed) = built;
-        system.AddQuota(commit, snapshot, app);
+        if (system.AddQuota(commit, snapshot, app, origin.Function is not null) is { } refusal)
+        {
+            return new(refusal);
+        }
+
         if (origin is { Writer: { } writer, Function: { } function } && commit.MutationCount > 0)
         {
             commit.SetWriter(writer, function.Utf8Address);

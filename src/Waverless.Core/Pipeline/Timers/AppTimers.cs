@@ -257,7 +257,7 @@ internal sealed class AppTimers(
     ) =>
         TimerKeys.NameOf(key) is var name
         && TimerNames.IsVisible(name, tenant)
-        && TimerRecord.Decode(stored) is { } record
+        && TimerRecord.Decode(stored) is { Due: null } record
             ? new TimerState(
                 new NamedTimer(TimerNames.Local(name, tenant), record.Function, record.When)
                 {

@@ -40,7 +40,9 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
         )
         {
             var own = new KvKey(
-                TimerKeys.IsDeclared(key) ? TimerKeys.TimerOf(name, isDeclared: true) : key
+                TimerKeys.IsDeclared(key) ? TimerKeys.TimerOf(name, isDeclared: true)
+                : timer.Due is null ? key
+                : TimerKeys.TimerOfTenant(name, timer.PartitionKey!)
             );
             if (parts.Events.HasTimer(home, name, own))
             {

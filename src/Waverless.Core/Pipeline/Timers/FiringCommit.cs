@@ -91,10 +91,25 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
     public void Fire(byte[] key, ulong number, TimerRecord timer, in ExpiringKey alarm)
     {
         var catalog = parts.Catalog.Current;
-        if (
+        var isMissing =
             !catalog.TryFind(partition.App, timer.Function, out var function)
-            && parts.Remote?.Exists(new FunctionAddress(partition.App, timer.Function)) != true
+            && parts.Remote?.Exists(new FunctionAddress(partition.App, timer.Function)) != true;
+        if (
+            timer.Due is not null
+            && (
+                isMissing
+                    ? catalog.Apps.ContainsKey(partition.App)
+                    : function is { TenantTimer: null }
+            )
         )
+        {
+            // The app no longer declares the timer.
+            Discard(key, number, alarm);
+            Commit.Delete(key, KeyArea.System);
+            return;
+        }
+
+        if (isMissing)
         {
             // The timer stays suspended, without an alarm, until its function is deployed. A timer
             // that an earlier version of the app declared is about to be deleted.
@@ -138,7 +153,7 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
         var policy = timer.When.Misfire;
         var lastMax = policy == MisfirePolicy.All ? TimerLimits.CatchUpMax : 1;
         var untilMs = timer.FiredAhead is { } ahead ? Math.Min(_nowMs, ahead.FromMs - 1) : _nowMs;
-        var (moments, missed) = schedule.Due(timer.NextMs, untilMs, lastMax);
+        var (moments, missed) = timer.Due ?? schedule.Due(timer.NextMs, untilMs, lastMax);
         var latest = moments[^1];
         if (
             policy == MisfirePolicy.Skip
@@ -174,7 +189,18 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
         }
 
         var next = fired < moments.Count ? moments[fired] : schedule.After(latest);
-        if (next is { } nextMs)
+        if (timer.Due is not null && fired < moments.Count)
+        {
+            TimerChange.Move(
+                Commit,
+                key,
+                timer with
+                {
+                    Due = new([.. moments.Skip(fired)], Missed: 0),
+                }
+            );
+        }
+        else if (timer.Due is null && next is { } nextMs)
         {
             TimerChange.Move(Commit, key, timer.At(nextMs));
         }

@@ -105,8 +105,12 @@ internal sealed class MissingFunctions(DeadlineParts parts)
         await foreach (var entry in TimerScan.ReadAsync(parts.Engine, partition, "timer/"))
         {
             if (
-                !(isDeployed && TimerKeys.IsDeclared(entry.Key.Span))
-                && TimerRecord.Decode(entry.Value.Span) is { } timer
+                !(
+                    isDeployed
+                    && (
+                        TimerKeys.IsDeclared(entry.Key.Span) || TimerKeys.IsOfTenant(entry.Key.Span)
+                    )
+                ) && TimerRecord.Decode(entry.Value.Span) is { } timer
             )
             {
                 found.Add(new FunctionAddress(partition.App, timer.Function));

@@ -27,6 +27,7 @@ public sealed class AppBuilder
             : Set(ref _partitions, count, "number of partitions");
 
     /// <summary>Sets the storage quota, which is divided equally among the partitions.</summary>
+    /// <remarks>In an app with tenants, each tenant has the whole quota.</remarks>
     /// <param name="bytes">Maximum size of all keys, values and blobs. Null if unlimited.</param>
     /// <param name="keys">Maximum number of keys. Null if unlimited.</param>
     public AppBuilder Quota(long? bytes = null, long? keys = null) =>

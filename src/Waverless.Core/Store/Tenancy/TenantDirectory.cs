@@ -79,6 +79,48 @@ internal static class TenantDirectory
         return found;
     }
 
+    /// <summary>Reads the stored keys of a tenant, including the keys of indexes.</summary>
+    /// <param name="rules">Assigns keys to tenants.</param>
+    /// <param name="tenant">The tenant in normal form.</param>
+    /// <param name="scan">Reads the stored keys of the tenant's partition.</param>
+    public static async IAsyncEnumerable<KvEntry> ReadAsync(
+        KeyPartitioner rules,
+        string tenant,
+        Func<KvRange, ValueTask<KvPage>> scan
+    )
+    {
+        var prefixes = rules
+            .Rules.Select(rule => PrefixOf(rule, tenant))
+            .Concat(rules.Rules.Length > 1 ? [IndexKeys.Prefix] : [])
+            .Distinct()
+            .ToList();
+        foreach (
+            var prefix in prefixes.Where(one =>
+                prefixes.Count(other => one.StartsWith(other, StringComparison.Ordinal)) == 1
+            )
+        )
+        {
+            for (KvRange? rest = KvRange.Prefix(prefix); rest is { } range; )
+            {
+                var page = await scan(range);
+                foreach (
+                    var entry in page.Entries.Where(one =>
+                        Ascii.Equals(rules.ValueIn(one.Key.Span), tenant)
+                    )
+                )
+                {
+                    yield return entry;
+                }
+
+                rest = page.Next is { } next ? range.ContinueAt(next) : null;
+            }
+        }
+    }
+
+    private static string PrefixOf(PartitionRule rule, string tenant) =>
+        Encoding.UTF8.GetString(rule.Pattern.LiteralPrefix)
+        + (rule.Placeholder == 0 ? tenant + rule.Split().After.Split('{')[0] : "");
+
     /// <summary>Adds the tenant of a key. Returns a prefix that only its keys have, or null.</summary>
     private static KvKey? Add(SortedSet<string> found, PartitionRule rule, KvKey key)
     {

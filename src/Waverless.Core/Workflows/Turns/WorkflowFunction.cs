@@ -239,7 +239,8 @@ internal static class WorkflowFunction
                 }
             && TimerKeys.IsTimer(timer.Span)
             && (
-                await new RecordReader(host.Engine, home).ReadEntryAsync(timer) is not null
+                TimerKeys.IsOfTenant(timer.Span)
+                || await new RecordReader(host.Engine, home).ReadEntryAsync(timer) is not null
                 || (
                     fired.Source is { Source: var from }
                     && from.Number < layout.Count

@@ -59,6 +59,8 @@ internal sealed class ClusterSim : IFaultTarget
 
     public List<TestApp> Apps { get; } = [];
 
+    public Invocations.ContextRule Contexts { get; set; } = new(new());
+
     public Action<ScriptedRuntime, uint>? PrepareRuntime { get; set; }
 
     /// <summary>The apps of nodes that do not start with <see cref="Apps"/>, by node id.</summary>

@@ -55,6 +55,7 @@ internal sealed class ClusterSimNode
             {
                 Engine = Engine,
                 Runtimes = _functions is null ? [_runtime] : [_runtime, _functions.Runtime(time)],
+                Contexts = sim.Contexts,
                 Threads = new SimThreads(Scheduler),
                 Time = time,
                 Scheduler = Scheduler,

@@ -12,6 +12,22 @@ internal readonly record struct Usage(long Keys, long Bytes)
 {
     private const int ValueBytes = 2 * sizeof(long);
 
+    public static Usage operator +(Usage a, Usage b) => new(a.Keys + b.Keys, a.Bytes + b.Bytes);
+
+    /// <summary>Describes how a change exceeds a quota. Null if it does not, or if nothing grows.</summary>
+    public string? FindExcess(Usage change, Usage allowed)
+    {
+        var after = this + change;
+        return change.Keys > 0 && after.Keys > allowed.Keys
+                ? Describe($"{after.Keys} keys", allowed.Keys)
+            : change.Bytes > 0 && after.Bytes > allowed.Bytes
+                ? Describe($"{after.Bytes} bytes", allowed.Bytes)
+            : null;
+
+        static string Describe(string amount, long max) =>
+            $"would have {amount}, but its quota is {max}; delete data first";
+    }
+
     /// <summary>
     /// Reads the stored usage of a partition. Returns null if usage is not tracked yet. Tracking
     /// starts with the first commit that has a quota. Every later commit updates the usage.

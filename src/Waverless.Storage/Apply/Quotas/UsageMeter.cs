@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Kv;
 using Waverless.Storage.Keyspaces;
 
@@ -21,6 +22,7 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
     private readonly Dictionary<byte[], int> _lengthsAfter = new(SpanKeyComparer.Instance);
 
     private Usage _change;
+    private TenantMeter? _tenants;
 
     /// <summary>
     /// Measures how a commit changes the storage usage, and checks the result against the quota.
@@ -29,17 +31,24 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
     public ApplyDecision? Decide(
         PartitionState state,
         Commit commit,
-        Usage? quota,
+        CommitCheck check,
         bool groupIsEmpty
     )
     {
-        _change = default;
-        if (commit.MutationCount == 0 || (quota is null && state.Usage is null))
+        if (check.HasTenantQuota && CountTenants(state, commit, groupIsEmpty) is { } decision)
+        {
+            return decision;
+        }
+
+        (_change, _tenants) = (default, state.Tenants);
+        _tenants?.Begin(commit);
+        var quota = check.Quota;
+        if (commit.MutationCount == 0 || (quota is null && state.Usage is null && _tenants is null))
         {
             return null;
         }
 
-        if (state.Usage is null)
+        if (quota is not null && state.Usage is null)
         {
             if (!groupIsEmpty)
             {
@@ -50,18 +59,21 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
         }
 
         Measure(commit);
-        return quota is { } allowed ? CheckQuota(state.Usage.Value, allowed) : null;
+        return quota is { } allowed ? CheckQuota(state.Usage!.Value, allowed)
+            : check.HasTenantQuota ? _tenants!.Check(commit)
+            : null;
     }
 
     /// <summary>Updates the partition's stored usage (keys and bytes) for an accepted commit.</summary>
     public void Apply(PartitionState state, RecordBatch batch)
     {
+        _tenants?.Apply();
         if (state.Usage is not { } usage || _change == default)
         {
             return;
         }
 
-        usage = new Usage(usage.Keys + _change.Keys, usage.Bytes + _change.Bytes);
+        usage += _change;
         state.Usage = usage;
         usage.Write(batch, keys);
     }
@@ -71,25 +83,46 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
     /// commit is allowed. Only growth is rejected, so an app that exceeds its quota can still delete
     /// data.
     /// </summary>
-    private ApplyDecision? CheckQuota(Usage usage, Usage allowed)
+    private ApplyDecision? CheckQuota(Usage usage, Usage allowed) =>
+        usage.FindExcess(_change, allowed) is { } excess
+            ? ApplyDecision.Reject(
+                CommitRejection.QuotaExceeded,
+                $"commit: the app {excess}. "
+                    + "If the app has several partitions, these numbers are the share of one partition"
+            )
+            : null;
+
+    /// <summary>Counts the stored data by tenant, unless it was counted with the commit's rules.</summary>
+    private ApplyDecision? CountTenants(PartitionState state, Commit commit, bool groupIsEmpty)
     {
-        var (keysAfter, bytesAfter) = (usage.Keys + _change.Keys, usage.Bytes + _change.Bytes);
-        if (_change.Keys > 0 && keysAfter > allowed.Keys)
+        for (var reader = commit.Read(); reader.TryRead(out var o); )
         {
-            return Reject($"{keysAfter} keys", $"{allowed.Keys}");
+            if (
+                o.Tag != CommitTag.TenantQuota
+                || state.Tenants?.Rules.SequenceEqual(o.Value) == true
+            )
+            {
+                continue;
+            }
+
+            if (!groupIsEmpty)
+            {
+                return new ApplyDecision(ApplyOutcome.WriteGroupFirst, default);
+            }
+
+            if (KeyPartitioner.DecodeRules(o.Value) is not { } rules)
+            {
+                return ApplyDecision.Reject(
+                    CommitRejection.Malformed,
+                    "commit: the rules of a tenant's quota are not valid"
+                );
+            }
+
+            state.Tenants = new TenantMeter(keyspace, keys, rules);
         }
 
-        return _change.Bytes > 0 && bytesAfter > allowed.Bytes
-            ? Reject($"{bytesAfter} bytes", $"{allowed.Bytes}")
-            : null;
+        return null;
     }
-
-    private static ApplyDecision Reject(string what, string max) =>
-        ApplyDecision.Reject(
-            CommitRejection.QuotaExceeded,
-            $"commit: the app would have {what}, but its quota is {max}; delete data first. "
-                + "If the app has several partitions, these numbers are the share of one partition"
-        );
 
     private void Measure(Commit commit)
     {
@@ -164,6 +197,8 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
         var before = old.TryGet(area, key, out var found) ? key.Length + found.ValueBytes : 0;
         var after = left < 0 ? 0 : key.Length + left;
         var counted = area == KeyArea.Data ? (after > 0 ? 1 : 0) - (before > 0 ? 1 : 0) : 0;
-        _change = new Usage(_change.Keys + counted, _change.Bytes + after - before);
+        var change = new Usage(counted, after - before);
+        _change += change;
+        _tenants?.Add(area, key, change);
     }
 }

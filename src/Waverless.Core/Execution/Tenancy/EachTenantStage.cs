@@ -1,0 +1,212 @@
+using System.Text;
+using Waverless.Apps;
+using Waverless.Events;
+using Waverless.Invocations;
+using Waverless.Kv;
+using Waverless.Timers;
+
+namespace Waverless.Tenancy;
+
+/// <summary>Turns the event of a declared timer into a due timer for each tenant.</summary>
+/// <remarks>
+/// The event sends pages of tenants to their partitions, as copies of itself with the tenants as payload.
+/// There, a page adds the occurrence to the timers of its tenants, which then fire like other timers. Each
+/// step completes its event in the same commit, so no tenant is omitted or repeated.
+/// </remarks>
+internal sealed class EachTenantStage(
+    EventParts parts,
+    NodeTenants tenants,
+    OwnerStage owners,
+    KvLimits limits
+) : RunStage
+{
+    private const int TenantsPerPage = 128;
+
+    // Room in a commit for a tenant that is alone in its page.
+    private const int TenantBytes = 512;
+
+    // Begins the payload of an event that stands for all tenants after the given tenant.
+    private const char After = '>';
+
+    public override bool AppliesTo(in EventWork work) =>
+        work.Batch is { } batch
+            ? HasAny(work.Function, batch)
+            : IsForTenants(work.Function, work.Event.Record);
+
+    public override async ValueTask<EarlyEnd?> EnterAsync(EventWork work)
+    {
+        if (work.Batch is not null)
+        {
+            return EarlyEnd.Singly;
+        }
+
+        if (owners.AppliesTo(work) && await owners.EnterAsync(work) is { } ended)
+        {
+            return ended;
+        }
+
+        if (work.Function.TenantTimer is null)
+        {
+            return new(new(InvocationResult.Completed(), CompletionCommitted: false));
+        }
+
+        try
+        {
+            return work.Function.App.Partitions is { IsKeyed: true } layout
+                ? await CommitAsync(work, layout)
+                : EarlyEnd.Later;
+        }
+        catch (StorageException)
+        {
+            return EarlyEnd.Later;
+        }
+        catch (Exception failure)
+            when (failure is not OutOfMemoryException && !work.Lane.Partition.IsStopped)
+        {
+            return Fail(
+                InvocationStatus.Failed,
+                $"The tenants could not be listed: {failure.Message}"
+            );
+        }
+    }
+
+    private static bool HasAny(DeployedFunction function, EventBatch batch)
+    {
+        for (var i = 0; i < batch.Pending.Count; i++)
+        {
+            if (IsForTenants(function, batch.Pending[i].Record))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    // A page can outlive the declaration, and must not reach the function.
+    private static bool IsForTenants(DeployedFunction function, EventRecord record) =>
+        record.Kind == EventKind.Timer
+        && (function.TenantTimer is not null || !record.Payload.IsEmpty)
+        && TimerKeys.IsDeclared(record.OrderingKey.Span.TrimStart("0123456789"u8));
+
+    private static EarlyEnd Fail(InvocationStatus status, string reason) =>
+        new(new(InvocationResult.Fail(status, reason), CompletionCommitted: false));
+
+    private static void Send(Commit commit, in EventWork work, PartitionId to, string payload) =>
+        commit.AddEvent(
+            EventCondition.Always,
+            default,
+            to == work.Lane.Partition.Id ? null : to,
+            Encoding.UTF8.GetBytes(work.Lane.Function),
+            EventState.Ready,
+            dueMs: 0,
+            work.Event.Position.Priority,
+            new EventRecord
+            {
+                Kind = EventKind.Timer,
+                Key = work.Event.Record.Key,
+                OrderingKey = work.Event.Record.OrderingKey,
+                Payload = Encoding.ASCII.GetBytes(payload),
+                Cascade = new CascadeRef(0, 0, 0, 1),
+                CreatedMs = work.Event.Record.CreatedMs,
+            }
+        );
+
+    private async ValueTask<EarlyEnd> CommitAsync(EventWork work, KeyPartitioner layout)
+    {
+        var (commit, home) = (new Commit(), layout.IdOf(work.Lane.Partition.Id.Number));
+        var claim = new EventClaim(
+            Encoding.UTF8.GetBytes(work.Lane.Function),
+            work.Event.State,
+            work.Event.Position
+        );
+        claim.AppendTo(commit);
+        claim.Complete(commit);
+        var payload = Encoding.ASCII.GetString(work.Event.Record.Payload.Span);
+        var isPage = payload is [not After, ..];
+        var all = isPage
+            ? payload.Split(',')
+            : await ListAsync(commit, work, payload.TrimStart(After));
+        foreach (var group in all.GroupBy(layout.IdOfValue))
+        {
+            // After a repartitioning, a page can contain the tenants of other partitions.
+            foreach (var page in group.Chunk(TenantsPerPage))
+            {
+                if (isPage && group.Key == home)
+                {
+                    await SetTimersAsync(commit, work, home, page);
+                }
+                else
+                {
+                    Send(commit, work, group.Key, string.Join(',', page));
+                }
+            }
+        }
+
+        commit.Ownership = work.Lane.Partition.Ownership;
+        commit.Stamp(default, parts.NowMs, 0);
+        var result = await parts.Engine.CommitAsync(home, commit, CancellationToken.None);
+        return result.IsCommitted
+            || result is { Status: CommitStatus.ConditionFailed, FailedCondition: 0 }
+                ? EarlyEnd.Completed
+            : result.Status == CommitStatus.ConditionFailed ? await CommitAsync(work, layout)
+            : result.Rejection == CommitRejection.TooLarge
+                ? Fail(InvocationStatus.TooLarge, result.Reason!)
+            : EarlyEnd.Later;
+    }
+
+    /// <summary>Returns the tenants that fit into the commit, and adds an event for the others.</summary>
+    private async ValueTask<string[]> ListAsync(Commit commit, EventWork work, string after)
+    {
+        var all = await tenants.ListKeysAsync(
+            work.Function.Manifest.Limits.Timeout,
+            work.Lane.Partition.Ownership.Token
+        );
+        string[] part =
+        [
+            .. all.SkipWhile(tenant => string.CompareOrdinal(tenant, after) <= 0)
+                .Take(Math.Max(1, limits.BatchBytesMax / TenantBytes)),
+        ];
+        if (part is [.., var last] && last != all.Max)
+        {
+            Send(commit, work, work.Lane.Partition.Id, After + last);
+        }
+
+        return part;
+    }
+
+    private async ValueTask SetTimersAsync(
+        Commit commit,
+        EventWork work,
+        PartitionId home,
+        string[] page
+    )
+    {
+        var (function, when) = (work.Function.Manifest.Name, work.Function.TenantTimer!);
+        var firing = TimerFiring.Of(work.Event.Record)!;
+        foreach (var tenant in page)
+        {
+            var key = TimerKeys.TimerOfTenant(function, tenant);
+            var due = default(DueOccurrences?);
+            if (await new RecordReader(parts.Engine, home).ReadEntryAsync(key) is { } stored)
+            {
+                commit.RequireRevision(key, stored.Number, KeyArea.System);
+                due = TimerRecord.Decode(stored.Value.Span)?.Due;
+            }
+            else
+            {
+                commit.RequireAbsent(key, KeyArea.System);
+            }
+
+            var timer = new TimerRecord
+            {
+                Function = function,
+                When = when,
+                PartitionKey = tenant,
+                Due = (due ?? DueOccurrences.None).With(firing, when),
+                NextMs = parts.NowMs,
+            };
+            TimerChange.Move(commit, key, timer);
+        }
+    }
+}

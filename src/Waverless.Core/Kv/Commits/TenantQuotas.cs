@@ -1,0 +1,98 @@
+using System.Text;
+using Waverless.Apps;
+using Waverless.Tenancy;
+
+namespace Waverless.Kv;
+
+/// <summary>Adds the storage quotas of tenants to commits. The store checks the quotas.</summary>
+/// <param name="settings">The declared quotas.</param>
+/// <param name="services">Services of the host.</param>
+/// <param name="fallback">Quota that the host's settings give each app. Null if there is none.</param>
+internal sealed class TenantQuotas(
+    TenantSettings settings,
+    IServiceProvider? services,
+    AppQuota? fallback
+)
+{
+    /// <summary>Returns the rules that assign an app's keys to tenants.</summary>
+    /// <remarks>The stored rules are preferred, because all versions of the app have the same.</remarks>
+    public static KeyPartitioner RulesOf(DeployedApp app) =>
+        app.Partitions is var stored && stored.Rules.Contains(AppTenancy.Rule)
+            ? stored
+            : app.Declared;
+
+    /// <summary>Returns the quota of a tenant in normal form, or of the shared keys for "".</summary>
+    public AppQuota? Of(DeployedApp app, string tenant) =>
+        (
+            tenant is ""
+                ? app.Manifest.Quota
+                : settings.FindQuota?.Invoke(services!, PartitionKeyText.Display(tenant))
+                    ?? app.Manifest.Quota
+                    ?? settings.Quota
+        )
+        ?? fallback
+        ?? app.Traits.DefaultQuota;
+
+    /// <summary>Adds the quotas of the tenants in a commit. Returns a rejection, or null.</summary>
+    public CommitResult? AddTo(Commit commit, DeployedApp app, bool isFromFunction)
+    {
+        if (!settings.HasQuota && Of(app, "") is null)
+        {
+            return null;
+        }
+
+        var rules = RulesOf(app);
+        foreach (var tenant in TenantsIn(commit, rules, isFromFunction))
+        {
+            try
+            {
+                if (Of(app, tenant) is { } allowed)
+                {
+                    commit.LimitTenant(tenant, rules, allowed);
+                }
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                return CommitResult.Rejected(
+                    CommitRejection.Unavailable,
+                    $"QuotaWith failed for the tenant '{PartitionKeyText.Display(tenant)}': {failure.Message}"
+                );
+            }
+        }
+
+        return null;
+    }
+
+    private static HashSet<string> TenantsIn(
+        Commit commit,
+        KeyPartitioner rules,
+        bool isFromFunction
+    )
+    {
+        var tenants = new HashSet<string>(StringComparer.Ordinal);
+        for (var reader = commit.Read(); reader.TryRead(out var o); )
+        {
+            if (!o.Tag.IsPut())
+            {
+                continue;
+            }
+
+            // A commit with chunks also writes the owner record, which contains the blob's key.
+            var key =
+                o.Area == KeyArea.Data ? o.Key
+                : BlobKeys.KindOf(o.Key) == BlobRecord.Owner ? o.Value
+                : default;
+
+            // The build of an index covers several tenants, and must not stop at a full tenant.
+            var isExempt = isFromFunction
+                ? IndexKeys.IsPerPartition(key)
+                : IndexKeys.Contains(TenantKeys.Local(key));
+            if (!key.IsEmpty && !isExempt)
+            {
+                tenants.Add(Encoding.UTF8.GetString(rules.ValueIn(key)));
+            }
+        }
+
+        return tenants;
+    }
+}

@@ -1,0 +1,133 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Flow;
+using Waverless.Kv;
+
+namespace Waverless.Tenancy;
+
+/// <inheritdoc/>
+internal sealed class NodeTenants(
+    CommitPipeline commits,
+    TenantQuotas? quotas,
+    NodeReadiness ready,
+    TimeProvider time
+) : ITenants
+{
+    public async Task<IReadOnlyList<string>> ListAsync(CancellationToken ct = default)
+    {
+        CallerContext.Leave();
+        RequireAcross("The list of tenants");
+        return
+        [
+            .. (await ListKeysAsync(Timeout.InfiniteTimeSpan, ct))
+                .Select(PartitionKeyText.Display)
+                .Order(StringComparer.Ordinal),
+        ];
+    }
+
+    /// <summary>Returns all tenants in normal form, for the node's own work.</summary>
+    /// <param name="timeout">Limits the function of <c>ListWith</c>.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    public async Task<SortedSet<string>> ListKeysAsync(TimeSpan timeout, CancellationToken ct)
+    {
+        if (commits.Contexts is { Tenants.List: { } list, Services: { } services })
+        {
+            using var across = TenantScope.BeginAcross();
+            await using var scope = services.CreateAsyncScope();
+            using var limit = new CancellationTokenSource(timeout, time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, limit.Token);
+            var listed = await list(scope.ServiceProvider, either.Token)
+                .OrCancelledAsync(either.Token);
+            return new(listed.Select(EncodeListed), StringComparer.Ordinal);
+        }
+
+        await commits.OpenAsync(ready, app: null, ct);
+        return await TenantDirectory.ListAsync(commits.Engine, TenantApps(), ct);
+    }
+
+    public async Task<IReadOnlyList<TenantStorageUsage>> GetUsageAsync(
+        string tenant,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        var key = Respell(TenantIds.Encode(tenant))!;
+        if (Respell(AmbientTenant.Current.Key) != key)
+        {
+            RequireAcross($"The usage of the tenant '{tenant}'");
+        }
+
+        await commits.OpenAsync(ready, app: null, ct);
+        var all = new List<TenantStorageUsage>();
+        foreach (var app in TenantApps())
+        {
+            all.Add(await MeasureAsync(app, key, ct));
+        }
+
+        return all;
+    }
+
+    private static void RequireAcross(string subject)
+    {
+        if (!AmbientTenant.Current.IsAcross)
+        {
+            throw new InvalidOperationException(
+                $"{subject} is not available to this code. "
+                    + "Use TenantScope.BeginAcross(), or a function with [AcrossTenants]."
+            );
+        }
+    }
+
+    private string? Respell(string? key) =>
+        TenantSettings.Respell(key, commits.Contexts.Tenants?.IdType);
+
+    private string EncodeListed(string id) =>
+        TenantIds.FindError(id) is { } error
+            ? throw new InvalidOperationException($"ListWith returned '{id}'. {error}")
+            : Respell(PartitionKeyText.Encode(id))!;
+
+    private IEnumerable<DeployedApp> TenantApps() =>
+        commits
+            .Catalog.Apps.Values.Where(app => app.Manifest.Tenancy is not null)
+            .OrderBy(app => app.Manifest.Name, StringComparer.Ordinal);
+
+    private async Task<TenantStorageUsage> MeasureAsync(
+        DeployedApp app,
+        string tenant,
+        CancellationToken ct
+    )
+    {
+        var (keys, bytes, home) = (0L, 0L, app.Partitions.IdOfValue(tenant));
+        await foreach (
+            var entry in TenantDirectory.ReadAsync(
+                TenantQuotas.RulesOf(app),
+                tenant,
+                range => commits.Engine.ScanAsync(home, range, default, ct)
+            )
+        )
+        {
+            keys++;
+            bytes += entry.Key.Span.Length + entry.Value.Length;
+            if (BlobDescriptor.Decode(entry.Value.Span) is { } blob)
+            {
+                var name = BlobKeys.Headers(blob.Id.Span);
+                var headers = await new RecordReader(commits.Engine, home).ReadRecordAsync(
+                    name,
+                    ct
+                );
+                var chunks = (blob.Length + blob.ChunkBytes - 1) / blob.ChunkBytes;
+                bytes +=
+                    blob.Length + (chunks * name.Length) + ((name.Length + headers?.Length) ?? 0);
+            }
+        }
+
+        return new()
+        {
+            App = home.App,
+            Keys = keys,
+            Bytes = bytes,
+            Quota = quotas?.Of(app, tenant),
+        };
+    }
+}
