@@ -15,6 +15,7 @@ using Waverless.Kv;
 using Waverless.Maintenance;
 using Waverless.Nodes;
 using Waverless.Runtime.Middleware;
+using Waverless.Tenancy;
 using Waverless.Timers;
 
 namespace Waverless.AspNetCore;
@@ -88,8 +89,7 @@ internal sealed class NodeAccess(IServiceProvider services)
         (_drain ??= services.GetRequiredService<DrainClock>()).Expired;
 
     /// <summary>Returns the key-value store of an app.</summary>
-    public IKvStore Store(string app) =>
-        ((AppKvStore)services.GetRequiredService<Node>().Store(app)).WithDescriptors;
+    public IKvStore Store(string app) => TenantStore.Over(StoredKeys(app), TenantStore.Across);
 
     public long NowMs => services.GetRequiredService<Node>().Commits.Jobs.NowMs;
 
@@ -98,7 +98,10 @@ internal sealed class NodeAccess(IServiceProvider services)
 
     /// <summary>Prepares a change of a key that keeps the indexes of entities correct.</summary>
     public KeyEdit Edit(string app, KvKey key, Action<KvBatch>? require, CancellationToken ct) =>
-        new((AppKvStore)Store(app), key, ct) { Require = require };
+        new(StoredKeys(app), key, ct) { Require = require };
+
+    private AppKvStore StoredKeys(string app) =>
+        services.GetRequiredService<Node>().StoredKeys(app).WithDescriptors;
 
     /// <summary>Invoker that can replay invocations from the history.</summary>
     public ReplayCalls Replays => services.GetRequiredService<Node>().Replays;

@@ -344,7 +344,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         CancellationToken ct
     )
     {
-        using var reader = await _node.Store(blob.App).OpenBlobReadAsync(blob.Key, ct);
+        using var reader = await _node.StoredKeys(blob.App).OpenBlobReadAsync(blob.Key, ct);
         if (reader is null)
         {
             return result with { Head = new(404, []) };

@@ -4,6 +4,7 @@ using Microsoft.Net.Http.Headers;
 using Waverless.AspNetCore.Problems;
 using Waverless.Invocations;
 using Waverless.Nodes;
+using Waverless.Tenancy;
 
 namespace Waverless.AspNetCore.Functions;
 
@@ -17,15 +18,16 @@ internal static class BlobResponse
 
     public static async Task WriteAsync(HttpContext context, BlobBody blob, string? contentType)
     {
-        var store = context.RequestServices.GetRequiredService<Node>().Store(blob.App);
+        var store = context.RequestServices.GetRequiredService<Node>().StoredKeys(blob.App);
         using var reader = await store.OpenBlobReadAsync(blob.Key, context.RequestAborted);
         if (reader is null)
         {
+            var name = new Kv.KvKey(blob.Key.Utf8[TenantKeys.PrefixLength(blob.Key.Span)..]);
             context.Response.Headers.Clear();
             await FunctionResponder.FailAsync(
                 context,
                 StatusTable.NotFound,
-                $"The blob '{blob.Key}' does not exist."
+                $"The blob '{name}' does not exist."
             );
             return;
         }

@@ -39,7 +39,7 @@ public sealed class FunctionEvent
     /// <summary>
     /// Key that was written or deleted, or that expired. Null if this is not a key event.
     /// </summary>
-    public KvKey? Key => Kind.IsKeyChange() ? new KvKey(_record.Key) : default(KvKey?);
+    public KvKey? Key => Kind.IsKeyChange() ? new KvKey(_record.LocalKey) : default(KvKey?);
 
     /// <summary>
     /// Revision number of the commit that changed the key. 0 if this is not a key event.

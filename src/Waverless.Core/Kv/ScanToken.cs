@@ -29,6 +29,32 @@ internal sealed class ScanToken(
     /// <summary>Secret that the nodes of a cluster share. Null if there is none.</summary>
     public ReadOnlyMemory<byte>? SharedSecret { get; init; }
 
+    /// <summary>The only tenant that can use the tokens. Null if the scan has no tenant.</summary>
+    public string? Tenant { get; init; }
+
+    public static async ValueTask<ScanToken> CreateAsync(
+        IStorageEngine engine,
+        PartitionId partition,
+        string? tenant,
+        CancellationToken ct
+    )
+    {
+        var secret =
+            engine.As<ITokenSecret>()?.TokenSecret
+            ?? throw new StorageException(
+                StorageError.Unsupported,
+                $"scan: {engine.GetType().Name} does not support continuation tokens. "
+                    + "Implement ITokenSecret."
+            );
+        return new ScanToken(secret, engine.Incarnation, partition)
+        {
+            Tenant = tenant,
+            SharedSecret = engine is ISharedTokenSecret shared
+                ? await shared.SharedTokenSecretAsync(ct)
+                : null,
+        };
+    }
+
     /// <summary>Creates the token for a page whose last key is <paramref name="last"/>.</summary>
     public string Create(in KvRange range, KvKey last)
     {
@@ -131,7 +157,10 @@ internal sealed class ScanToken(
         BinaryPrimitives.WriteUInt32LittleEndian(numbers[2..], IncarnationOf(version));
         BinaryPrimitives.WriteInt32LittleEndian(numbers[6..], partition.Number);
         hash.AppendData(numbers);
-        Append(hash, Encoding.UTF8.GetBytes(partition.App));
+        Append(
+            hash,
+            Encoding.UTF8.GetBytes(Tenant is null ? partition.App : $"{partition.App}/{Tenant}")
+        );
         Append(hash, range.From.Span);
         Append(hash, range.To.Span);
         Append(hash, last);

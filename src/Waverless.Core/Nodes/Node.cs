@@ -27,7 +27,7 @@ internal sealed class Node : IAsyncDisposable
     private readonly TaskCompletionSource _stopped = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
-    private readonly ConcurrentDictionary<string, IKvStore> _stores = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, AppKvStore> _stores = new(StringComparer.Ordinal);
     private readonly NodeFoundation _node;
     private readonly NodeEvents _events;
     private readonly NodeWrites _writes;
@@ -194,7 +194,10 @@ internal sealed class Node : IAsyncDisposable
     /// <summary>Whether the node serves calls.</summary>
     public bool IsReady => Readiness.IsReady && Volatile.Read(ref _stops) == 0;
 
-    public IKvStore Store(string app) =>
+    public IKvStore Store(string app) => TenantStore.Over(StoredKeys(app));
+
+    /// <summary>Returns the keys of all tenants under their stored names, without any check.</summary>
+    public AppKvStore StoredKeys(string app) =>
         _stores.GetOrAdd(
             app,
             name => new AppKvStore(name, _writes.Commits, Locks, _writes.Blobs, Readiness)

@@ -24,6 +24,9 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
     private DeployedApp? _amended;
     private DeployedApp? _applied;
     private DeployedApp? _moving;
+
+    // The version whose tenants were last compared with the data, and the reason if it was refused.
+    private (DeployedApp? App, AppRejectedException? Refusal) _surveyed;
     private bool _hasFailed;
     private volatile bool _isRemoved;
     private long _pausedAt;
@@ -144,7 +147,9 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
             }
 
             await parts.Tasks.DelayAsync(
-                Change is null && _app.LayoutGate.IsOpen ? 10 * PollInterval : PollInterval
+                failure is AppRejectedException ? 100 * PollInterval
+                : Change is null && _app.LayoutGate.IsOpen ? 10 * PollInterval
+                : PollInterval
             );
             return true;
         }
@@ -152,7 +157,9 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
 
     private async ValueTask<LayoutPlan> RefreshAsync(DeployedApp app)
     {
-        var plan = await store.ReadPlanAsync() ?? await CreatePlanAsync(app);
+        var plan = await store.ReadPlanAsync();
+        await SurveyTenantsAsync(app, plan);
+        plan ??= await CreatePlanAsync(app);
         while (
             _amended != app
             && plan is { Layout.IsSingle: false, Step: LayoutStep.None or LayoutStep.Clean }
@@ -165,6 +172,34 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
 
         Apply(plan);
         return plan;
+    }
+
+    private async ValueTask SurveyTenantsAsync(DeployedApp app, LayoutPlan? plan)
+    {
+        try
+        {
+            if (
+                _surveyed.App != app
+                && (
+                    TenantSurvey.IsNeeded(app.Manifest, plan?.Layout)
+                    || TenantSurvey.IsNeeded(app.Manifest, plan?.Other)
+                )
+            )
+            {
+                await new TenantSurvey(store, app.Manifest).CheckAsync(
+                    parts.Known.Find(store.App),
+                    isDeployed: true
+                );
+            }
+
+            _applied = _surveyed.Refusal is null ? _applied : null;
+            _surveyed = (app, null);
+        }
+        catch (AppRejectedException refusal)
+        {
+            (_surveyed, _applied) = ((null, refusal), null);
+            throw;
+        }
     }
 
     private async ValueTask<LayoutPlan> CreatePlanAsync(DeployedApp app)
@@ -265,8 +300,14 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
             app.Partitions = routing.ToPartitioner(store.App);
             app.LayoutGate.Epoch = plan?.Epoch ?? 0;
             app.LayoutGate.Involved = plan?.Involved ?? 0;
-            parts.Events.Catalog.SetChanging(app.LayoutGate, plan is null || !IsSettled(plan, app));
-            var isOpen = usable is { IsPaused: false } && usable.Layout.CanRun(app.Manifest);
+            parts.Events.Catalog.SetChanging(
+                app.LayoutGate,
+                plan is null || !IsSettled(plan, app) || _surveyed.Refusal is not null
+            );
+            var isOpen =
+                _surveyed.Refusal is null
+                && usable is { IsPaused: false }
+                && usable.Layout.CanRun(app.Manifest);
             isResumed = isOpen && !app.LayoutGate.IsOpen;
             if (isOpen)
             {
@@ -275,7 +316,11 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
             else
             {
                 _pausedAt = app.LayoutGate.IsOpen ? parts.Delays.GetTimestamp() : _pausedAt;
-                app.LayoutGate.Close(Change?.Text ?? $"Partition {store.IdOf(0)} is unavailable.");
+                app.LayoutGate.Close(
+                    _surveyed.Refusal?.Message
+                        ?? Change?.Text
+                        ?? $"Partition {store.IdOf(0)} is unavailable."
+                );
             }
 
             if (plan is not null)

@@ -48,8 +48,13 @@ internal sealed class FixedLayout(LayoutStore store, IPartitionLayouts known)
             return;
         }
 
-        var layout = PartitionLayout.Of(app.Manifest);
-        if (!layout.IsSameAs(await ReadAsync() ?? PartitionLayout.Single))
+        var (layout, stored) = (PartitionLayout.Of(app.Manifest), await ReadAsync());
+        if (TenantSurvey.IsNeeded(app.Manifest, stored))
+        {
+            await new TenantSurvey(store, app.Manifest).CheckAsync(stored, isDeployed: true);
+        }
+
+        if (!layout.IsSameAs(stored ?? PartitionLayout.Single))
         {
             var commit = new Commit();
             commit.Put(Key.Span, LayoutPlan.First(layout).Encode(), KeyArea.System);

@@ -18,8 +18,23 @@ internal sealed class Repartitioner(LayoutParts parts, IStorageEngine local) : I
         _apps.Values.Select(app => app.Change).OfType<LayoutChange>();
 
     /// <inheritdoc/>
-    public ValueTask CheckAsync(AppManifest next) =>
-        _canMove ? default : FixedLayoutOf(next.Name).CheckAsync(next);
+    public async ValueTask CheckAsync(AppManifest next)
+    {
+        // A node of a cluster reads the data later, and keeps the app paused if it refuses the data.
+        if (
+            (parts.Peers is null || !_canMove)
+            && parts.Known.Find(next.Name) is var known
+            && TenantSurvey.IsNeeded(next, known)
+        )
+        {
+            await new TenantSurvey(
+                StoreOf(next.Name, _canMove ? parts.Events.Engine : local),
+                next
+            ).CheckAsync(known, isDeployed: false);
+        }
+
+        await (_canMove ? default : FixedLayoutOf(next.Name).CheckAsync(next));
+    }
 
     /// <inheritdoc/>
     public ValueTask PrepareAsync(DeployedApp app)

@@ -88,7 +88,7 @@ public sealed class FunctionContext : IInputErrors
     /// </summary>
     public KvKey? Key =>
         !Call.Trigger.IsKeyTrigger() ? default(KvKey?)
-        : Call.Event is { } cause ? new KvKey(cause.Key)
+        : Call.Event is { } cause ? new KvKey(cause.LocalKey)
         : new KvKey(Call.Payload.Bytes.ToArray());
 
     /// <summary>

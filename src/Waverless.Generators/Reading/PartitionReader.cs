@@ -29,6 +29,13 @@ internal sealed class PartitionReader(
 
     private IEnumerable<Parameter> Inputs => _inputs.Select(one => one.Parameter);
 
+    // With tenants, every function and key has a partition key. The host checks apps without tenants.
+    private bool HasTenants =>
+        method.ContainingAssembly is ISourceAssemblySymbol { Compilation: var program }
+        && program.SyntaxTrees.Any(tree =>
+            tree.GetRoot().DescendantTokens().Any(token => token.Text == "UseTenants")
+        );
+
     private bool IsHttp =>
         method.Find(Names.Http) is not null
         || Names.TriggerAttributes.All(name => name == Names.Function || method.Find(name) is null);
@@ -130,7 +137,10 @@ internal sealed class PartitionReader(
             );
         }
 
-        foreach (var (attribute, data, _) in AtomicWrites().Where(one => !one.IsPartitioned))
+        foreach (
+            var (attribute, data, _) in AtomicWrites()
+                .Where(one => !one.IsPartitioned && !HasTenants)
+        )
         {
             findings.Add(
                 Finding.At(
@@ -151,6 +161,7 @@ internal sealed class PartitionReader(
         if (
             (method.Find(Names.Http) ?? method.Find(Names.Timer)) is not null
             && writes.Find(one => one.IsPartitioned) is ({ } attribute, var data, _)
+            && !HasTenants
         )
         {
             findings.Add(

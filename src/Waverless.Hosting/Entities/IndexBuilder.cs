@@ -4,6 +4,7 @@ using Waverless.Cluster;
 using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Nodes;
+using Waverless.Tenancy;
 
 namespace Waverless.Hosting.Entities;
 
@@ -92,7 +93,14 @@ internal sealed class IndexBuilder(
     private async Task<bool> TryBuildAsync(CancellationToken stopping)
     {
         var (app, kind) = entity;
-        var store = services.GetRequiredKeyedService<IKvStore>(app);
+
+        // A build covers all tenants, also if the query of one tenant has requested it.
+        var store =
+            TenantStore.Over(
+                services.GetRequiredService<Node>().StoredKeys(app),
+                TenantStore.Across
+            ) as TenantStore
+            ?? services.GetRequiredKeyedService<IKvStore>(app);
         try
         {
             await kind.BuildAsync(store, isMigration, Report, stopping);

@@ -40,13 +40,18 @@ internal static class IndexIntegrity
                     default,
                     ct
                 );
-                await new IndexAudit(
+                var audit = new IndexAudit(
                     snapshot,
                     (layout, partition.Number),
                     catalog.Of(partition.App),
                     Add,
                     ct
-                ).RunAsync();
+                );
+                await audit.RunAsync();
+                if (apps.Current.Apps.GetValueOrDefault(partition.App)?.KeyClasses is not null)
+                {
+                    await audit.RunForTenantsAsync();
+                }
             }
             catch (StorageException failure) when (failure.Error == StorageError.Unavailable)
             {

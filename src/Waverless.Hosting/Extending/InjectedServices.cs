@@ -88,9 +88,9 @@ internal sealed class InjectedServices(Node node, IEnumerable<FunctionRegistrati
 
     private JoinedStore Store(string? app)
     {
-        var named = app is null ? null : node.Store(app);
+        var named = app is null ? null : node.StoredKeys(app);
         return new(
-            () => (AppKvStore)(named ?? node.Store(FindApp(nameof(IKvStore)))),
+            () => named ?? node.StoredKeys(FindApp(nameof(IKvStore))),
             node.Commits,
             node.Readiness
         );

@@ -56,7 +56,7 @@ internal readonly record struct ScriptInput(ReadOnlyMemory<byte> Bytes, bool IsB
     private static ScriptInput OfKey(EventRecord record)
     {
         var hasValue = record.Flags.HasFlag(EventFlags.HasValue);
-        if (!Utf8.IsValid(record.Key.Span) || (hasValue && !Utf8.IsValid(record.Payload.Span)))
+        if (!Utf8.IsValid(record.LocalKey.Span) || (hasValue && !Utf8.IsValid(record.Payload.Span)))
         {
             throw Reject("has a key or value that is not UTF-8. Read binary values from the store");
         }
@@ -64,7 +64,7 @@ internal readonly record struct ScriptInput(ReadOnlyMemory<byte> Bytes, bool IsB
         return Write(json =>
         {
             json.WriteStartObject();
-            json.WriteString("key", record.Key.Span);
+            json.WriteString("key", record.LocalKey.Span);
             if (hasValue && FindJsonError(record.Payload.Span) is null)
             {
                 json.WritePropertyName("value");

@@ -138,7 +138,7 @@ internal sealed class NodeRecorder : IInvocationObserver
     )
     {
         var record = batch.Pending[index].Record;
-        var payload = record.Kind.IsKeyChange() ? record.Key : record.Body;
+        var payload = record.Kind.IsKeyChange() ? record.LocalKey : record.Body;
         var hasFailed = result.IsCompleted && !batch.Succeeded(index);
         var failure =
             batch.FailureAt(index)

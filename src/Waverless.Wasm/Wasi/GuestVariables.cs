@@ -93,7 +93,10 @@ internal static class GuestVariables
         if (cause.Kind.IsKeyChange())
         {
             var found = new FunctionEvent(cause, call.EventId);
-            yield return ("WAVERLESS_KEY", ReplaceNuls(Encoding.UTF8.GetString(cause.Key.Span)));
+            yield return (
+                "WAVERLESS_KEY",
+                ReplaceNuls(Encoding.UTF8.GetString(cause.LocalKey.Span))
+            );
             yield return ("WAVERLESS_REVISION", Text(found.Revision));
         }
         else if (cause.Kind == EventKind.Timer && TimerFiring.Of(cause) is { } firing)

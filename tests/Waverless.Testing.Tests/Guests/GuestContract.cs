@@ -36,7 +36,7 @@ public abstract class GuestContract
     private static byte[] TimeOf(GuestNode node) =>
         BitConverter.GetBytes(node.Host.Time.GetUtcNow().ToUnixTimeMilliseconds());
 
-    private static async Task CheckDataAsync(GuestNode node)
+    internal static async Task CheckDataAsync(GuestNode node)
     {
         foreach (
             var (function, value) in new[]

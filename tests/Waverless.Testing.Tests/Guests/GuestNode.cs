@@ -20,13 +20,13 @@ public sealed class GuestNode : IAsyncDisposable
     private readonly LineLog _log = new();
     private readonly WebApplication _web;
 
-    private GuestNode()
+    private GuestNode(Action<IWaverlessBuilder>? configure = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.ClearProviders().AddProvider(_log);
         builder.Configuration["Waverless:Secrets:guest:token"] = "test-token";
-        builder.Services.AddWaverless(AddFunctions);
+        builder.Services.AddWaverless(AddFunctions + configure);
         builder.Services.AddWaverlessTesting();
         _web = builder.Build();
         _web.Use(
@@ -77,10 +77,13 @@ public sealed class GuestNode : IAsyncDisposable
     }
 
     /// <summary>Starts a node with another guest, which also lists a secret that has no value.</summary>
-    internal static async Task<GuestNode> StartAsync(AppSource guest)
+    internal static async Task<GuestNode> StartAsync(
+        AppSource guest,
+        Action<IWaverlessBuilder>? configure = null
+    )
     {
         NodeLog.Expect(LogId.HostSettingMissing);
-        var node = new GuestNode();
+        var node = new GuestNode(configure);
         await node._web.StartAsync();
         await node.Host.Apps.DeployAsync("guest", guest);
         return node;

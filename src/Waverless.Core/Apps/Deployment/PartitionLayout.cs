@@ -92,6 +92,7 @@ internal sealed class PartitionLayout
             .Select(grant => grant.Pattern)
             .Where(pattern => pattern.App is null)
             .Concat(version.Shares.Select(share => share.Pattern))
+            .Concat(version.Tenancy?.Shared ?? [])
             .Where(pattern => !declared.Any(rule => rule.Pattern.Intersects(pattern)));
         return declared.Union(
             Rules

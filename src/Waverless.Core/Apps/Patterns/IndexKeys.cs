@@ -1,3 +1,5 @@
+using Waverless.Tenancy;
+
 namespace Waverless.Apps;
 
 /// <summary>
@@ -27,7 +29,11 @@ internal static class IndexKeys
     /// the entity's key.
     /// </summary>
     public static bool IsEntryOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> entity) =>
-        Contains(key) && key.EndsWith(entity) && key[..^entity.Length].EndsWith((byte)'!');
+        TenantKeys.PrefixLength(entity) is var prefix
+        && key.StartsWith(entity[..prefix])
+        && Contains(key[prefix..])
+        && key.EndsWith(entity[prefix..])
+        && key[..^(entity.Length - prefix)].EndsWith((byte)'!');
 
     /// <summary>
     /// Returns whether the key is an index key and the pattern does not begin with
@@ -52,9 +58,10 @@ internal static class IndexKeys
 
     /// <summary>Returns whether a key guards values of a unique index.</summary>
     public static bool IsGuard(ReadOnlySpan<byte> key) =>
-        Contains(key)
-        && key.TrimEnd("0123456789"u8).EndsWith("/.unique/"u8)
-        && EntityOf(key).IsEmpty;
+        TenantKeys.Local(key) is var local
+        && Contains(local)
+        && local.TrimEnd("0123456789"u8).EndsWith("/.unique/"u8)
+        && EntityOf(local).IsEmpty;
 
     /// <summary>Returns the key of the entity that an index entry belongs to. Empty for other keys.</summary>
     /// <remarks>

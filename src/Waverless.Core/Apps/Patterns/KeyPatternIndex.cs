@@ -1,3 +1,5 @@
+using Waverless.Tenancy;
+
 namespace Waverless.Apps;
 
 /// <summary>
@@ -21,8 +23,14 @@ internal sealed class KeyPatternIndex
     /// <summary>Number of triggers.</summary>
     public int Count { get; }
 
+    /// <summary>Whether patterns match keys without the prefix of their tenant.</summary>
+    private bool HasTenants { get; init; }
+
     /// <summary>Creates an index of triggers on the keys of one app.</summary>
-    public static KeyPatternIndex Create(IEnumerable<TriggerTarget> targets)
+    public static KeyPatternIndex Create(
+        IEnumerable<TriggerTarget> targets,
+        bool hasTenants = false
+    )
     {
         // The triggers must be in the same order on every node.
         var sorted = targets
@@ -30,7 +38,10 @@ internal sealed class KeyPatternIndex
             .ThenBy(target => target.Function.ToString(), StringComparer.Ordinal)
             .ToArray();
         SetPrecedence(sorted);
-        return new KeyPatternIndex(KeyPatternIndexNode.Build(sorted, 0), sorted.Length);
+        return new KeyPatternIndex(KeyPatternIndexNode.Build(sorted, 0), sorted.Length)
+        {
+            HasTenants = hasTenants,
+        };
     }
 
     /// <summary>Creates an index of all triggers on the keys of one app.</summary>
@@ -44,7 +55,7 @@ internal sealed class KeyPatternIndex
             targets.AddRange(Targets(owner, user));
         }
 
-        return targets.Count == 0 ? Empty : Create(targets);
+        return targets.Count == 0 ? Empty : Create(targets, owner.Tenancy is not null);
     }
 
     /// <summary>
@@ -56,7 +67,8 @@ internal sealed class KeyPatternIndex
     /// <see cref="KeyTriggerKind.Set"/> trigger takes precedence over a
     /// <see cref="KeyTriggerKind.New"/> trigger.
     /// </remarks>
-    public Matches Find(ReadOnlySpan<byte> key) => new(_root, key);
+    public Matches Find(ReadOnlySpan<byte> key) =>
+        new(_root, HasTenants ? TenantKeys.Local(key) : key);
 
     private static void SetPrecedence(TriggerTarget[] sorted)
     {

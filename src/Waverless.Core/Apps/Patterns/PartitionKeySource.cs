@@ -58,7 +58,7 @@ internal sealed class PartitionKeySource(string name)
     {
         if (record.Kind.IsKeyChange())
         {
-            return new(InKey(record.Key.Span));
+            return new(InKey(record.LocalKey.Span));
         }
 
         var input = new KeyInput(null, null, (record.Flags & EventFlags.Request) != 0);

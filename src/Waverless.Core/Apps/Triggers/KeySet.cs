@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Globalization;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.Apps;
 
@@ -69,6 +70,7 @@ internal sealed class KeySet
     /// <summary>Returns the pattern that matches a key. Null if the key belongs to no set.</summary>
     public KeyPattern? PatternOf(ReadOnlySpan<byte> key)
     {
+        key = key[TenantLength(key)..];
         foreach (var pattern in Patterns)
         {
             if (pattern.Matches(key) && !IndexKeys.AreHiddenFrom(pattern, key))
@@ -87,6 +89,8 @@ internal sealed class KeySet
     public KvKey KeyOf(KeyPattern wanted, ReadOnlySpan<byte> member, bool isPrefix = false)
     {
         var (known, key, index) = (PatternOf(member)!, new List<byte>(member.Length), 0);
+        key.AddRange(member[..TenantLength(member)]);
+        member = member[key.Count..];
         foreach (var token in wanted.Tokens)
         {
             if (token.Kind == PatternTokenKind.Literal)
@@ -109,6 +113,15 @@ internal sealed class KeySet
 
         return new KvKey(key.ToArray());
     }
+
+    /// <summary>Returns the length of the prefix that gives each tenant its own sets. 0 if there is none.</summary>
+    public int TenantLength(ReadOnlySpan<byte> key) =>
+        TenantKeys.PrefixLength(key) is > 0 and var length
+        && !Patterns.Any(static pattern =>
+            pattern.Text[0] == '~' && pattern.Intersects(AppTenancy.Rule.Pattern)
+        )
+            ? length
+            : 0;
 
     public override string ToString() =>
         Parts is null

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using System.Text.Json;
 using Waverless.Apps;
 using Waverless.Entities.Storing;
@@ -139,9 +140,44 @@ internal sealed class EntityKind<T> : EntityKind
     )
     {
         // A build changes no entity, and needs many commits.
-        var source = (HostEntityStore)
-            HostEntityStore.For<T>((store as IIndexingStore)?.OutsideTransaction() ?? store, ct);
-        var (read, converted) = (0L, 0L);
+        store = (store as IIndexingStore)?.OutsideTransaction() ?? store;
+        HostEntityStore.Register<T>(store);
+        var parts = DecoratedStore.Find(store) is IIndexingStore { Tenant: not null } own
+            ? await own.SplitAsync(Pattern, ct)
+            : [store];
+        var (done, first) = ((0L, 0L), default(ExceptionDispatchInfo));
+        foreach (var part in parts)
+        {
+            try
+            {
+                done = await BuildAsync(
+                    (HostEntityStore)HostEntityStore.For<T>(part, ct),
+                    isMigration,
+                    done,
+                    stepped,
+                    ct
+                );
+            }
+            catch (Exception failure)
+                when (failure is not (OperationCanceledException or StorageException))
+            {
+                // Invalid data of one tenant must not keep the indexes from the other tenants.
+                first ??= ExceptionDispatchInfo.Capture(failure);
+            }
+        }
+
+        first?.Throw();
+    }
+
+    private static async ValueTask<(long, long)> BuildAsync(
+        HostEntityStore source,
+        bool isMigration,
+        (long, long) done,
+        Action<long, long>? stepped,
+        CancellationToken ct
+    )
+    {
+        var (read, converted) = done;
         KeyPartitioner layout;
         do
         {
@@ -153,6 +189,9 @@ internal sealed class EntityKind<T> : EntityKind
                 {
                     await RunAsync(
                         new IndexBuild<T>(source.Open(layout, number), isMigration, source.Losses)
+                        {
+                            IsOfTenant = source.Tenant is not null,
+                        }
                     );
                 }
 
@@ -167,6 +206,8 @@ internal sealed class EntityKind<T> : EntityKind
                 // The build starts again in the partitions of the new layout.
             }
         } while (source.IsReplaced(layout));
+
+        return (read, converted);
 
         async ValueTask RunAsync(IndexBuild<T> build)
         {

@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Entities.Keys;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.Entities.Maintenance;
 
@@ -26,6 +27,21 @@ internal sealed class IndexAudit(
 {
     public (KeyPartitioner Layout, int Number) Place => place;
 
+    /// <summary>Prefix of the stored keys of the audited tenant. Empty for the keys without a prefix.</summary>
+    private string Prefix { get; init; } = "";
+
+    /// <summary>Audits the indexes of each tenant's private entities.</summary>
+    public async ValueTask RunForTenantsAsync()
+    {
+        foreach (var tenant in await TenantDirectory.ListAsync([AppTenancy.Rule], ScanAsync))
+        {
+            await new IndexAudit(snapshot, place, kinds, report, ct)
+            {
+                Prefix = $"{TenantKeys.Prefix}{tenant}/",
+            }.RunAsync();
+        }
+    }
+
     public async ValueTask RunAsync()
     {
         foreach (var area in await IndexArea.FindAsync(this, KvRange.Prefix(IndexKeys.Prefix)))
@@ -41,24 +57,33 @@ internal sealed class IndexAudit(
     public async ValueTask<KvEntry?> GetAsync(KvKey key)
     {
         var into = new ArrayBufferWriter<byte>();
-        var read = await snapshot.GetAsync(key, KeyArea.Data, into, ct);
+        var read = await snapshot.GetAsync(ToStored(key), KeyArea.Data, into, ct);
         return read.Found
             ? new KvEntry(key, into.WrittenMemory, read.Number, read.DeadlineMs)
             : null;
     }
 
-    public ValueTask<KvPage> ScanAsync(KvRange range)
+    public async ValueTask<KvPage> ScanAsync(KvRange range)
     {
         ct.ThrowIfCancellationRequested();
-        return new OwnedScan(
+        var found = await new OwnedScan(
             place.Layout,
             place.Number,
             page => snapshot.ScanAsync(page, KeyArea.Data, ct)
-        ).ReadAsync(range);
+        ).ReadAsync(range with { From = ToStored(range.From), To = ToStored(range.To) });
+        return new(
+            [.. found.Entries.Select(entry => entry with { Key = ToLocal(entry.Key) })],
+            found.Next is { } next ? ToLocal(next) : found.Next
+        );
     }
 
     public ValueTask<CommitResult> CommitAsync(KvBatch batch) =>
         throw new NotSupportedException("An audit only reads.");
+
+    private KvKey ToStored(KvKey key) =>
+        new((byte[])[.. KvKey.FromString(Prefix).Span, .. key.Span]);
+
+    private KvKey ToLocal(KvKey key) => new(key.Utf8[Prefix.Length..]);
 
     private async ValueTask CheckAsync(IndexArea area, IndexState state, string index)
     {
@@ -66,7 +91,7 @@ internal sealed class IndexAudit(
         void Report(string defect) =>
             report(
                 $"the index {index} of '{area.Pattern}' {defect}; to rebuild the index, set "
-                    + $"'{area.StateKey}' to an empty value"
+                    + $"'{Prefix}{area.StateKey}' to an empty value"
             );
 
         var kind = kinds.Find(area.Prefix);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Waverless.Apps;
 using Waverless.Entities.Storing;
 
 namespace Waverless.Entities.Queries;
@@ -32,12 +33,18 @@ internal readonly record struct QueryDefinition<T>(
     {
         var isExact = source.Behaviors.QueryBeyondIndexes;
         var (filters, key) = (Filters, (string?)null);
+        var tenant = source.Tenant is null ? null : await FindTenantAsync(source);
         if (T.Entity.Partition is { } partition)
         {
             key = FindKey(partition.Property);
-            if (key is null && !IsAcross)
+            if (tenant is not null && (key ?? tenant) != tenant)
             {
-                key = source.PartitionKey ?? throw MissingKey(partition.Property);
+                return new(source, new QueryPlan<T>(null, default), count);
+            }
+
+            if (key is null && (!IsAcross || tenant is not null))
+            {
+                key = tenant ?? source.PartitionKey ?? throw MissingKey(partition.Property);
                 source.CheckKeyKind(T.Entity.Pattern, typeof(T).Name, partition.Property);
                 var value = partition.Parse(key) ?? await FindValueAsync(source, partition, key);
                 filters = filters.Add(partition.FilterOf(value ?? key));
@@ -95,6 +102,22 @@ internal readonly record struct QueryDefinition<T>(
         }
 
         return null;
+    }
+
+    /// <summary>Returns the tenant by which the query must filter. Null if the keys contain no tenant.</summary>
+    private static async ValueTask<string?> FindTenantAsync(IEntitySource source)
+    {
+        await source.GetLayoutsAsync();
+        var view = source.Tenant!;
+        return view.DemandEntities(T.Entity.Pattern, typeof(T).Name) != KeyClass.Named
+            || view.Caller.IsAcross
+                ? null
+            : T.Entity.Partition is { } own && !view.Classes.Named.Any(own.Rule.ConflictsWith)
+                ? view.Caller.Key
+            : throw view.Refusal(
+                $"The keys '{T.Entity.Pattern}' contain the tenant, but {typeof(T).Name} does not name it. "
+                    + "Set PartitionBy in [Entity]."
+            );
     }
 
     private static InvalidOperationException MissingKey(string property) =>

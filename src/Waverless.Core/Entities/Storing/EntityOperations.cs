@@ -45,10 +45,17 @@ internal static class EntityOperations
     }
 
     public static async ValueTask<T?> ReadAsync<T>(this IEntitySource store, EntityKey<T> key)
-        where T : class, IEntity<T> =>
-        await store.GetAsync(key.Key) is { } entry && !T.Entity.IsForeign(entry)
-            ? T.Entity.Decode(entry)
-            : null;
+        where T : class, IEntity<T>
+    {
+        if (await store.GetAsync(key.Key) is { } entry)
+        {
+            return T.Entity.IsForeign(entry) ? null : T.Entity.Decode(entry);
+        }
+
+        // Code across tenants finds no private entity under the key of its type.
+        store.Tenant?.DemandEntities(T.Entity.Pattern, typeof(T).Name);
+        return null;
+    }
 
     public static ValueTask<CommitResult> SaveAsync<T>(
         this IEntitySource store,

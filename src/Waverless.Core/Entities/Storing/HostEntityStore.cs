@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Entities.Maintenance;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.Entities.Storing;
 
@@ -25,6 +26,8 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
         Behaviors.RefuseLossyValues == true ? Behaviors.Losses : LossPolicy.Of(store);
 
     public string? PartitionKey => null;
+
+    public TenantView? Tenant => Inner?.Tenant;
 
     /// <summary>Opens a store to write or query the entities of a type.</summary>
     public static IEntitySource For<T>(IKvStore store, CancellationToken ct)
@@ -73,7 +76,7 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
             Caches.AddOrUpdate(app, cache = new EntityCache { Epoch = layout.Epoch });
         }
 
-        return new Partition(store, layout, number, cache, ct);
+        return new Partition(store, layout, number, cache, ct) { Tenant = Tenant };
     }
 
     private sealed class Partition(
@@ -87,6 +90,8 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
         public (KeyPartitioner Layout, int Number) Place => (layout, number);
 
         public bool IsJoined { get; init; }
+
+        public TenantView? Tenant { get; init; }
 
         private IStorePartition? Own =>
             field ??= (store as IIndexingStore)?.Open(layout, number, ct);
@@ -108,7 +113,7 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
                 // The index state was read in partition 0. A condition on a key of that partition makes
                 // the node reject entities of other partitions. A transaction has only one partition.
                 return store.CommitAsync(
-                    IsJoined ? batch : batch.RequireAbsent(IndexKeys.Prefix),
+                    IsJoined || Tenant is not null ? batch : batch.RequireAbsent(IndexKeys.Prefix),
                     ct
                 );
             }
@@ -124,19 +129,36 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
 
         public async ValueTask<IndexState> ExpectStateAsync(KvKey key)
         {
-            if (!cache.States.TryGetValue((number, key), out var state))
+            if (!cache.States.TryGetValue(PlaceOf(key), out var state))
             {
-                cache.States[(number, key)] = state = await IndexState.ReadAsync(this, key);
+                if (cache.States.Count >= EntityCache.EntitiesMax)
+                {
+                    cache.States.Clear();
+                }
+
+                cache.States[PlaceOf(key)] = state = await IndexState.ReadAsync(this, key);
             }
 
             return state;
         }
 
-        public void InvalidateState(KvKey key) => cache.States.TryRemove((number, key), out _);
+        public void InvalidateState(KvKey key) => cache.States.TryRemove(PlaceOf(key), out _);
 
-        public StoredEntity? GetCached(KvKey key) => cache.Find(key);
+        public StoredEntity? GetCached(KvKey key) => cache.Find(CacheKeyOf(key));
 
-        public void SetCached(KvKey key, StoredEntity? entity) => cache.Set(key, entity);
+        public void SetCached(KvKey key, StoredEntity? entity) =>
+            cache.Set(CacheKeyOf(key), entity);
+
+        // The stored key of a private entity differs for each tenant, and other tenants' keys are refused.
+        private KvKey CacheKeyOf(KvKey key) => Tenant?.ToStored(key) ?? key;
+
+        private (int, KvKey) PlaceOf(KvKey state) =>
+            (
+                Tenant is { Caller.IsAcross: false } view
+                    ? view.PartitionOf(view.Classes.Of(state.Span)).Number
+                    : number,
+                CacheKeyOf(state)
+            );
     }
 }
 
@@ -150,4 +172,11 @@ internal interface IIndexingStore : IPartitionedStore
 
     /// <summary>The entities in the transaction that the store has joined. Null if there is none.</summary>
     IEntitySource? JoinedEntities => null;
+
+    /// <summary>The view of the calling code, once the node is ready. Null if the app has no tenants.</summary>
+    TenantView? Tenant => null;
+
+    /// <summary>Returns a store for each tenant that has its own indexes of a type, or else one store.</summary>
+    ValueTask<IReadOnlyList<IKvStore>> SplitAsync(KeyPattern entities, CancellationToken ct) =>
+        new([this]);
 }

@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.Entities.Storing;
 
@@ -11,6 +12,9 @@ internal interface IEntitySource : IHasLossPolicy
     string? PartitionKey { get; }
 
     Behaviors Behaviors { get; }
+
+    /// <summary>The view of the calling code, once the node is ready. Null if the app has no tenants.</summary>
+    TenantView? Tenant { get; }
 
     /// <summary>Checks that <see cref="PartitionKey"/> is of the kind that partitions a type.</summary>
     /// <exception cref="InvalidOperationException">The key is of another kind.</exception>

@@ -40,6 +40,9 @@ internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration, LossPo
     /// <summary>Number of entities that this instance has converted.</summary>
     public long Converted { get; private set; }
 
+    /// <summary>Whether the store has the keys of one tenant, which gets no state without entities.</summary>
+    public bool IsOfTenant { get; init; }
+
     private static string Migrated => IndexState.Migrated(EntityType<T>.Version);
 
     /// <summary>The lines of the state that the build completes.</summary>
@@ -62,7 +65,7 @@ internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration, LossPo
         // The first write in an empty partition records that its indexes are complete.
         if (
             state.Revision is null
-            && store.Place.Number > 0
+            && (store.Place.Number > 0 || IsOfTenant)
             && !await store.AllAsync<T>().AnyAsync()
         )
         {

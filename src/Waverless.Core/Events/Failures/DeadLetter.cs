@@ -23,7 +23,7 @@ public sealed record DeadLetter(DeadLetterId Id, EventRecord Record, bool IsPark
     public KvKey? Key =>
         Record switch
         {
-            { Kind: not EventKind.Message, Key.IsEmpty: false } => new KvKey(Record.Key),
+            { Kind: not EventKind.Message, Key.IsEmpty: false } => new KvKey(Record.LocalKey),
             { OrderingKey.IsEmpty: false } => new KvKey(Record.OrderingKey),
             _ => default(KvKey?),
         };

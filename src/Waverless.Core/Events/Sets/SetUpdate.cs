@@ -247,7 +247,10 @@ internal sealed partial class SetUpdate(EventParts parts, SetStore store, Pendin
                 var record in store.KeysAsync(SetRecords.KeyOf(Keys, SetRecord.Member, prefix))
             )
             {
-                if (SetRecords.DataKeyOf(record) is var key && pattern.Matches(key.Span))
+                if (
+                    SetRecords.DataKeyOf(record) is var key
+                    && pattern.Matches(key.Span[Keys.TenantLength(key.Span)..])
+                )
                 {
                     yield return key;
                 }

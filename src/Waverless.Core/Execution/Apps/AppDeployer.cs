@@ -106,6 +106,7 @@ internal sealed class AppDeployer(
 
             loader.Check(version.Package.Manifest);
             Limits.Check(version.Package.Manifest);
+            Tenants?.CheckKeys(version.Package.Manifest);
             var tried = _validated.Take(version.App, version.Hash);
             var loaded = tried?.Loaded ?? await LoadAsync(version, ct);
             var app = await PrepareAsync(version, loaded, prepare);
@@ -163,6 +164,7 @@ internal sealed class AppDeployer(
         {
             loader.Check(version.Package.Manifest);
             Limits.Check(version.Package.Manifest);
+            Tenants?.CheckKeys(version.Package.Manifest);
             await DataCheck.CheckAsync(version.Package.Manifest);
             var starts = mustStart || current?.Warmth.Instances > 0;
             var tried = await LoadAndStartAsync(version, starts, ct);

@@ -39,7 +39,7 @@ internal static class EventInvocation
                 ? PartitionKeyText.Normalize(key)
                 : null,
             Trigger = TriggerOf(record.Kind),
-            Payload = Payload.From(isOfKey ? record.Key : record.Payload),
+            Payload = Payload.From(isOfKey ? record.LocalKey : record.Payload),
             Deadline = deadline,
             Event = record,
             EventId = pending.Id,

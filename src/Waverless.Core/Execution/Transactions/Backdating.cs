@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Invocations;
+using Waverless.Tenancy;
 using Waverless.Timers;
 
 namespace Waverless.Transactions;
@@ -39,7 +40,13 @@ internal static class Backdating
             .Where(grant => (grant.Operations & KeyOperations.Get) != 0)
             .Select(grant => grant.Pattern)
             .Distinct()
-            .Any(pattern => writes.WrittenKeys.Any(key => pattern.Matches(key.Span)));
+            .Any(pattern =>
+                writes.WrittenKeys.Any(key =>
+                    pattern.Matches(
+                        current.KeyClasses is null ? key.Span : TenantKeys.Local(key.Span)
+                    )
+                )
+            );
     }
 
     private static bool HasEffects(DeployedFunction function) =>

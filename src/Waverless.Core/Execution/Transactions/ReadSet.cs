@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.Transactions;
 
@@ -154,6 +155,33 @@ internal sealed class ReadSet(DeployedFunction function, int? bytesMax = null)
     /// <summary>Returns whether the function cannot write any key of a scope.</summary>
     public bool IsInput(KeyScope scope)
     {
+        if (
+            function.App.KeyClasses is not null
+            && TenantKeys.PrefixLength(scope.From.Span) is > 0 and var prefix
+        )
+        {
+            var from = new KvKey(scope.From.Utf8[prefix..]);
+            scope = scope.To is not { } end
+                ? new KeyScope(from)
+                : new KeyScope(
+                    from,
+                    new KvKey(
+                        end.Span.StartsWith(scope.From.Span[..prefix])
+                            ? end.Utf8[prefix..]
+                            : default
+                    )
+                );
+        }
+        else if (
+            function.App.KeyClasses is not null
+            && scope.To is { } last
+            && PatternRanges.Overlaps(AppTenancy.Rule.Pattern, new(scope.From, last, 0))
+        )
+        {
+            // The range can have been merged with any range of the tenant.
+            return false;
+        }
+
         foreach (var grant in function.Manifest.Kvs)
         {
             if (

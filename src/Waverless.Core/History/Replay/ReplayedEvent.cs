@@ -2,6 +2,7 @@ using System.Buffers;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.History;
 
@@ -30,7 +31,7 @@ internal static class ReplayedEvent
             CreatedMs = entry.StartedMicros / 1_000,
             KeyRevision = isOfKey ? source.Revision : 0,
             Key =
-                isOfKey ? bytes
+                isOfKey ? StoredKeyOf(entry, bytes)
                 : kind == EventKind.Timer ? entry.Cause.Key
                 : default,
             Payload = isOfKey ? default : bytes,
@@ -40,6 +41,12 @@ internal static class ReplayedEvent
         };
         return new PendingEvent(home, default, EventState.Ready, record);
     }
+
+    // The input of a tenant's event lacks the prefix of the tenant.
+    private static ReadOnlyMemory<byte> StoredKeyOf(HistoryEntry entry, byte[] input) =>
+        TenantKeys.Local(entry.Cause.Key, entry.Context.Baggage.TenantKey).Span.SequenceEqual(input)
+            ? entry.Cause.Key
+            : input;
 
     private static EventKind? KindOf(TriggerKind trigger) =>
         trigger switch

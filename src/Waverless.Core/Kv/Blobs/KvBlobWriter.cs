@@ -27,6 +27,7 @@ public sealed class KvBlobWriter : IAsyncDisposable
     private bool _isDisposed;
     private int _isReleased;
     private KvBlob? _blob;
+    private KvKey? _name;
 
     internal KvBlobWriter(
         BlobStore blobs,
@@ -135,7 +136,7 @@ public sealed class KvBlobWriter : IAsyncDisposable
             }
 
             var descriptor = new BlobDescriptor(_id, Length, BlobStore.ChunkBytes);
-            _blob = new KvBlob(_key, descriptor);
+            _blob = new KvBlob(_name ?? _key, descriptor);
         }
 
         return _blob;
@@ -181,6 +182,13 @@ public sealed class KvBlobWriter : IAsyncDisposable
         {
             _blobs.Release(_partition, _key, _id);
         }
+    }
+
+    /// <summary>Sets the key that the caller has named, which lacks the prefix of its tenant.</summary>
+    internal KvBlobWriter Named(KvKey key)
+    {
+        _name = new KvKey(_key.Utf8[^key.Span.Length..]);
+        return this;
     }
 
     private async ValueTask FlushAsync(BlobHeaders headers, CancellationToken ct)

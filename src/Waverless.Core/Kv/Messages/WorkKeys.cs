@@ -71,6 +71,13 @@ internal static class WorkKeys
         var app = function.App;
         if (record.Kind.IsKeyChange())
         {
+            if (app.KeyClasses is not null && !function.NeedsFirstPartition)
+            {
+                return InDataKey(app.Declared, record.Key.Span)
+                    ?? record.Context.Baggage.TenantKey
+                    ?? record.PartitionKey;
+            }
+
             var takesKey = app.Manifest.IsKeyed
                 ? !function.NeedsFirstPartition
                 : app.Declared.Count > 1;
@@ -246,7 +253,7 @@ internal static class WorkKeys
             : $"The partition key '{function.Manifest.PartitionBy?.Name}' of "
                 + $"'{function.Address}' {error}.";
 
-    private static string? InDataKey(KeyPartitioner declared, ReadOnlySpan<byte> key) =>
+    public static string? InDataKey(KeyPartitioner declared, ReadOnlySpan<byte> key) =>
         !key.StartsWith("@"u8) && declared.ValueIn(key) is { IsEmpty: false } value
             ? Encoding.UTF8.GetString(value)
             : null;

@@ -27,6 +27,10 @@ internal sealed class AppKvStore(
 
     public string App => app;
 
+    public CommitPipeline Commits => commits;
+
+    public NodeReadiness Ready => ready;
+
     /// <summary>The same store, in which a read of a blob's key returns the descriptor.</summary>
     public AppKvStore WithDescriptors =>
         ReadsBlobs
@@ -158,6 +162,7 @@ internal sealed class AppKvStore(
                 MarkBlobs(
                     StorePartition.ScanAsync(commits, app, Layouts, scan.NamedPartition, range, ct)
                 ),
+            tenant: null,
             ct
         );
     }
@@ -166,6 +171,7 @@ internal sealed class AppKvStore(
     public async ValueTask<KvScanPage> ScanAsync(
         KvScan scan,
         Func<KvRange, ValueTask<KvPage>> read,
+        string? tenant,
         CancellationToken ct
     )
     {
@@ -180,7 +186,7 @@ internal sealed class AppKvStore(
             layouts.IsKeyed && scan.NamedPartition is null
                 ? new PartitionId(app, -1)
                 : IdOf(layouts, scan.Partition);
-        var tokens = await GetScanTokenAsync(partition, ct);
+        var tokens = await ScanToken.CreateAsync(commits.Engine, partition, tenant, ct);
         var range = scan.Continuation is { } text
             ? tokens.Parse(scan.Range, text, commits.Limits.KeyBytesMax)
             : scan.Range;
@@ -189,27 +195,6 @@ internal sealed class AppKvStore(
             page.Entries,
             page.Next is null ? null : tokens.Create(scan.Range, page.Entries[^1].Key)
         );
-    }
-
-    private async ValueTask<ScanToken> GetScanTokenAsync(
-        PartitionId partition,
-        CancellationToken ct
-    )
-    {
-        var engine = commits.Engine;
-        var secret =
-            engine.As<ITokenSecret>()?.TokenSecret
-            ?? throw new StorageException(
-                StorageError.Unsupported,
-                $"scan: {engine.GetType().Name} does not support continuation tokens. "
-                    + "Implement ITokenSecret."
-            );
-        return new ScanToken(secret, engine.Incarnation, partition)
-        {
-            SharedSecret = engine is ISharedTokenSecret shared
-                ? await shared.SharedTokenSecretAsync(ct)
-                : null,
-        };
     }
 
     public ValueTask<CommitResult> CommitAsync(KvBatch batch, CancellationToken ct = default)

@@ -73,6 +73,19 @@ internal readonly ref struct EventMatcher(
 
     private bool IsLikelyToCommit => commit.ConditionCount == 0 || origin.IsTransaction;
 
+    /// <summary>Returns the context of a key's events, which have the tenant of the key, not of its writer.</summary>
+    public static WorkContext ContextOf(
+        DeployedApp? owner,
+        in CommitOrigin origin,
+        ReadOnlySpan<byte> key
+    )
+    {
+        var context = origin.ContextOf(key);
+        return owner?.KeyClasses is null
+            ? context
+            : context.WithTenant(WorkKeys.InDataKey(owner.Declared, key));
+    }
+
     private static bool IsTriggered(TriggerTarget target, in CommitOperation operation) =>
         operation.Tag.IsPut() != (target.Trigger.Kind == KeyTriggerKind.Delete);
 
@@ -131,7 +144,13 @@ internal readonly ref struct EventMatcher(
                 : EventKind.KeyDelete,
             Key = isLocal ? operation.Key.ToArray() : Qualified(operation.Key),
             Cascade = origin.Cascade with { Depth = depth },
-            Context = origin.ContextOf(operation.Key),
+            Context = ContextOf(
+                pipeline.Contexts.Tenants is null
+                    ? null
+                    : pipeline.Catalog.Apps.GetValueOrDefault(partition.App),
+                origin,
+                operation.Key
+            ),
             CreatedMs = nowMs,
             Payload =
                 CarriesValue(target, operation) ? operation.Value.ToArray()

@@ -95,6 +95,7 @@ internal sealed class SetMatcher(
                 !operation.ChangesData
                 || operation is { Tag: CommitTag.DeleteIfRevision, Number: 0 }
                 || keys.PatternOf(operation.Key) is not { } pattern
+                || (app.KeyClasses is null && keys.TenantLength(operation.Key) > 0)
             )
             {
                 continue;
@@ -197,7 +198,9 @@ internal sealed class SetMatcher(
             Key = anchor.Utf8,
             Payload = changes.Encode(),
             Cascade = cascade.WantsResponse ? cascade with { Depth = 2 } : cascade,
-            Context = origin.ContextOf(changes.Items[^1].Key.Span).For(partitionKey),
+            Context = EventMatcher
+                .ContextOf(app, origin, changes.Items[^1].Key.Span)
+                .For(partitionKey),
             PartitionKey = partitionKey,
             CreatedMs = nowMs,
         };

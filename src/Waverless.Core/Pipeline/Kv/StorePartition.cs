@@ -74,7 +74,7 @@ internal sealed class StorePartition(
         return result;
     }
 
-    private async ValueTask<KvPage> ScanStoredAsync(KvRange range)
+    public async ValueTask<KvPage> ScanStoredAsync(KvRange range)
     {
         var began = commits.Metrics.Begin();
         var page = await commits.Engine.ScanAsync(Id, range, default, ct);

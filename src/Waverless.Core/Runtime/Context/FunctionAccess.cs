@@ -44,7 +44,8 @@ internal static class FunctionAccess
     public static (string App, KvKey Key) DemandRead(this FunctionContext context, KvKey key)
     {
         var function = context.Call.App?.Functions.GetValueOrDefault(context.Address.Function);
-        var own = context.Call.Event is { } cause && cause.Kind.IsKeyChange() ? cause.Key : default;
+        var own =
+            context.Call.Event is { } cause && cause.Kind.IsKeyChange() ? cause.LocalKey : default;
         if (
             function?.Capabilities.Check(key.Span, KeyOperations.Get, own.Span) is
             { Allowed: false } check
@@ -53,6 +54,7 @@ internal static class FunctionAccess
             throw new InvocationRefusedException(InvocationStatus.PermissionDenied, check.Denial!);
         }
 
+        key = (context.Host as INodeHost)?.ToStored(key) ?? key;
         return QualifiedKey.TrySplit(key.Span, out var other, out _) && !other.IsEmpty
             ? (Encoding.UTF8.GetString(other), new KvKey(key.Utf8[(other.Length + 2)..]))
             : (context.Address.App, key);

@@ -5,6 +5,7 @@ using Waverless.Compatibility;
 using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.Runtime;
 
@@ -16,6 +17,8 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
     public LossPolicy Losses => context.Behaviors.Losses;
 
     public string? PartitionKey => context.Call.PartitionKey;
+
+    public TenantView? Tenant => (context.Host as INodeHost)?.Tenant;
 
     public void CheckKeyKind(KeyPattern entities, string type, string property)
     {
@@ -52,7 +55,11 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
         context.Gate.Begin(context.Address);
         try
         {
-            return new((context.Host as INodeHost)?.Layouts ?? AppLayouts.Of(null));
+            return new(
+                Tenant?.VisibleLayouts
+                    ?? (context.Host as INodeHost)?.Layouts
+                    ?? AppLayouts.Of(null)
+            );
         }
         finally
         {
@@ -61,7 +68,13 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
     }
 
     public IEntityStore Open(KeyPartitioner layout, int number, bool isDetached = false) =>
-        new Partition(context, layout, number, isDetached || number != context.Call.Home.Number);
+        new Partition(
+            context,
+            layout,
+            number,
+            Tenant is not { Caller.IsAcross: false }
+                && (isDetached || number != context.Call.Home.Number)
+        );
 
     private string? FindTriggerKeyName() =>
         context.Key is { } key
@@ -95,7 +108,12 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
 
         public bool IsFrozen(KeyPattern pattern) =>
             !isDetached
-            && context.Host is INodeHost { HasUsedStore: true }
+            && context.Host is INodeHost { HasUsedStore: true } host
+            && (
+                host.Tenant is not { } view
+                || (view.Classes.Of(pattern) == KeyClass.Shared)
+                    == (context.Call.PartitionKey is null)
+            )
             && !context.Call.Function.WrittenPatterns.Any(pattern.Intersects);
 
         public ValueTask<KvPage> ScanAsync(KvRange range) =>

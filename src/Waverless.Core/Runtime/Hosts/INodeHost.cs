@@ -7,6 +7,7 @@ using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Messages;
 using Waverless.Runtime.Middleware;
+using Waverless.Tenancy;
 
 namespace Waverless.Runtime;
 
@@ -21,6 +22,12 @@ internal interface INodeHost : IInvocationHost
 
     /// <summary>Layouts of the function's app.</summary>
     AppLayouts Layouts { get; }
+
+    /// <summary>The run's view of the function's app. Null if the app has no tenants.</summary>
+    TenantView? Tenant => null;
+
+    /// <summary>Returns the stored form of a key that the function reads.</summary>
+    KvKey ToStored(KvKey key) => key;
 
     /// <summary>Limits the memory of buffered payloads.</summary>
     PayloadBudget Budget { get; }

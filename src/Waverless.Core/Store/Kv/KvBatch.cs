@@ -17,7 +17,7 @@ public sealed class KvBatch
     private readonly List<Message> _messages = [];
 
     /// <summary>The encoded conditions and writes.</summary>
-    internal Commit Commit { get; } = new();
+    internal Commit Commit { get; private set; } = new();
 
     /// <summary>The timer changes. Null if there are none.</summary>
     internal List<TimerChange>? Timers { get; private set; }
@@ -391,6 +391,28 @@ public sealed class KvBatch
 
     /// <summary>Enqueues a message that the platform created.</summary>
     internal void Add(Message message) => _messages.Add(message);
+
+    /// <summary>Returns a batch with other data keys. It shares the messages and timers of this batch.</summary>
+    internal KvBatch WithKeys(Func<KvKey, KvKey> map)
+    {
+        var copy = (KvBatch)MemberwiseClone();
+        copy.Commit = new() { Ownership = Commit.Ownership };
+        copy.NamedKeys = NamedKeys?.ToDictionary(one => map(one.Key), one => one.Value);
+        for (var reader = Commit.Read(); reader.TryRead(out var operation); )
+        {
+            if (operation.HasDataKey)
+            {
+                operation.Key = map(new(operation.Key.ToArray())).Span;
+                copy.Commit.AddEncoded(operation);
+            }
+            else
+            {
+                copy.Commit.AddEncoded(operation, reader.Last);
+            }
+        }
+
+        return copy;
+    }
 
     /// <summary>Returns a copy whose messages need no declarations, like the calls of a workflow.</summary>
     internal KvBatch FromWorkflow()

@@ -21,7 +21,7 @@ public sealed class KvLock : IAsyncDisposable
     ) => (Key, Mode, Token, Record, _release) = (key, mode, token, record, release);
 
     /// <summary>The locked key.</summary>
-    public KvKey Key { get; }
+    public KvKey Key { get; internal set; }
 
     /// <summary>Whether the lock is exclusive or shared with other readers.</summary>
     public LockMode Mode { get; }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Waverless.Flow;
+using Waverless.Tenancy;
 
 namespace Waverless.Events;
 
@@ -53,6 +54,10 @@ public sealed record EventRecord
     /// For a message whose function reads the HTTP request, the encoded request.
     /// </summary>
     public ReadOnlyMemory<byte> Key { get; init; }
+
+    /// <summary>The <see cref="Key"/> as the event's tenant names it.</summary>
+    internal ReadOnlyMemory<byte> LocalKey =>
+        TenantKeys.Local(Key, Context.Baggage.TenantKey ?? PartitionKey);
 
     /// <summary>
     /// The payload of a message, or the value of a key event with <c>value: at_event</c>.

@@ -20,4 +20,16 @@ internal static class TenantKeys
     /// <summary>Returns a stored key as its tenant names it.</summary>
     public static ReadOnlySpan<byte> Local(ReadOnlySpan<byte> stored) =>
         stored[PrefixLength(stored)..];
+
+    /// <summary>Removes the prefix of one tenant from a stored key, also after <c>@app/</c>.</summary>
+    public static ReadOnlyMemory<byte> Local(ReadOnlyMemory<byte> stored, string? tenant)
+    {
+        var key = stored.Span;
+        var start = key.StartsWith((byte)'@') ? key.IndexOf((byte)'/') + 1 : 0;
+        var end = start + PrefixLength(key[start..]);
+        return end == start || !Ascii.Equals(key[(start + Prefix.Length)..(end - 1)], tenant)
+                ? stored
+            : start == 0 ? stored[end..]
+            : (byte[])[.. key[..start], .. key[end..]];
+    }
 }

@@ -47,8 +47,9 @@ internal sealed class InvocationBlobs(InvocationRun run, BlobStore blobs)
         }
     }
 
-    public async ValueTask<KvBlobWriter> OpenWriteAsync(KvKey key, CancellationToken ct)
+    public async ValueTask<KvBlobWriter> OpenWriteAsync(KvKey name, CancellationToken ct)
     {
+        var key = run.ToStored(name, isWrite: true);
         var function = run.Function;
         run.Permissions.Demand(key.Span, KeyOperations.Set);
         if (key.Span.StartsWith("@"u8))
@@ -74,7 +75,7 @@ internal sealed class InvocationBlobs(InvocationRun run, BlobStore blobs)
 
         run.Carried?.Drop();
         await run.ConfirmAsync(ct);
-        var writer = blobs.OpenWrite(partition, key, isOfInvocation: true);
+        var writer = blobs.OpenWrite(partition, key, isOfInvocation: true).Named(name);
         _writers.Add(writer);
         return writer;
     }

@@ -12,6 +12,7 @@ using Waverless.Kv.Messages;
 using Waverless.Locks;
 using Waverless.Runtime;
 using Waverless.Runtime.Middleware;
+using Waverless.Tenancy;
 
 namespace Waverless.Invocations;
 
@@ -48,6 +49,8 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
 
     public PayloadBudget Budget => node.Budget;
 
+    public TenantView? Tenant => run.ViewOf(run.Call.Address.App);
+
     public bool HasUsedStore => run.Transaction is not null;
 
     public InvocationLog Logs => run.Log;
@@ -74,16 +77,18 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
 
     private InvocationBlobs Blobs => _blobs ??= node.OpenBlobs(run);
 
+    public KvKey ToStored(KvKey key) => run.ToStored(key);
+
     public ValueTask<KvRead> GetAsync(KvKey key, IBufferWriter<byte> into, CancellationToken ct) =>
         ReadsBlobs && new BlobContent(into) is var content
             ? content.CompleteAsync(
                 key,
-                new InvocationReads(run).GetAsync(key, content, ct),
+                new InvocationReads(run).GetAsync(ToStored(key), content, ct),
                 this,
                 static (host, key, ct) => host.OpenBlobReadAsync(key, ct),
                 ct
             )
-            : new InvocationReads(run).GetAsync(key, into, ct);
+            : new InvocationReads(run).GetAsync(ToStored(key), into, ct);
 
     public ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(
         IReadOnlyCollection<KvKey> keys,
@@ -97,7 +102,10 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
         IReadOnlyCollection<KvKey> keys,
         Action<int>? onRead,
         CancellationToken ct
-    ) => new InvocationReads(run).GetManyAsync(keys, onRead, ct);
+    ) =>
+        run.Commits.Contexts.Tenants is null
+            ? new InvocationReads(run).GetManyAsync(keys, onRead, ct)
+            : RunKeys.GetManyAsync(run, keys, onRead, ct);
 
     public ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct)
     {
@@ -125,7 +133,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
         new InvocationWrites(run).CommitAsync(batch, ct);
 
     public ValueTask<KvBlobReader?> OpenBlobReadAsync(KvKey key, CancellationToken ct) =>
-        Blobs.OpenReadAsync(key, ct);
+        Blobs.OpenReadAsync(ToStored(key), ct);
 
     public ValueTask<KvBlobWriter> OpenBlobWriteAsync(KvKey key, CancellationToken ct) =>
         Blobs.OpenWriteAsync(key, ct);
@@ -207,6 +215,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
     {
         var function = run.Function;
         var needed = mode == LockMode.Write ? KeyOperations.Set : KeyOperations.Get;
+        key = run.ToStored(key, isWrite: mode == LockMode.Write);
         run.Permissions.Demand(key.Span, needed);
         run.ThrowIfDeleted();
         var (partition, local) = run.Commits.Locate(function.Address.App, key);

@@ -2,6 +2,7 @@ using System.Buffers;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.Invocations;
 
@@ -130,20 +131,71 @@ internal readonly struct InvocationReads(InvocationRun run)
         KeyPermissions.Demand(function.Capabilities.CheckScan(range.From.Span, range.To.Span));
         run.Carried?.Drop();
 
-        var began = run.Commits.Metrics.Begin();
-        var permissions = run.Permissions;
         var scan = new QualifiedScan(run.Commits, partition ?? run.Call.Home, range);
+        if (run.ViewOf(scan.Partition.App) is { } view)
+        {
+            if (!view.Caller.IsAcross)
+            {
+                return scan.Qualify(
+                    await ScanAsync(view, scan, isOfEntities: partition is not null, ct)
+                );
+            }
+
+            TenantScan.DemandVisible(view, scan.Range);
+        }
+
         var keyed = partition is null ? ScanScope.Find(run, scan) : null;
         var source = keyed?.Partition ?? scan.Partition;
         var isOfHome = source == run.Call.Home && (keyed is null || run.Call.HasKey(keyed.Key));
-        var transaction = run.IsAtomic && isOfHome && !isDetached ? run.EnsureTransaction() : null;
+        return scan.Qualify(
+            await ScanStoredAsync(scan, source, scan.Range, isOfHome && !isDetached, keyed, ct)
+        );
+    }
+
+    private ValueTask<KvPage> ScanAsync(
+        TenantView view,
+        QualifiedScan scan,
+        bool isOfEntities,
+        CancellationToken ct
+    )
+    {
+        var (reads, call) = (this, run.Call);
+        return new TenantScan(
+            view,
+            run.Commits.Limits,
+            (kind, range) =>
+            {
+                var source = view.PartitionOf(kind);
+                var isOwn =
+                    source == call.Home
+                    && call.PartitionKey == (kind == KeyClass.Shared ? null : view.Caller.Key);
+                return reads.ScanStoredAsync(scan, source, range, isOwn, null, ct);
+            }
+        )
+        {
+            IsOfEntities = isOfEntities,
+        }.ReadAsync(scan.Range);
+    }
+
+    /// <summary>Returns the entries that the function may read, under their stored keys.</summary>
+    private async ValueTask<KvPage> ScanStoredAsync(
+        QualifiedScan scan,
+        PartitionId source,
+        KvRange range,
+        bool isOwn,
+        ScanScope? keyed,
+        CancellationToken ct
+    )
+    {
+        var (began, permissions) = (run.Commits.Metrics.Begin(), run.Permissions);
+        var transaction = run.IsAtomic && isOwn ? run.EnsureTransaction() : null;
         KvPage page;
         try
         {
             await (transaction is null ? CatchUpAsync(source) : default);
             page = transaction is null
-                ? await run.Commits.Engine.ScanAsync(source, scan.Range, ReadOptionsFor(source), ct)
-                : await transaction.ScanAsync(scan.Range, ct);
+                ? await run.Commits.Engine.ScanAsync(source, range, ReadOptionsFor(source), ct)
+                : await transaction.ScanAsync(range, ct);
         }
         catch (StorageException failure)
         {
@@ -152,9 +204,11 @@ internal readonly struct InvocationReads(InvocationRun run)
 
         run.ThrowIfDeleted();
         run.Traffic.RecordRead(page);
-        run.Commits.Metrics.RecordScan(function.Address.App, began, page);
-        page = scan.Qualify(keyed?.Filter(page) ?? page);
-        var entries = page.Entries.Where(entry => permissions.MayRead(entry)).ToList();
+        run.Commits.Metrics.RecordScan(run.Call.Address.App, began, page);
+        page = keyed?.Filter(page) ?? page;
+        var entries = page
+            .Entries.Where(entry => permissions.MayRead(scan.Qualify(entry.Key)))
+            .ToList();
         return transaction?.Writes.Merge(entries, range, page.Next)
             ?? new KvPage(entries, page.Next);
     }
@@ -263,6 +317,11 @@ internal readonly struct InvocationReads(InvocationRun run)
 
     private (PartitionId Partition, KvKey Key) Locate(KvKey key) =>
         IndexKeys.IsPerPartition(key.Span)
-            ? (run.Call.Home, key)
+            ? (
+                run.ViewOf(run.Call.Address.App) is { Caller.Key: not null } view
+                    ? view.PartitionOf(view.Classes.Of(key.Span))
+                    : run.Call.Home,
+                key
+            )
             : run.Commits.Locate(run.Function.Address.App, key);
 }

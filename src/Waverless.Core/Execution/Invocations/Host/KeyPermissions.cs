@@ -1,6 +1,8 @@
+using System.Text;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.Invocations;
 
@@ -24,7 +26,7 @@ internal sealed class KeyPermissions(
     /// <summary>The keys that were checked, which are all keys that the run has used.</summary>
     public UsedKeys Used => _used;
 
-    public bool MayRead(in KvEntry entry) => Check(entry.Key.Span, KeyOperations.Get).Allowed;
+    public bool MayRead(KvKey key) => Check(key.Span, KeyOperations.Get).Allowed;
 
     /// <summary>
     /// Throws if the manifest does not allow an operation. Returns whether the commit contains keys
@@ -90,11 +92,29 @@ internal sealed class KeyPermissions(
 
     private CapabilityCheck Check(ReadOnlySpan<byte> key, KeyOperations operation)
     {
+        var local = ToDeclared(key);
         if (recordsKeys)
         {
-            _used.Add(IndexKeys.EntityOf(key) is { IsEmpty: false } entity ? entity : key);
+            _used.Add(
+                IndexKeys.EntityOf(local) is not { IsEmpty: false } entity ? key
+                : local.Length == key.Length ? entity
+                : (byte[])[.. key[..^local.Length], .. entity]
+            );
         }
 
-        return function.Capabilities.Check(key, operation, _ownKey.Key.Span);
+        return function.Capabilities.Check(local, operation, _ownKey.Is(key) ? local : default);
     }
+
+    /// <summary>Returns a stored key as the patterns of the function match it.</summary>
+    private ReadOnlySpan<byte> ToDeclared(ReadOnlySpan<byte> key) =>
+        commits.Contexts.Tenants is { } settings
+        && QualifiedKey.TrySplit(key, out var other, out var rest)
+        && TenantKeys.PrefixLength(rest) is > 0 and var length
+        && !settings.Excluded.Contains(
+            other.IsEmpty ? call.Address.App : Encoding.UTF8.GetString(other)
+        )
+            ? other.IsEmpty
+                ? rest[length..]
+                : (byte[])[.. key[..^rest.Length], .. rest[length..]]
+            : key;
 }

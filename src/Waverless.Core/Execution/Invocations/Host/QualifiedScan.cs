@@ -55,5 +55,7 @@ internal readonly struct QualifiedScan
         );
     }
 
+    public KvKey Qualify(KvKey key) => _prefix is [] ? key : Qualify(_prefix, key);
+
     private static KvKey Qualify(byte[] prefix, KvKey key) => new((byte[])[.. prefix, .. key.Span]);
 }

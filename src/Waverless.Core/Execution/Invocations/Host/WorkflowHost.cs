@@ -106,6 +106,7 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node) : IW
     public void DemandAccess(KvBatch batch)
     {
         var function = run.Function;
+        batch = run.ToStored(batch);
         run.Permissions.Demand(batch.Commit);
         OutgoingMessages.Validate(
             run.Commits.Catalog,

@@ -7,6 +7,7 @@ using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
 using Waverless.Runtime;
+using Waverless.Tenancy;
 
 namespace Waverless.Invocations;
 
@@ -25,7 +26,11 @@ internal sealed class JoinedStore(
 
     public AppEntities? Entities => store().Entities;
 
-    public AppLayouts Layouts => store().Layouts;
+    public AppLayouts Layouts => Visible.Layouts;
+
+    public TenantView? Tenant => Visible.Tenant;
+
+    private IIndexingStore Visible => TenantStore.Over(store());
 
     public IEntitySource? JoinedEntities =>
         Own is not null && Joins(out var run) ? new FunctionEntityStore(run!) : null;
@@ -35,26 +40,31 @@ internal sealed class JoinedStore(
 
     public IKvStore OutsideTransaction() => (IKvStore)With(null);
 
+    public ValueTask<IReadOnlyList<IKvStore>> SplitAsync(
+        KeyPattern entities,
+        CancellationToken ct
+    ) => Visible.SplitAsync(entities, ct);
+
     public IKvStore InTransaction(DbTransaction transaction) => (IKvStore)Within(transaction);
 
     public ValueTask<AppLayouts> GetLayoutsAsync(CancellationToken ct) =>
-        JoinedEntities?.GetLayoutsAsync() ?? store().GetLayoutsAsync(ct);
+        JoinedEntities?.GetLayoutsAsync() ?? Visible.GetLayoutsAsync(ct);
 
     public IStorePartition Open(KeyPartitioner layout, int number, CancellationToken ct) =>
         JoinedEntities is { } joined
             ? new RunPartition(joined.Open(layout, number))
-            : store().Open(layout, number, ct);
+            : Visible.Open(layout, number, ct);
 
     public ValueTask<KvRead> GetAsync(
         KvKey key,
         IBufferWriter<byte> into,
         CancellationToken ct = default
-    ) => Own?.GetAsync(key, into) ?? store().GetAsync(key, into, ct);
+    ) => Own?.GetAsync(key, into) ?? Visible.GetAsync(key, into, ct);
 
     public ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(
         IReadOnlyCollection<KvKey> keys,
         CancellationToken ct = default
-    ) => Own?.GetManyAsync(keys) ?? store().GetManyAsync(keys, ct);
+    ) => Own?.GetManyAsync(keys) ?? Visible.GetManyAsync(keys, ct);
 
     public ValueTask<KvPage> ScanAsync(
         KvRange range,
@@ -62,31 +72,37 @@ internal sealed class JoinedStore(
         CancellationToken ct = default
     ) =>
         Own is { } run
-            ? ScanAsync(run, range, Layouts.SelectedBy(partition))
-            : store().ScanAsync(range, partition, ct);
+            ? ScanAsync(run, range, store().Layouts.SelectedBy(partition))
+            : Visible.ScanAsync(range, partition, ct);
 
     public ValueTask<KvScanPage> ScanAsync(KvScan scan, CancellationToken ct = default) =>
         Own is { } run
-            ? store().ScanAsync(scan, range => ScanAsync(run, range, scan.NamedPartition), ct)
-            : store().ScanAsync(scan, ct);
+            ? store()
+                .ScanAsync(
+                    scan,
+                    range => ScanAsync(run, range, scan.NamedPartition),
+                    Tenant?.Caller.Key,
+                    ct
+                )
+            : Visible.ScanAsync(scan, ct);
 
     public ValueTask<KvBlobReader?> OpenBlobReadAsync(KvKey key, CancellationToken ct = default) =>
-        Own?.OpenBlobReadAsync(key) ?? store().OpenBlobReadAsync(key, ct);
+        Own?.OpenBlobReadAsync(key) ?? Visible.OpenBlobReadAsync(key, ct);
 
     public ValueTask<KvBlobWriter> OpenBlobWriteAsync(KvKey key, CancellationToken ct = default) =>
         Joins(out var run, isSend: false)
             ? Writer(run).OpenBlobWriteAsync(key)
-            : store().OpenBlobWriteAsync(key, ct);
+            : Visible.OpenBlobWriteAsync(key, ct);
 
     public ValueTask<CommitResult> CommitAsync(KvBatch batch, CancellationToken ct = default) =>
         Joins(out var run, isSend: batch is { Messages.Count: > 0 }) ? JoinAsync(run, batch, ct)
         : Commits.Outbox is { HasSends: true } ? CommitAfterOutboxAsync(batch, ct)
-        : InScope(store()).CommitAsync(batch, ct);
+        : TenantStore.Over(InScope(store())).CommitAsync(batch, ct);
 
     public ValueTask<CommitResult> EraseAsync(KvKey key, CancellationToken ct = default)
     {
         RefuseIfJoined("erase a key");
-        return InScope(store()).EraseAsync(key, ct);
+        return TenantStore.Over(InScope(store())).EraseAsync(key, ct);
     }
 
     public ValueTask<KvLock> LockAsync(
@@ -95,7 +111,7 @@ internal sealed class JoinedStore(
         TimeSpan? lease = null,
         CancellationToken ct = default
     ) =>
-        Own is not { } run ? store().LockAsync(key, mode, lease, ct)
+        Own is not { } run ? Visible.LockAsync(key, mode, lease, ct)
         : lease is null ? LockAsync(run, key, mode, ct)
         : throw Refusal(run, "take a lock with a lease");
 
@@ -122,7 +138,7 @@ internal sealed class JoinedStore(
     ) => Watched().WatchPartitionAsync(partition, after, ct);
 
     public ValueTask<int> GetPartitionAsync(KvKey key, CancellationToken ct = default) =>
-        store().GetPartitionAsync(key, ct);
+        Visible.GetPartitionAsync(key, ct);
 
     public ValueTask<int> GetPartitionCountAsync(CancellationToken ct = default) =>
         store().GetPartitionCountAsync(ct);
@@ -136,7 +152,13 @@ internal sealed class JoinedStore(
     {
         var taken = await run.AcquireLockAsync(key, mode, ct);
         var holder = RunOf(run).Locks?.Find(taken.Id) ?? throw RunOf(run).LockLost();
-        var held = new KvLock(holder.Name.Key, mode, taken.Token, holder.Record, Release);
+        var held = new KvLock(
+            new(TenantKeys.Local(holder.Name.Key.Utf8, run.Call.PartitionKey)),
+            mode,
+            taken.Token,
+            holder.Record,
+            Release
+        );
         holder.OnLost += held.MarkLost;
         return held;
 
@@ -148,8 +170,8 @@ internal sealed class JoinedStore(
     }
 
     // The run's snapshot would not contain the changes that a watch reports.
-    private AppKvStore Watched() =>
-        Own is { } run ? throw Refusal(run, "watch changes or read revisions") : store();
+    private IIndexingStore Watched() =>
+        Own is { } run ? throw Refusal(run, "watch changes or read revisions") : Visible;
 
     private FunctionContext Writer(FunctionContext? run) =>
         run?.Address.App == App
@@ -157,14 +179,12 @@ internal sealed class JoinedStore(
             : throw Refusal(run, $"change the keys or timers of the app '{App}'");
 
     private ValueTask<KvPage> ScanAsync(FunctionContext run, KvRange range, int? partition) =>
-        partition is null && Layouts.IsKeyed
-            ? run.ScanAsync(range)
-            : store()
-                .MarkBlobs(
-                    new FunctionEntityStore(run)
-                        .Open(Layouts.Stored, partition ?? 0)
-                        .ScanAsync(range)
-                );
+        partition is null && store().Layouts.IsKeyed ? run.ScanAsync(range)
+        : Tenant is not null ? throw Refusal(run, "scan one partition of an app with tenants")
+        : store()
+            .MarkBlobs(
+                new FunctionEntityStore(run).Open(Layouts.Stored, partition ?? 0).ScanAsync(range)
+            );
 
     private async ValueTask<CommitResult> CommitAfterOutboxAsync(
         KvBatch batch,
@@ -174,7 +194,7 @@ internal sealed class JoinedStore(
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(batch);
         await FollowOutboxAsync(App, batch.Messages, ct);
-        return await InScope(store()).CommitAsync(batch, ct);
+        return await TenantStore.Over(InScope(store())).CommitAsync(batch, ct);
     }
 
     private async ValueTask<CommitResult> JoinAsync(

@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Locks;
+using Waverless.Tenancy;
 
 namespace Waverless.Transactions;
 
@@ -147,7 +148,11 @@ internal sealed class Contention(
     /// <summary>Records a conflict that ends the run before its writes are known.</summary>
     public void RecordEarlyConflict(InvocationRun run, KvKey key)
     {
-        var mayWrite = run.Function.Capabilities.Check(key.Span, KeyOperations.Set, default);
+        var mayWrite = run.Function.Capabilities.Check(
+            TenantKeys.Local(key.Utf8, run.Call.PartitionKey).Span,
+            KeyOperations.Set,
+            default
+        );
         Record(run, new KeyScope(key), mayWrite.Allowed ? TurnMode.Update : null);
     }
 

@@ -1,7 +1,9 @@
+using System.Text;
 using Waverless.Apps;
 using Waverless.Entities.Keys;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.Entities.Maintenance;
 
@@ -14,7 +16,16 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
 {
     private const int Attempts = 16;
 
-    private readonly HostEntityStore _source = new(store, ct);
+    // A private key is changed as its tenant names it, because each tenant has its own indexes.
+    private readonly KvKey _key = new(TenantKeys.Local(key.Utf8, TenantOf(store, key)));
+    private readonly KvKey _stored = key;
+    private readonly HostEntityStore _source = new(
+        TenantStore.Over(
+            store,
+            TenantOf(store, key) is { } tenant ? new(tenant) : TenantStore.Across
+        ),
+        ct
+    );
     private readonly KvBatch _batch = new();
 
     // The indexes in which the commit leaves no earlier entry of the key.
@@ -35,10 +46,10 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
         ReadOnlyMemory<byte> value,
         TimeSpan? lifetime,
         Action<KvBatch> write
-    ) => CommitAsync(new KvEntry(key, value, 0), lifetime, write);
+    ) => CommitAsync(new KvEntry(_key, value, 0), lifetime, write);
 
     public ValueTask<CommitResult> DeleteAsync() =>
-        CommitAsync(null, null, batch => batch.Delete(key));
+        CommitAsync(null, null, batch => batch.Delete(_key));
 
     /// <summary>Deletes the key, its entries in all stored indexes, and its earlier values.</summary>
     /// <returns>The result of the deletion, or of the first commit that failed.</returns>
@@ -47,16 +58,16 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
         var deleted = await DeleteAsync();
         var last = deleted;
         var remaining = _areas
-            .Where(area => area.Pattern.Matches(key.Span))
+            .Where(area => area.Pattern.Matches(_key.Span))
             .SelectMany(area => area.Stored.Select(index => (area, index)))
             .Except(_cleared);
         foreach (var (area, index) in deleted.IsCommitted ? remaining : [])
         {
-            await foreach (var entry in _entities.EntriesOfAsync(area.RangeOf(index), key))
+            await foreach (var entry in _entities.EntriesOfAsync(area.RangeOf(index), _key))
             {
                 // If the entity has been saved again, the entry can be current.
                 last = await _entities.CommitQuietlyAsync(
-                    new KvBatch().RequireAbsent(key).Delete(entry)
+                    new KvBatch().RequireAbsent(_key).Delete(entry)
                 );
                 if (!last.IsCommitted)
                 {
@@ -68,7 +79,7 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
         return deleted.IsCommitted
             ? await store.Eraser!.EraseAsync(
                 store.App,
-                key,
+                _stored,
                 last.Revision.Number,
                 _areas.Count > 0,
                 ct
@@ -84,12 +95,12 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
     {
         var layout = (await _source.GetLayoutsAsync()).Stored;
         var result = await CommitAsync(value, lifetime, write, other: null);
-        var count = IndexKeys.IsPerPartition(key.Span) ? layout.Count : 1;
+        var count = IndexKeys.IsPerPartition(_key.Span) ? layout.Count : 1;
         for (var number = 1; number < count && result.IsCommitted; number++)
         {
             var other = _source.Open(layout, number);
             if (
-                await other.GetAsync(key) is not null
+                await other.GetAsync(_key) is not null
                 && await CommitAsync(value, lifetime, write, other) is { IsCommitted: false } failed
             )
             {
@@ -110,7 +121,7 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
     {
         for (var attempt = 0; attempt < Attempts; attempt++)
         {
-            _entities = other ?? await _source.LocateAsync(key);
+            _entities = other ?? await _source.LocateAsync(_key);
             _areas = await FindAreasAsync();
             _batch.Clear();
             _cleared.Clear();
@@ -118,7 +129,7 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
             var conditions = _batch.Count;
             foreach (var area in _areas)
             {
-                var refusal = IndexKeys.Contains(key.Span)
+                var refusal = IndexKeys.Contains(_key.Span)
                     ? await CheckIndexKeyAsync(area, value)
                     : await UpdateIndexesAsync(area, value, lifetime);
                 if (refusal is not null)
@@ -143,14 +154,14 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
         return CommitResult.ConditionFailed(0) with
         {
             Reason =
-                $"Other writes kept changing '{key}' or its indexes; nothing was written. Try again.",
+                $"Other writes kept changing '{_key}' or its indexes; nothing was written. Try again.",
         };
     }
 
     private async ValueTask<List<IndexArea>> FindAreasAsync()
     {
-        var isIndexKey = IndexKeys.Contains(key.Span);
-        var own = key.Utf8[(isIndexKey ? IndexKeys.Prefix.Length : 0)..];
+        var isIndexKey = IndexKeys.Contains(_key.Span);
+        var own = _key.Utf8[(isIndexKey ? IndexKeys.Prefix.Length : 0)..];
         if (own.IsEmpty)
         {
             return [];
@@ -168,8 +179,8 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
 
         return areas.FindAll(area =>
             isIndexKey
-                ? $"{key}".StartsWith(area.Prefix, StringComparison.Ordinal)
-                : area.Pattern.Matches(key.Span)
+                ? $"{_key}".StartsWith(area.Prefix, StringComparison.Ordinal)
+                : area.Pattern.Matches(_key.Span)
         );
     }
 
@@ -179,9 +190,9 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
         var state = await IndexState.ReadAsync(_entities, area.StateKey);
         state.Require(_batch, area.StateKey);
         var isAllowed =
-            key == area.StateKey ? value?.Value.IsEmpty ?? area.Stored.Count == 0
-            : key == area.BuildKey ? value is null
-            : !state.Indexes.Any(index => key.Span.StartsWith(area.RangeOf(index).From.Span));
+            _key == area.StateKey ? value?.Value.IsEmpty ?? area.Stored.Count == 0
+            : _key == area.BuildKey ? value is null
+            : !state.Indexes.Any(index => _key.Span.StartsWith(area.RangeOf(index).From.Span));
         return isAllowed
             ? null
             : Refuse(
@@ -216,7 +227,7 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
 
         if (
             before.Length == 0
-            && KeyOwnership.CanBeForeign(area.Pattern, key.Span)
+            && KeyOwnership.CanBeForeign(area.Pattern, _key.Span)
             && !(kind?.IsEntity(entry) ?? KeyOwnership.ContainsKeyParts(area.Pattern, entry))
         )
         {
@@ -255,8 +266,8 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
         EntityKind? kind
     )
     {
-        var old = await _entities.GetAsync(key);
-        _batch.Require(key, old?.Number);
+        var old = await _entities.GetAsync(_key);
+        _batch.Require(_key, old?.Number);
         if (old is not { } entry)
         {
             return [];
@@ -281,7 +292,7 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
                 return computed;
             }
 
-            if (KeyOwnership.CanBeForeign(area.Pattern, key.Span) && HasOtherOwner(area, entry))
+            if (KeyOwnership.CanBeForeign(area.Pattern, _key.Span) && HasOtherOwner(area, entry))
             {
                 _cleared.UnionWith(area.Stored.Select(index => (area, index)));
                 return [];
@@ -294,7 +305,7 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
         foreach (var index in state.Indexes)
         {
             found.AddRange(
-                await _entities.EntriesOfAsync(area.RangeOf(index), key).ToListAsync(ct)
+                await _entities.EntriesOfAsync(area.RangeOf(index), _key).ToListAsync(ct)
             );
             _cleared.Add((area, index));
         }
@@ -323,6 +334,12 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
             || (version == EntityVersion.First && json.IndexOf("\"~version\""u8) >= 0)
         );
 
+    private static string? TenantOf(AppKvStore store, KvKey key) =>
+        AppTenancy.Rule.Pattern.TryCapture(key.Span, 0, out var tenant)
+        && TenantStore.Over(store, TenantStore.Across).Tenant?.Classes.IsReachable(key.Span) == true
+            ? Encoding.ASCII.GetString(key.Span[tenant])
+            : null;
+
     private CommitResult Refuse(string reason) =>
-        CommitResult.Rejected(CommitRejection.Malformed, $"'{key}' was not changed. {reason}");
+        CommitResult.Rejected(CommitRejection.Malformed, $"'{_key}' was not changed. {reason}");
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using Waverless.Apps;
 using Waverless.Entities.Keys;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.Entities.Maintenance;
 
@@ -21,15 +22,21 @@ internal static class PlainWrites
         CancellationToken ct
     )
     {
-        foreach (var (owner, kind, change) in FindChanges(commits, app, batch) ?? [])
+        foreach (var (owner, prefix, kind, change) in FindChanges(commits, app, batch) ?? [])
         {
             async ValueTask<KvEntry?> ReadAsync(KvKey key)
             {
                 var (into, partition) = (
                     new ArrayBufferWriter<byte>(),
-                    commits.PartitionOf(owner, change.Key.Span)
+                    commits.PartitionOf(owner, [.. prefix, .. change.Key.Span])
                 );
-                var read = await commits.Engine.GetAsync(partition, key, default, into, ct);
+                var read = await commits.Engine.GetAsync(
+                    partition,
+                    new((byte[])[.. prefix, .. key.Span]),
+                    default,
+                    into,
+                    ct
+                );
                 return read.Found ? new KvEntry(key, into.WrittenMemory, read.Number) : null;
             }
 
@@ -55,7 +62,7 @@ internal static class PlainWrites
         return null;
     }
 
-    private static List<(string, EntityKind, KvEntry)>? FindChanges(
+    private static List<(string, byte[], EntityKind, KvEntry)>? FindChanges(
         CommitPipeline commits,
         string app,
         KvBatch batch
@@ -66,7 +73,7 @@ internal static class PlainWrites
             return null;
         }
 
-        List<(string, EntityKind, KvEntry)>? found = null;
+        List<(string, byte[], EntityKind, KvEntry)>? found = null;
         var own = catalog.Of(app);
         for (var reader = batch.Commit.Read(); reader.TryRead(out var operation); )
         {
@@ -78,13 +85,22 @@ internal static class PlainWrites
             var isShared =
                 QualifiedKey.TrySplit(operation.Key, out var name, out var rest) && !name.IsEmpty;
             var owner = isShared ? System.Text.Encoding.UTF8.GetString(name) : app;
-            var key = isShared ? rest : operation.Key;
+            var stored = isShared ? rest : operation.Key;
+            var key =
+                commits.Contexts.Tenants?.Excluded.Contains(owner) == false
+                    ? TenantKeys.Local(stored)
+                    : stored;
             foreach (var kind in (isShared ? catalog.Find(owner) : own)?.Kinds ?? [])
             {
                 if (kind.HasIndexes && kind.Pattern.Matches(key))
                 {
                     (found ??= []).Add(
-                        (owner, kind, new(new KvKey(key.ToArray()), operation.Value.ToArray(), 0))
+                        (
+                            owner,
+                            stored[..^key.Length].ToArray(),
+                            kind,
+                            new(new KvKey(key.ToArray()), operation.Value.ToArray(), 0)
+                        )
                     );
                 }
             }

@@ -56,6 +56,22 @@ internal static class KeyedApps
         }
 
         errors.AddRange(FindOverlaps(rules));
+        if (
+            app.Tenancy is not null
+            && functions
+                .SelectMany(function => function.KeyNames)
+                .Concat(app.EntityKeys.Select(key => key.Name))
+                .Distinct(StringComparer.OrdinalIgnoreCase)
+                .ToList()
+                is [var first, var second, ..]
+        )
+        {
+            errors.Add(
+                $"It has the partition keys '{first}' and '{second}', but the tenant is its only partition "
+                    + $"key. If both are the tenant, give them one name. Or call Except(\"{app.Name}\")."
+            );
+        }
+
         errors.AddRange(
             from entity in functions.SelectMany(function => function.EntityPatterns).Distinct()
             where !ofEntities.Any(rule => rule.Pattern.Equals(entity))
@@ -79,14 +95,9 @@ internal static class KeyedApps
                 .. app.Functions.Zip(
                     functions,
                     (one, declared) =>
-                        app.Tenancy is null ? Check(one, declared, rules, errors)
-                        : one.Tenants == TenantMode.Across
-                        && declared.Partition is { IsOfClass: true }
-                            ? one with
-                            {
-                                PartitionBy = null,
-                            }
-                        : one
+                        app.Tenancy is not null
+                            ? ForTenants(one, declared)
+                            : Check(one, declared, rules, errors)
                 ),
             ],
         };
@@ -161,6 +172,18 @@ internal static class KeyedApps
             }
         }
     }
+
+    // All keys and triggers of a tenant's function have the tenant, also without a placeholder.
+    private static FunctionManifest ForTenants(
+        FunctionManifest function,
+        FunctionDeclaration declared
+    ) =>
+        function.Tenants == TenantMode.Across && declared.Partition is { IsOfClass: true }
+            ? function with
+            {
+                PartitionBy = null,
+            }
+            : function;
 
     private static List<int> Find(KeyTemplate template, IEnumerable<string> names) =>
         [.. names.Select(template.IndexOf).Where(index => index >= 0).Distinct()];
