@@ -5,6 +5,7 @@ using Waverless.Cluster;
 using Waverless.Cluster.Views;
 using Waverless.Entities.Maintenance;
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.Hosting;
 using Waverless.Hosting.Audit;
 using Waverless.Hosting.Cluster;
@@ -47,7 +48,18 @@ internal sealed class NodeAccess(IServiceProvider services)
     public DeadLetterResponses DeadLetters => services.GetRequiredService<DeadLetterResponses>();
 
     /// <summary>The jobs of all nodes.</summary>
-    public IJobs Jobs => services.GetRequiredService<IJobs>();
+    /// <remarks>Finds the jobs of all tenants, because a job's policy can sign the user in.</remarks>
+    public IJobs Jobs =>
+        services.GetRequiredService<IJobs>() switch
+        {
+            JoinedJobs own => own.Unconfined(),
+            var other => other,
+        };
+
+    /// <summary>Returns whether the tenant of the calling code may see a job.</summary>
+    public bool IsVisible(Job job) =>
+        services.GetService<TenantSettings>() is not { } tenants
+        || job.IsVisibleTo(AmbientTenant.As(tenants.IdType), Catalog);
 
     /// <summary>The jobs of all nodes, for the management API.</summary>
     public JobResponses JobResponses => services.GetRequiredService<JobResponses>();

@@ -19,6 +19,7 @@ using Waverless.Hosting.Extending;
 using Waverless.Hosting.Health;
 using Waverless.Hosting.Joining;
 using Waverless.Hosting.Logs;
+using Waverless.Hosting.Tenancy;
 using Waverless.Hosting.Threads;
 using Waverless.Hosting.Views;
 using Waverless.Invocations;
@@ -162,7 +163,11 @@ public static class WaverlessServiceCollectionExtensions
                 ? new AuthorizingInvoker(provider.GetRequiredService<Node>().Invoker, provider)
                 : provider.GetRequiredService<Node>().Invoker
         );
-        services.AddSingleton(provider => provider.GetRequiredService<Node>().DeadLetters);
+        services.AddSingleton(provider =>
+            provider.GetService<TenantSettings>() is { } tenants
+                ? new TenantDeadLetters(provider.GetRequiredService<Node>(), tenants)
+                : provider.GetRequiredService<Node>().DeadLetters
+        );
         InjectedServices.Add(services);
         services.AddSingleton(provider => new SingletonTypes(
             ContextServices.EffectiveOf(services, provider)
@@ -210,7 +215,11 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton<NodeAlerts>();
         services.AddSingleton<DeadLetterResponses>();
         services.AddSingleton<FlowControl>();
-        services.AddSingleton<IFlowControl>(provider => provider.GetRequiredService<FlowControl>());
+        services.AddSingleton<IFlowControl>(provider =>
+            provider.GetService<TenantSettings>() is { } tenants
+                ? new TenantFlowControl(provider.GetRequiredService<FlowControl>(), tenants)
+                : provider.GetRequiredService<FlowControl>()
+        );
         services.AddSingleton<JobResponses>();
         services.AddSingleton<WorkflowResponses>();
         services.AddSingleton<WorkflowProblems>();

@@ -67,7 +67,10 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     public TestFaults Faults => _session.Recorder.Faults;
 
     /// <summary>Events that have failed and will not be retried.</summary>
-    public IDeadLetters DeadLetters => _node.DeadLetters;
+    public IDeadLetters DeadLetters =>
+        AmbientTenant.Current.Key is null
+            ? _node.DeadLetters
+            : Services.GetRequiredService<IDeadLetters>();
 
     /// <summary>Deploys, lists, rolls back and removes apps.</summary>
     public IApps Apps => Services.GetRequiredService<IApps>();

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.AspNetCore.Tenancy;
 using Waverless.AspNetCore.Users;
 using Waverless.Compatibility;
 using Waverless.Flow;
@@ -54,6 +55,7 @@ internal sealed class RequestSenders : IStartupFilter
             new(() => http.RequestServices, () => CallerIdentity.UserOf(http), isolation)
             {
                 Owner = () => rules.Callers.OwnerOfWork(http),
+                Tenant = rules.Tenants is null ? null : () => rules.Tenants.OfRequest(http).Key,
             }
         );
         try

@@ -3,7 +3,10 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Waverless.Apps;
 using Waverless.AspNetCore.Problems;
+using Waverless.AspNetCore.Tenancy;
+using Waverless.Flow;
 using Waverless.Invocations;
+using Waverless.Kv.Messages;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 
@@ -38,6 +41,15 @@ internal static class PartitionValue
     )
     {
         value = null;
+        if (function.NeedsTenant())
+        {
+            value =
+                function.Manifest.Home is { } named && TryRead(named, context.Request, out var copy)
+                    ? copy
+                    : null;
+            return RequestTenants.RejectMissing(context);
+        }
+
         if (function.Manifest.PartitionBy is { Places: [{ Part: KeyInputPart.Claim } claim, ..] })
         {
             return RejectUser(context, function, claim);
@@ -62,8 +74,8 @@ internal static class PartitionValue
     )
     {
         if (
-            function.Manifest.PartitionBy
-            is not { Places: [{ IsExclusive: true } place, ..] } source
+            function.Manifest.PartitionBy is not { Places: [var place, ..] } source
+            || !(place.IsExclusive || source.IsTenant)
         )
         {
             return null;
@@ -78,7 +90,12 @@ internal static class PartitionValue
             ?? source.Name;
         var query = context.Request.QueryString.Value?.TrimStart('?');
         if (
-            place.Read(new(readValues(), query, true), default).Key is not { } key
+            (
+                source.IsTenant
+                    ? AmbientTenant.As(source.AppKeyType).Key
+                    : place.Read(new(readValues(), query, true), default).Key
+            )
+                is not { } key
             || !place.ParseOnly([.. form[name].OfType<string>()]).Contradicts(key)
         )
         {

@@ -30,6 +30,7 @@ internal static class ManagementRoutes
         var guard = new ManagementGuard(options, logger, time)
         {
             Audit = new AuditRecorder(() => node.Audit),
+            HasTenants = routes.ServiceProvider.GetService<TenantSettings>() is not null,
             SignIn = SignIn.ForManagement(routes.ServiceProvider, options),
         };
         // Not disposed: the endpoint lives as long as the routes, which live as long as the host.

@@ -109,7 +109,9 @@ internal sealed class FunctionRules
 
     /// <summary>Returns whether a job belongs to the caller, or has no owner.</summary>
     public bool IsOwner(Job job, UserCaller caller) =>
-        job.User is null || caller.Identify(identity => Callers.Owns(identity, job.User));
+        caller.Identify(identity =>
+            Node.IsVisible(job) && (job.User is null || Callers.Owns(identity, job.User))
+        );
 
     private FunctionTarget? Find(FunctionAddress address) =>
         Node.Catalog.TryFind(address.App, address.Function, out var found) ? TargetOf(found) : null;

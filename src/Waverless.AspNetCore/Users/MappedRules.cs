@@ -1,5 +1,6 @@
 using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.Hosting;
 using Waverless.Invocations;
@@ -25,6 +26,9 @@ internal sealed class MappedRules(IServiceProvider services) : IUserAuthorizatio
         new UserCaller(user, null).Identify(Callers.OwnerOfWork);
 
     public void Add(FunctionRules rules) => _mapped.Add(rules);
+
+    /// <summary>Null if the host has no tenants.</summary>
+    public TenantSettings? Tenants { get; } = services.GetService<TenantSettings>();
 
     public bool IsRoot(IServiceProvider scope) => scope == services;
 

@@ -1,7 +1,9 @@
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
+using Waverless.AspNetCore.Tenancy;
 using Waverless.Concurrency;
 using Waverless.Hosting;
 using Waverless.Invocations;
@@ -62,6 +64,7 @@ public sealed class UserFunctions
         try
         {
             var rules = await _mapped.OpenAsync(ct);
+            EnterTenant(scope, ct);
             var request = await CreateRequestAsync(
                 rules,
                 function,
@@ -92,6 +95,7 @@ public sealed class UserFunctions
         CallerContext.Leave();
         await using var scope = _mapped.CreateScope();
         var rules = await _mapped.OpenAsync(ct);
+        EnterTenant(scope, ct);
         var request = await CreateRequestAsync(
             rules,
             function,
@@ -130,6 +134,7 @@ public sealed class UserFunctions
         }
 
         await using var scope = _mapped.CreateScope();
+        EnterTenant(scope, ct);
         var http = _caller.CreateContext(null, scope.ServiceProvider, ct);
         var (reader, isDenied) = await rules.AuthorizeReaderAsync(job, _caller, http);
         return reader is not null || (!isDenied && rules.IsOwner(job, _caller))
@@ -155,6 +160,9 @@ public sealed class UserFunctions
         && StatusTable.Of(result.Status) is { Status: >= 500 } kind
             ? InvocationResult.Fail(result.Status, kind.Title)
             : result;
+
+    private void EnterTenant(AsyncServiceScope scope, CancellationToken ct) =>
+        _mapped.Tenants?.Enter(_caller.CreateContext(null, scope.ServiceProvider, ct));
 
     private async ValueTask<InvocationRequest> CreateRequestAsync(
         FunctionRules rules,

@@ -69,6 +69,9 @@ internal sealed class AmbientContext
             )
             : Running.Value = new(Current?._key, Current) { _selected = tenant };
 
+    public static AmbientContext BeginWithoutTenant() =>
+        Running.Value = new(Current?._key, Current) { _selected = new(null, TenantAccess.Denied) };
+
     /// <summary>Applies to the calling asynchronous method, and to the code that it calls.</summary>
     public static void Enter(in WorkContext context, AmbientSender? sender = null) =>
         Running.Value =

@@ -1,5 +1,7 @@
 using Waverless.Apps;
+using Waverless.Flow;
 using Waverless.Invocations;
+using Waverless.Kv.Messages;
 
 namespace Waverless.Jobs;
 
@@ -76,4 +78,22 @@ public sealed record Job
     /// HTTP. Null if the job was not created by a user's request.
     /// </summary>
     internal string? User { get; init; }
+
+    /// <summary>The tenant that has started the job, in normal form. Null if there is none.</summary>
+    internal string? Tenant { get; init; }
+
+    /// <summary>Returns whether code in a host with tenants may read and cancel the job.</summary>
+    internal bool IsVisibleTo(AmbientTenant caller, CatalogSnapshot catalog) =>
+        caller.IsAcross
+        || (
+            Tenant == caller.Key
+            && (
+                Tenant is not null
+                // The job of a tenant from before UseTenants has no recorded tenant.
+                || (
+                    catalog.TryFind(Function.App, Function.Function, out var found)
+                    && !found.NeedsTenant()
+                )
+            )
+        );
 }

@@ -29,6 +29,7 @@ internal static class JobJson
             Write(json, "stack", job.StackTrace);
             Write(json, "next", job.ContinuedBy);
             Write(json, "user", job.User);
+            Write(json, "tenant", job.Tenant);
             if (job.Progress is { } progress)
             {
                 json.WriteNumber("progress", progress);
@@ -73,6 +74,7 @@ internal static class JobJson
                 StackTrace = Text(json, "stack"),
                 ContinuedBy = Text(json, "next"),
                 User = Text(json, "user"),
+                Tenant = Text(json, "tenant"),
                 Progress = json.TryGetProperty("progress", out var part) ? part.GetDouble() : null,
                 IsCancelling = json.TryGetProperty("cancelling", out _),
                 Result = json.TryGetProperty("result", out var body)

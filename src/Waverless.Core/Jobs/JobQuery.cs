@@ -23,8 +23,12 @@ public sealed record JobQuery
     /// <summary>Maximum number of jobs, from 1 to 1,000. Default: 100.</summary>
     public int Limit { get; init; } = 100;
 
+    /// <summary>A further condition for the jobs. Null if there is none.</summary>
+    internal Func<Job, bool>? Filter { get; init; }
+
     internal bool Matches(Job job) =>
-        (State is null || State == job.State)
+        Filter?.Invoke(job) != false
+        && (State is null || State == job.State)
         && (Function is null || Function == job.Function.Function);
 }
 

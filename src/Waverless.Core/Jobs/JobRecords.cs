@@ -443,12 +443,7 @@ internal sealed class JobRecords(
             }
             : caller;
 
-    private static Job Describe(
-        PartitionId home,
-        string function,
-        EventRecord record,
-        JobTag tag
-    ) =>
+    private Job Describe(PartitionId home, string function, EventRecord record, JobTag tag) =>
         new()
         {
             Id = new JobId(tag.Key, home).ToString(),
@@ -458,6 +453,7 @@ internal sealed class JobRecords(
             Error = record.LastError is { } error ? JobLimits.Truncate(error) : null,
             StackTrace = record.StackTrace,
             User = tag.User,
+            Tenant = TenantRule.Of(catalog.Current, home.App, record),
         };
 
     private static DateTimeOffset Time(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(ms);

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Invocations;
@@ -34,6 +35,14 @@ internal sealed class ContextServices(IServiceProvider root, ContextRule rule)
     public static ContextRule CreateRule(IServiceProvider services)
     {
         var behaviors = services.GetRequiredService<Behaviors>();
+        if (
+            services.GetService<TenantSettings>() is not null
+            && FindTenantError(services, behaviors) is { } error
+        )
+        {
+            throw new InvalidOperationException($"UseTenants {error}.");
+        }
+
         return new(behaviors)
         {
             Services = services,
@@ -44,6 +53,27 @@ internal sealed class ContextServices(IServiceProvider root, ContextRule rule)
                 ? OnNewThread(() => (CultureInfo.CurrentCulture, CultureInfo.CurrentUICulture))
                 : null,
         };
+    }
+
+    private static string? FindTenantError(IServiceProvider services, Behaviors behaviors)
+    {
+        var off = behaviors switch
+        {
+            { PropagateContext: false } => nameof(Behaviors.PropagateContext),
+            { JoinServices: false } => nameof(Behaviors.JoinServices),
+            { AuthorizeUsers: false } => nameof(Behaviors.AuthorizeUsers),
+            { StrictWorkflowIds: false } => nameof(Behaviors.StrictWorkflowIds),
+            _ => null,
+        };
+        return services.GetRequiredService<IOptions<WaverlessOptions>>().Value.Defaults
+                is null
+                    or ""
+                ? "needs the defaults of 1.2. Call UseDefaults(\"1.2\"), or set 'Waverless:Defaults'"
+            : off is not null
+                ? $"relies on 'Waverless:Compatibility:{off}', which is false. Remove that setting"
+            : services.GetService<CarriedServices>() is { HasTenant: true }
+                ? "replaces CarryScoped(\"tenant\"). Remove that call, and let the service read ICurrentTenant"
+            : null;
     }
 
     /// <summary>Reads a value without the execution context of the caller.</summary>

@@ -4,6 +4,7 @@ using Waverless.Apps;
 using Waverless.Apps.Reading;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 using Waverless.Nodes;
 using Waverless.Runtime;
 
@@ -23,7 +24,7 @@ internal sealed class DraftRun(Node node, AppVersion version, ILoadedApp loaded)
     )
     {
         var app = new DeployedApp(
-            version,
+            node.Deployer.Tenants?.Apply(version) ?? version,
             loaded,
             node.Deployer.Loader.FindManifest,
             node.Parts.Time
@@ -53,6 +54,25 @@ internal sealed class DraftRun(Node node, AppVersion version, ILoadedApp loaded)
                 Status = InvocationStatus.TooLarge,
                 Error = $"The input has {input.Length} bytes; expected at most {bytesMax}.",
             };
+        }
+
+        if (app.Manifest.Tenancy is not null)
+        {
+            var tenant = TenantRule.Select(
+                function,
+                node.Parts.Contexts.TenantContext,
+                partitionKey
+            );
+            if (tenant.Error is { } error)
+            {
+                return new()
+                {
+                    Status = InvocationStatus.PermissionDenied,
+                    Error = TenantRule.Describe(function, error),
+                };
+            }
+
+            partitionKey = tenant.Key;
         }
 
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(ct, node.Stopping);

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Waverless.AspNetCore.Problems;
 using Waverless.Hosting.Api;
+using Waverless.Tenancy;
 
 namespace Waverless.AspNetCore.Management;
 
@@ -29,6 +30,9 @@ internal sealed class ManagementGuard(
     /// not used.
     /// </summary>
     public SignIn? SignIn { get; init; }
+
+    /// <summary>Whether the host has tenants, across which the endpoints then run.</summary>
+    public bool HasTenants { get; init; }
 
     private readonly Caller _loopback = new(Caller.Loopback, options.LoopbackRole);
 
@@ -68,6 +72,7 @@ internal sealed class ManagementGuard(
         context =>
         {
             ApiJsonWarmup.Start();
+            using var across = HasTenants ? TenantScope.BeginAcross() : null;
             if (SignIn is not null && (!HasKey(context) || MayHaveToken(context.Request)))
             {
                 return SignInAsync(context, SignIn, endpoint);

@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 
 namespace Waverless.Events;
 
@@ -27,6 +28,12 @@ internal static class FailureHandlers
             return;
         }
 
+        failed = failed with
+        {
+            Context = failed.Context.WithTenant(
+                TenantRule.Of(catalog, letter.Function.App, failed)
+            ),
+        };
         byte[]? payload = null;
         foreach (var function in catalog.Apps.Values.SelectMany(app => app.Functions.Values))
         {

@@ -6,6 +6,7 @@ using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Flow;
+using Waverless.Kv.Messages;
 
 namespace Waverless.Invocations;
 
@@ -255,28 +256,16 @@ internal sealed class ContextRule(Behaviors behaviors)
             : found;
 
     // The tenant of an HTTP request is already that of the calling code.
-    private WorkContext ForUser(in WorkContext sender, InvocationRequest request)
-    {
-        if (
-            Tenants?.Source?.Claim is null
-            || request is not { User: { } user, Trigger: not TriggerKind.Http }
-        )
-        {
-            return sender;
-        }
-
-        var found = Tenants.OfUser(user);
-        return found.Error is not null || found.Contradicts(sender.Baggage.TenantKey ?? found.Key)
-            ? throw new InvocationRefusedException(
-                InvocationStatus.PermissionDenied,
-                $"'{request.Function}' was not called. The tenant of the user "
-                    + $"{found.Error ?? "differs from that of the calling code"}."
-            )
-            : sender.WithTenant(found.Key) with
+    private WorkContext ForUser(in WorkContext sender, InvocationRequest request) =>
+        Tenants?.Source?.Claim is not null
+        && request is { User: { } user, Trigger: not TriggerKind.Http }
+            ? sender.WithTenant(
+                TenantRule.ForUser(Tenants.OfUser(user), sender.Baggage.TenantKey)
+            ) with
             {
                 Access = TenantAccess.Denied,
-            };
-    }
+            }
+            : sender;
 
     private string? OwnerOf(ClaimsPrincipal? named, AmbientSender? sender) =>
         named is null || named == sender?.User?.Invoke()

@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Flow;
+using Waverless.Invocations;
 
 namespace Waverless.Kv.Messages;
 
@@ -50,11 +51,28 @@ internal static class TenantRule
             : new(tenant, text);
     }
 
+    /// <summary>Returns the tenant of a call for a user: that of the user, or else of the caller.</summary>
+    /// <exception cref="InvocationRefusedException">The user's tenant is invalid, or the two differ.</exception>
+    public static string? ForUser(FoundKey user, string? caller) =>
+        user.Error is not null || user.Contradicts(caller ?? user.Key)
+            ? throw new InvocationRefusedException(
+                InvocationStatus.PermissionDenied,
+                $"The tenant of the user {user.Error ?? "differs from that of the calling code"}."
+            )
+            : user.Key ?? caller;
+
     /// <summary>Returns why the work of a tenant cannot have a named fairness key, or null.</summary>
     public static string? FindFairnessError(string? tenant, string? named) =>
         tenant is null || named is null || named == FairnessKeys.Of(tenant)
             ? null
             : $"is also the fairness key, but the sender names '{named}'. Omit the fairness key";
+
+    /// <summary>Returns the tenant for which an event runs, or else the tenant that has sent it.</summary>
+    public static string? Of(CatalogSnapshot catalog, string app, EventRecord record) =>
+        record.PartitionKey is { } key
+        && catalog.Apps.GetValueOrDefault(app)?.Manifest.Tenancy is not null
+            ? key
+            : record.Context.Baggage.TenantKey;
 
     public static bool NeedsTenant(this DeployedFunction function) =>
         function is { App.Manifest.Tenancy: not null, Manifest.Tenants: not TenantMode.Across };

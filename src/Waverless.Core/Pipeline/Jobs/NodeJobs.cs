@@ -275,6 +275,10 @@ internal sealed class NodeJobs(
                     Id = id.ToString(),
                     Function = entry.Message.Target,
                     User = entry.Message.Sender?.Value.Baggage.Owner,
+                    Tenant = entry
+                        .Message.Bind(commits.Catalog, entry.App, null)
+                        .ContextWith(commits.Catalog, entry.App, default)
+                        .Baggage.TenantKey,
                     State = JobState.Waiting,
                     CreatedAt = DateTimeOffset.FromUnixTimeMilliseconds(id.CreatedMs),
                 };

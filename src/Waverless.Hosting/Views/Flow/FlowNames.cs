@@ -149,7 +149,11 @@ internal sealed class FlowNames(Node node)
             }
         }
 
-        var timers = await node.Timers(app).ListAsync(limit: SuggestedTimersMax, ct: ct);
+        // The suggestions for a tenant must not name the timers of other tenants.
+        var own = AmbientTenant.Current.Key is { } tenant
+            ? node.Timers(app).ForKey(FairnessKeys.Of(tenant)!)
+            : node.Timers(app);
+        var timers = await own.ListAsync(limit: SuggestedTimersMax, ct: ct);
         return timers.FirstOrDefault(one => one.Timer.Name == name) switch
         {
             null => Unknown(

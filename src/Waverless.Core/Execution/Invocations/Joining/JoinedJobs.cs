@@ -1,5 +1,6 @@
 using System.Data.Common;
 using Waverless.Concurrency;
+using Waverless.Flow;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
@@ -12,6 +13,24 @@ internal sealed class JoinedJobs(NodeJobs jobs, CommitPipeline commits, NodeRead
     : JoinedService(commits, ready),
         IJobs
 {
+    private bool _isUnconfined;
+
+    /// <summary>The tenant of the calling code. Null if the code sees all jobs.</summary>
+    private AmbientTenant? Tenant =>
+        !_isUnconfined
+        && Commits.Contexts.Tenants is { } tenants
+        && AmbientTenant.As(tenants.IdType) is { IsAcross: false } caller
+            ? caller
+            : null;
+
+    /// <summary>Returns a copy that finds the jobs of all tenants.</summary>
+    public JoinedJobs Unconfined()
+    {
+        var copy = (JoinedJobs)MemberwiseClone();
+        copy._isUnconfined = true;
+        return copy;
+    }
+
     public IJobs OutsideTransaction() => (IJobs)With(null);
 
     public IJobs InTransaction(DbTransaction transaction) => (IJobs)Within(transaction);
@@ -76,14 +95,16 @@ internal sealed class JoinedJobs(NodeJobs jobs, CommitPipeline commits, NodeRead
     {
         CallerContext.Leave();
         await DemandCommittedAsync(id);
-        return Typed(await jobs.FindAsync(id, ct));
+        return Typed(await FindOwnAsync(id, ct));
     }
 
     public async ValueTask<Job?> WaitAsync(string id, CancellationToken ct = default)
     {
         CallerContext.Leave();
         await DemandCommittedAsync(id);
-        return Typed(await jobs.WaitAsync(id, ct));
+        return Tenant is not null && await FindOwnAsync(id, ct) is null
+            ? null
+            : Typed(await jobs.WaitAsync(id, ct));
     }
 
     public async ValueTask<JobPage> ListAsync(
@@ -92,6 +113,12 @@ internal sealed class JoinedJobs(NodeJobs jobs, CommitPipeline commits, NodeRead
     )
     {
         CallerContext.Leave();
+        if (Tenant is { } caller)
+        {
+            caller.Demand(nameof(IJobs));
+            query = (query ?? new()) with { Filter = job => job.Tenant == caller.Key };
+        }
+
         var page = await jobs.ListAsync(query, ct);
         return page with { Jobs = [.. page.Jobs.Select(job => Typed(job)!)] };
     }
@@ -99,7 +126,25 @@ internal sealed class JoinedJobs(NodeJobs jobs, CommitPipeline commits, NodeRead
     public ValueTask<bool> CancelAsync(string id, CancellationToken ct = default)
     {
         RefuseIfJoined("cancel a job");
-        return jobs.CancelAsync(id, ct);
+        return Tenant is null ? jobs.CancelAsync(id, ct) : CancelOwnAsync(id, ct);
+    }
+
+    private async ValueTask<bool> CancelOwnAsync(string id, CancellationToken ct)
+    {
+        CallerContext.Leave();
+        return await FindOwnAsync(id, ct) is not null && await jobs.CancelAsync(id, ct);
+    }
+
+    private async ValueTask<Job?> FindOwnAsync(string id, CancellationToken ct)
+    {
+        var (tenant, job) = (Tenant, await jobs.FindAsync(id, ct));
+        if (tenant is not { } caller || job?.IsVisibleTo(caller, Commits.Catalog) != false)
+        {
+            return job;
+        }
+
+        caller.Demand(nameof(IJobs));
+        return null;
     }
 
     private Job? Typed(Job? job) =>
