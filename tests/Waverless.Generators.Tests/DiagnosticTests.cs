@@ -361,6 +361,24 @@ public sealed class DiagnosticTests
     }
 
     [Fact]
+    public void A_program_with_tenants_can_write_keys_without_a_partition_key() =>
+        Assert.Empty(
+            Compiled
+                .Of(
+                    """
+                    [Functions("a")]
+                    public class C
+                    {
+                        [HttpTrigger("{id}"), PartitionBy("id"), Writes("total")] public void F() { }
+                        static void Add(Waverless.Hosting.IWaverlessBuilder host) =>
+                            host.UseTenants(_ => { });
+                    }
+                    """
+                )
+                .Findings
+        );
+
+    [Fact]
     public void Sources_without_functions_get_no_code() =>
         Assert.Empty(Compiled.Of("public class C;").Files);
 

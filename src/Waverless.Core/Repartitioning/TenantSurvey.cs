@@ -6,7 +6,7 @@ using Waverless.Tenancy;
 namespace Waverless.Repartitioning;
 
 /// <summary>Refuses a version whose tenants would not find some of the stored keys.</summary>
-/// <remarks>The keys are read only if the version's patterns differ from those that were last checked.</remarks>
+/// <remarks>The keys are read only if the version's patterns differ from the recorded ones.</remarks>
 internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
 {
     private static readonly KvKey Key = "layout/tenants";
@@ -18,7 +18,7 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
         version.Tenancy is not null || stored?.Rules.Contains(AppTenancy.Rule) == true;
 
     /// <param name="known">Layout of the data, for a store without a plan. Null if it is unknown.</param>
-    /// <param name="isDeployed">Whether to record the patterns, because the version will now write keys.</param>
+    /// <param name="isDeployed">Whether to record the patterns, because the version will write.</param>
     /// <exception cref="AppRejectedException">The message names a key.</exception>
     public async Task CheckAsync(PartitionLayout? known, bool isDeployed)
     {
@@ -42,6 +42,7 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
             if (
                 await FindErrorAsync(
                     number,
+                    layout,
                     isOnlyAdded: before is not null && after?.IsSupersetOf(before) == true
                 ) is
                 { } error
@@ -80,14 +81,20 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
         await store.CommitAsync(0, commit);
     }
 
-    private async Task<string?> FindErrorAsync(int number, bool isOnlyAdded)
+    private async Task<string?> FindErrorAsync(
+        int number,
+        PartitionLayout? layout,
+        bool isOnlyAdded
+    )
     {
         var ofTenants = KvRange.Prefix(TenantKeys.Prefix);
         if (_classes is null)
         {
-            return await FindAsync(number, ofTenants) is { } own
-                ? $"The key {own} belongs to a tenant, but this version has no tenants. Call UseTenants "
-                    + "without Except for the app, or export and erase the tenants first."
+            return
+                (await ListAsync(number, (layout?.Rules ?? []).Union([AppTenancy.Rule]))).Min
+                    is { } owner
+                ? $"The tenant '{PartitionKeyText.Display(owner)}' has keys, but this version has no "
+                    + "tenants. Call UseTenants without Except for the app, or erase the tenants first."
                 : null;
         }
 
@@ -105,19 +112,14 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
                 + "Or export the data, delete it, and import it as a tenant.";
         }
 
-        foreach (
-            var tenant in await TenantDirectory.ListAsync(
-                [AppTenancy.Rule],
-                range => store.ScanAsync(number, KeyArea.Data, range)
-            )
-        )
+        foreach (var tenant in await ListAsync(number, [AppTenancy.Rule]))
         {
             foreach (var (pattern, _) in _classes.Rules)
             {
                 byte[] prefix = [.. TenantKeys.PrefixOf(tenant), .. pattern.LiteralPrefix];
                 if (await FindAsync(number, KvRange.Prefix(new(prefix))) is { } hidden)
                 {
-                    return $"The stored key {hidden} belongs to a tenant, which would no longer find it. Remove "
+                    return $"The stored key {hidden} would be hidden from its tenant. Remove "
                         + "the new Share or partition key of its pattern, or delete these keys first.";
                 }
             }
@@ -126,12 +128,15 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
         return null;
     }
 
+    private ValueTask<SortedSet<string>> ListAsync(int number, IEnumerable<PartitionRule> rules) =>
+        TenantDirectory.ListAsync(rules, range => store.ScanAsync(number, KeyArea.Data, range));
+
     // Index entries are found with their entities, and the state of an empty index is no data.
     private ValueTask<string?> FindAsync(int number, KvRange range) =>
         store
             .AllAsync(number, KeyArea.Data, range)
             .Where(entry =>
-                _classes?.IsReachable(entry.Key.Span) != true
+                !_classes!.IsReachable(entry.Key.Span)
                 && !IndexKeys.Contains(TenantKeys.Local(entry.Key.Span))
             )
             .Select(entry => KeyText.Format(entry.Key.Span))

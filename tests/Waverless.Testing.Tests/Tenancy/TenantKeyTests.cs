@@ -195,7 +195,8 @@ public sealed class TenantKeyTests
         static async Task<string> Read(FunctionContext context) =>
             $"{context.Events[0].Key}={await context.GetTextAsync(context.GetKey())}";
         static async Task<string> List(FunctionContext context) =>
-            $"{await Read(context)} {Assert.Single((await context.ScanAsync(KvRange.Prefix("@crm/t_"))).Entries).Key}";
+            $"{await Read(context)} "
+            + Assert.Single((await context.ScanAsync(KvRange.Prefix("@crm/t_"))).Entries).Key;
         await using var crm = await Crm.StartAsync(
             partitions,
             add: waverless =>
@@ -307,11 +308,12 @@ public sealed class TenantKeyTests
                             await context.Query<Contact>().CountAsync()
                         );
                         var text =
-                            $"{context.Key} {await context.Query<Tariff>().OrderBy(Tariff.By.Price).CountAsync()}";
+                            $"{context.Key} "
+                            + await context.Query<Tariff>().OrderBy(Tariff.By.Price).CountAsync();
                         await Crm.ForBothAsync(async _ =>
                         {
-                            text +=
-                                $" {(await store.Query<Contact>().OrderBy(Contact.By.Mail).FirstOrDefaultAsync())?.Mail}";
+                            var query = store.Query<Contact>().OrderBy(Contact.By.Mail);
+                            text += $" {(await query.FirstOrDefaultAsync())?.Mail}";
                             await Assert.ThrowsAsync<InvocationRefusedException>(async () =>
                                 await store.SetTextAsync("k_1", "")
                             );

@@ -6,7 +6,7 @@ namespace Waverless.Apps;
 /// <summary>The owner of a key in an app with tenants.</summary>
 internal enum KeyClass
 {
-    /// <summary>Each tenant has its own key of this name, stored under <see cref="TenantKeys.Prefix"/>.</summary>
+    /// <summary>Each tenant has its own key of this name, stored under the tenant's prefix.</summary>
     Private,
 
     /// <summary>The key contains its tenant as the partition key, and is stored as it is.</summary>

@@ -39,7 +39,7 @@ internal static class TenantKeyRules
         }
     }
 
-    /// <summary>Returns the classes of an app's keys without its partition rules. Null without tenants.</summary>
+    /// <summary>Returns an app's classes without its partition rules. Null without tenants.</summary>
     public static KeyClasses? ClassesOf(this TenantSettings settings, string app) =>
         settings.Excluded.Contains(app)
             ? null

@@ -114,7 +114,7 @@ internal sealed class KeySet
         return new KvKey(key.ToArray());
     }
 
-    /// <summary>Returns the length of the prefix that gives each tenant its own sets. 0 if there is none.</summary>
+    /// <summary>Returns the length of a tenant's prefix in a key. 0 if there is none.</summary>
     public int TenantLength(ReadOnlySpan<byte> key) =>
         TenantKeys.PrefixLength(key) is > 0 and var length
         && !Patterns.Any(static pattern =>

@@ -27,7 +27,7 @@ internal sealed class IndexAudit(
 {
     public (KeyPartitioner Layout, int Number) Place => place;
 
-    /// <summary>Prefix of the stored keys of the audited tenant. Empty for the keys without a prefix.</summary>
+    /// <summary>Prefix of the audited tenant. Empty for the keys without a prefix.</summary>
     private string Prefix { get; init; } = "";
 
     /// <summary>Audits the indexes of each tenant's private entities.</summary>

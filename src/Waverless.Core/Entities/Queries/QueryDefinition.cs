@@ -104,7 +104,7 @@ internal readonly record struct QueryDefinition<T>(
         return null;
     }
 
-    /// <summary>Returns the tenant by which the query must filter. Null if the keys contain no tenant.</summary>
+    /// <summary>Returns the tenant to filter by. Null if the keys contain no tenant.</summary>
     private static async ValueTask<string?> FindTenantAsync(IEntitySource source)
     {
         await source.GetLayoutsAsync();

@@ -173,10 +173,10 @@ internal interface IIndexingStore : IPartitionedStore
     /// <summary>The entities in the transaction that the store has joined. Null if there is none.</summary>
     IEntitySource? JoinedEntities => null;
 
-    /// <summary>The view of the calling code, once the node is ready. Null if the app has no tenants.</summary>
+    /// <summary>The caller's view, once the node is ready. Null if the app has no tenants.</summary>
     TenantView? Tenant => null;
 
-    /// <summary>Returns a store for each tenant that has its own indexes of a type, or else one store.</summary>
+    /// <summary>Returns a store for each tenant with its own indexes of a type, or else one store.</summary>
     ValueTask<IReadOnlyList<IKvStore>> SplitAsync(KeyPattern entities, CancellationToken ct) =>
         new([this]);
 }

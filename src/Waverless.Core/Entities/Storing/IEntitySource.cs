@@ -13,7 +13,7 @@ internal interface IEntitySource : IHasLossPolicy
 
     Behaviors Behaviors { get; }
 
-    /// <summary>The view of the calling code, once the node is ready. Null if the app has no tenants.</summary>
+    /// <summary>The caller's view, once the node is ready. Null if the app has no tenants.</summary>
     TenantView? Tenant { get; }
 
     /// <summary>Checks that <see cref="PartitionKey"/> is of the kind that partitions a type.</summary>

@@ -73,7 +73,7 @@ internal readonly ref struct EventMatcher(
 
     private bool IsLikelyToCommit => commit.ConditionCount == 0 || origin.IsTransaction;
 
-    /// <summary>Returns the context of a key's events, which have the tenant of the key, not of its writer.</summary>
+    /// <summary>Returns the context of a key's events, which have the tenant of the key.</summary>
     public static WorkContext ContextOf(
         DeployedApp? owner,
         in CommitOrigin origin,

@@ -392,7 +392,7 @@ public sealed class KvBatch
     /// <summary>Enqueues a message that the platform created.</summary>
     internal void Add(Message message) => _messages.Add(message);
 
-    /// <summary>Returns a batch with other data keys. It shares the messages and timers of this batch.</summary>
+    /// <summary>Returns a batch with other data keys and the same messages and timers.</summary>
     internal KvBatch WithKeys(Func<KvKey, KvKey> map)
     {
         var copy = (KvBatch)MemberwiseClone();

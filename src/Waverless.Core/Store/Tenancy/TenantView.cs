@@ -27,7 +27,7 @@ internal sealed record TenantView(
     /// <summary>Prefix of the tenant's private keys. Empty without a tenant.</summary>
     public byte[] Prefix => field ??= Caller.Key is { } tenant ? TenantKeys.PrefixOf(tenant) : [];
 
-    /// <summary>The layouts that entities and bulk writes use. A tenant's keys are like one partition.</summary>
+    /// <summary>The layouts for entities and bulk writes. A tenant's keys are like one partition.</summary>
     public AppLayouts VisibleLayouts =>
         !Caller.IsAcross
         && new KeyPartitioner(1, []) { App = App, Epoch = Layouts.Stored.Epoch } is var one
@@ -86,8 +86,13 @@ internal sealed record TenantView(
             (KeyClass.Shared, _) => key,
             (_, null) => throw Refusal(NeedsTenant($"The key '{key}'")),
             (KeyClass.Private, _) => key.Span.IsEmpty ? key : Prefixed(key),
+            // Tenants share the index state of named entities. The progress of a build names any of them.
             _ when IsOwn(key.Span)
-                    || (IndexKeys.IsPerPartition(key.Span) && (isOfEntities || !isWrite)) => key,
+                    || (
+                        IndexKeys.IsPerPartition(key.Span)
+                        && (isOfEntities || !isWrite)
+                        && !key.Span.EndsWith("/.build"u8)
+                    ) => key,
             _ => throw Refusal(
                 $"The key '{key}' of app '{App}' does not belong to the tenant "
                     + $"'{PartitionKeyText.Display(Caller.Key!)}'; expected that tenant in the key."
@@ -95,7 +100,7 @@ internal sealed record TenantView(
         };
     }
 
-    /// <summary>Returns a stored key as the caller names it. Null if the caller does not see the key.</summary>
+    /// <summary>Returns a stored key as the caller names it. Null if the key is hidden.</summary>
     public KvKey? ToLocal(KvKey stored) =>
         Caller.IsAcross ? stored
         : Caller.Key is not null && stored.Span.StartsWith(Prefix)
@@ -114,7 +119,7 @@ internal sealed record TenantView(
         (Classes.Of(pattern), Caller) switch
         {
             (null, _) => throw Refusal(
-                $"Only some keys '{pattern}' of {type} are shared or have a partition key; expected all or none."
+                $"Only some keys '{pattern}' of {type} are shared or partitioned; expected all or none."
             ),
             (KeyClass.Private, { Key: null }) or (KeyClass.Named, { Key: null, IsAcross: false }) =>
                 throw Refusal(NeedsTenant($"Each {type}")),

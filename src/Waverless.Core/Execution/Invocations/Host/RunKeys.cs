@@ -7,7 +7,7 @@ using Waverless.Tenancy;
 
 namespace Waverless.Invocations;
 
-/// <summary>Translates the keys of a run, also those of other apps, with a <see cref="TenantView"/>.</summary>
+/// <summary>Translates a run's keys, also those of other apps, with a <see cref="TenantView"/>.</summary>
 internal static class RunKeys
 {
     /// <summary>Returns null for an app without tenants.</summary>
