@@ -81,6 +81,7 @@ IRow[] rows =
     new WaitingWorkflowsRow(),
     new PostgresCommitRow(),
     new PostgresRateRow(),
+    new PostgresTableRow(),
     new PostgresHopsRow(),
     new PostgresDelegateHopsRow(),
     new PostgresContentionRow(),

@@ -13,6 +13,7 @@ using Waverless.Storage.Postgres.Database;
 using Waverless.Storage.Postgres.Log;
 using Waverless.Storage.Postgres.Registry;
 using Waverless.Storage.Postgres.Sql;
+using Waverless.Storage.Postgres.Tables;
 
 namespace Waverless.Storage.Postgres;
 
@@ -41,6 +42,7 @@ internal sealed class PostgresCluster(
     private readonly ILogger _logger = loggers.CreateLogger("Waverless.Storage.Postgres");
     private readonly Behaviors _behaviors = services.GetRequiredService<Behaviors>();
     private readonly BackgroundHealth _health = services.GetRequiredService<BackgroundHealth>();
+    private readonly EntityTable[] _entityTables = [.. services.GetServices<EntityTable>()];
     private DataSources? _sources;
     private SharedCluster? _joined;
 
@@ -49,6 +51,9 @@ internal sealed class PostgresCluster(
 
     /// <summary>Connections for the SQL of functions. Available after <see cref="Join"/>.</summary>
     public FunctionConnections? Functions { get; private set; }
+
+    /// <summary>Writers of the entity tables. Available after <see cref="Join"/>.</summary>
+    public TableFollowers? Followers { get; private set; }
 
     [SuppressMessage(
         "Usage",
@@ -68,6 +73,7 @@ internal sealed class PostgresCluster(
 
     public async ValueTask DisposeAsync()
     {
+        await (Followers?.DisposeAsync() ?? default);
         if (_joined?.Database.Registry is IAsyncDisposable registry)
         {
             await registry.DisposeAsync();
@@ -125,6 +131,16 @@ internal sealed class PostgresCluster(
             default
         );
         Report(connections, tables);
+        foreach (var table in _entityTables)
+        {
+            var hidden = await TableSchema.OpenAsync(connections, table);
+            if (string.Join(", ", hidden.Except(table.Hidden)) is [_, ..] names)
+            {
+                PostgresLogMessages.StillHidden(_logger, table.Name, names);
+            }
+        }
+
+        Followers ??= new(connections, _entityTables, services);
         var node = new ClusterNode(address, options.Roles)
         {
             Weight = options.Weight,
@@ -141,7 +157,10 @@ internal sealed class PostgresCluster(
             Database = new ClusterDatabase
             {
                 Registry = registry,
-                Log = new PostgresLog(connections, resolver, own.Self.Id, tables.Format),
+                Log = new PostgresLog(connections, resolver, own.Self.Id, tables.Format)
+                {
+                    Followers = Followers,
+                },
                 Lease = new NodeLease(static () => SuspendAwareClock.Now),
                 Failures = new PostgresFailures(connections),
                 Restore = tables.Restore,

@@ -101,4 +101,12 @@ internal static partial class PostgresLogMessages
             + "Give the pooler more server connections than that for all hosts, or lower 'Maximum Pool Size'."
     )]
     public static partial void PoolerExhausted(ILogger logger, int connections);
+
+    [LoggerMessage(
+        4511,
+        LogLevel.Information,
+        "The table '{Table}' also hides {Names}, which another version of the host has marked as sensitive. "
+            + "To show the values, empty the table's array in wv_entity_table.hidden and restart the hosts."
+    )]
+    public static partial void StillHidden(ILogger logger, string table, string names);
 }

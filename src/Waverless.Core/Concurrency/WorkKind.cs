@@ -179,6 +179,13 @@ internal sealed record WorkKind(string Name, string Title, string Impact)
     public static WorkKind History { get; } =
         new("history", "Writing the", "Invocations are missing from the history.");
 
+    public static WorkKind EntityTable { get; } =
+        new(
+            "entity_table",
+            "Updating the table",
+            "SQL reads outdated entities, and erasures can fail."
+        );
+
     public static WorkKind Metadata { get; } =
         new("metadata", "Following the cluster's", "The node misses changes in the cluster.");
 

@@ -108,6 +108,8 @@ public sealed class EntityType<T>
     internal IndexedMembers Indexed =>
         field ??= new(_json, Indexes.SelectMany(index => index.Properties));
 
+    internal JsonTypeInfo<T> Contract => _json;
+
     private EntityCodec<T> Codec => field ??= new EntityCodec<T>(_json);
 
     /// <summary>
@@ -187,6 +189,9 @@ public sealed class EntityType<T>
         var json = Codec.Write(entity, losses);
         return Version == EntityVersion.First ? json : EntityVersion.Add(json, Version);
     }
+
+    /// <summary>Returns the JSON that this program would write for an entry, without the version.</summary>
+    internal byte[] ToCurrentJson(KvEntry entry) => Codec.Write(Decode(entry), LossPolicy.Ignore);
 
     /// <summary>Reads an entity, and converts it if an earlier version of the program wrote it.</summary>
     /// <exception cref="JsonException">

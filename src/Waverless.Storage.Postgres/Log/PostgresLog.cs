@@ -5,6 +5,8 @@ using Waverless.Cluster.Routing;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Transfer;
+using Waverless.Storage.Apply;
+using Waverless.Storage.Logs;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Sql;
 
@@ -20,7 +22,7 @@ internal sealed class PostgresLog(
     LogResolver resolver,
     NodeId self,
     int format
-) : ISharedLog, IStagingLog
+) : ISharedLog, IStagingLog, IFollowedLog
 {
     /// <summary>
     /// Minimum average value size, in bytes, at which a checkpoint is read in key order. Sorted
@@ -32,7 +34,13 @@ internal sealed class PostgresLog(
 
     public bool CanStage => format >= Database.Schema.StagingFormat;
 
+    /// <summary>The entity tables. Null in a tool.</summary>
+    public IFollowedLog? Followers { get; init; }
+
     private int Self => (int)self.Value;
+
+    public IPartitionFollower? Follow(LogHead head, PartitionKeys keys) =>
+        Followers?.Follow(head, keys);
 
     public async Task<IReadOnlyList<LogHead>> FindAsync(
         IReadOnlyCollection<int> shards,

@@ -18,6 +18,7 @@ internal sealed class PartitionLog
     private readonly LogSource _source;
     private readonly LogHead _head;
     private readonly PartitionCheckpoint _checkpoint;
+    private readonly IPartitionFollower? _follower;
     private volatile bool _isLost;
 
     /// <param name="context">The engine.</param>
@@ -30,6 +31,7 @@ internal sealed class PartitionLog
     {
         (_context, _source, _head) = (context, source, head);
         _checkpoint = new PartitionCheckpoint(context, source, head, keys);
+        _follower = (source.Log as IFollowedLog)?.Follow(head, keys);
     }
 
     /// <summary>
@@ -167,7 +169,7 @@ internal sealed class PartitionLog
             MarkLost(LogOutcome.Unknown);
         }
 
-        _checkpoint.MarkChanged(batch.Encoded);
+        MarkChanged(batch.Memory);
         return WriteOutcome.Written;
     }
 
@@ -195,7 +197,11 @@ internal sealed class PartitionLog
     /// Marks the keys of a batch as changed, for the next checkpoint. Called after the shared log has
     /// confirmed the batch.
     /// </summary>
-    public void MarkChanged(ReadOnlyMemory<byte> records) => _checkpoint.MarkChanged(records.Span);
+    public void MarkChanged(ReadOnlyMemory<byte> records)
+    {
+        _checkpoint.MarkChanged(records.Span);
+        _follower?.Add(records.Span);
+    }
 
     /// <summary>Starts a checkpoint if enough was written since the last one.</summary>
     /// <param name="revision">Revision of the last confirmed commit.</param>
@@ -204,19 +210,32 @@ internal sealed class PartitionLog
     {
         if (!_isLost)
         {
+            _follower?.Advance(revision, openView);
             _checkpoint.StartIfDue(revision, openView);
         }
     }
 
-    /// <inheritdoc cref="PartitionCheckpoint.PurgeAsync"/>
+    /// <summary>
+    /// Waits until the database has no value that was replaced or deleted up to a confirmed revision.
+    /// Returns null, or the reason of a failure.
+    /// </summary>
     public Task<string?> PurgeAsync(ulong revision, Func<IKeyspaceView> openView) =>
-        _checkpoint.PurgeAsync(revision, openView);
+        _follower is null || revision == 0
+            ? _checkpoint.PurgeAsync(revision, openView)
+            : PurgeBothAsync(revision, openView);
+
+    private async Task<string?> PurgeBothAsync(ulong revision, Func<IKeyspaceView> openView) =>
+        await _checkpoint.PurgeAsync(revision, openView) ?? await _follower!.PurgeAsync(revision);
 
     /// <inheritdoc cref="PartitionCheckpoint.AddImported"/>
     public void AddImported(LogImport loaded) => _checkpoint.AddImported(loaded);
 
     /// <summary>Stops a running checkpoint.</summary>
-    public Task CloseAsync() => _checkpoint.CloseAsync();
+    public Task CloseAsync()
+    {
+        _follower?.Close();
+        return _checkpoint.CloseAsync();
+    }
 
     /// <summary>
     /// Stops using the local copy of the partition, because the copy is about to be deleted.
@@ -224,6 +243,7 @@ internal sealed class PartitionLog
     public void Abandon()
     {
         _isLost = true;
+        _follower?.Close();
         _checkpoint.Close();
     }
 
@@ -235,6 +255,7 @@ internal sealed class PartitionLog
         if (!Interlocked.Exchange(ref _isLost, true))
         {
             _checkpoint.Close();
+            _follower?.Close();
             _source.OnLost(_head.Partition, outcome);
         }
     }

@@ -26,10 +26,13 @@ public sealed class DocumentedMetricsTests
 
     private static async Task CompareAsync(
         Action<IWaverlessBuilder> configure,
-        IEnumerable<(string, string, string, string)> rows
+        IEnumerable<(string, string Name, string, string)> rows
     )
     {
-        var documented = rows.Order().ToArray();
+        // The metric of entity tables needs PostgreSQL.
+        var documented = rows.Where(row => row.Name != "waverless.entity_table.lag")
+            .Order()
+            .ToArray();
         await using var loki = await Receiver.StartAsync();
         await using var cluster = await WebCluster.StartAsync(
             1,

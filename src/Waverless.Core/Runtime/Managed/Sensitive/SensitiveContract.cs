@@ -112,7 +112,10 @@ internal sealed class SensitiveContract
 
     private static bool IsMarked(JsonPropertyInfo property, HashSet<string> marked) =>
         property.AttributeProvider is MemberInfo member
-        && marked.Contains(SensitiveMarks.NameOf(member));
+            ? marked.Contains(SensitiveMarks.NameOf(member))
+            // The generated contracts of entities do not refer to their members.
+            : marked.Count > 0
+                && marked.Overlaps(SensitiveMarks.RenamedTo(property.DeclaringType, property.Name));
 
     /// <summary>Visits the contracts that a type refers to.</summary>
     private sealed class TypeWalk(JsonSerializerOptions options)

@@ -62,6 +62,15 @@ internal static class SensitiveMarks
         return names;
     }
 
+    /// <summary>Returns the names of the members to which an attribute gives a JSON name.</summary>
+    public static IEnumerable<string> RenamedTo(Type type, string jsonName) =>
+        AncestorsOf(type)
+            .SelectMany(MembersOf)
+            .Where(member =>
+                member.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name == jsonName
+            )
+            .Select(NameOf);
+
     /// <summary>Returns whether a parameter is marked, also in a method that is overridden.</summary>
     public static bool IsMarked(ParameterInfo parameter) =>
         Attribute.IsDefined(parameter, typeof(SensitiveAttribute), inherit: true);

@@ -1,0 +1,42 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Waverless.Hosting;
+using Waverless.Hosting.Cluster;
+
+namespace Waverless.Storage.Postgres.Tables;
+
+/// <summary>Connects the entity tables to the host's lifetime and services.</summary>
+internal sealed class EntityTableService : IEntityTables, IHostedService
+{
+    // Null in a test host.
+    private readonly PostgresCluster? _cluster;
+
+    public EntityTableService(IServiceProvider services)
+    {
+        _cluster = services.GetService<ISharedDatabase>() as PostgresCluster;
+        if (_cluster is null && services.GetService<NodeProbe>() is null)
+        {
+            var table = services.GetRequiredService<EntityTable>();
+            throw new InvalidOperationException(
+                $"AddEntityTable<{table.Kind.Name}>(\"{table.App}\") needs PostgreSQL. Call UsePostgres, "
+                    + "or remove the table."
+            );
+        }
+    }
+
+    public Task CatchUpAsync(CancellationToken ct = default)
+    {
+        _cluster?.Join();
+        return _cluster?.Followers!.CatchUpAsync(ct) ?? Task.CompletedTask;
+    }
+
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        _cluster?.Join();
+        _cluster?.Followers!.StartWhenReady();
+        return Task.CompletedTask;
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken) =>
+        _cluster?.Followers?.FlushAsync(cancellationToken) ?? Task.CompletedTask;
+}

@@ -1,0 +1,53 @@
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Waverless.Entities;
+using Waverless.Hosting;
+using Waverless.Storage.Postgres.Tables;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Extension methods that make entities readable by SQL.</summary>
+public static class WaverlessEntityTableExtensions
+{
+    /// <summary>
+    /// Copies the entities of a type to a read-only table in the database of <c>UsePostgres</c>. The table
+    /// follows the commits with a short delay. See <see cref="IEntityTables"/>.
+    /// </summary>
+    /// <typeparam name="T">Type of the entities.</typeparam>
+    /// <param name="builder">The node's builder.</param>
+    /// <param name="app">The app that stores the entities.</param>
+    /// <param name="table">Name of the table. Null for app and type, as in <c>crm_invoice</c>.</param>
+    /// <exception cref="ArgumentException">
+    /// The name is invalid or taken, or the sensitive members of the type cannot be hidden.
+    /// </exception>
+    public static IWaverlessBuilder AddEntityTable<T>(
+        this IWaverlessBuilder builder,
+        string app,
+        string? table = null
+    )
+        where T : class, IEntity<T>
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrWhiteSpace(app);
+        var (services, added) = (builder.Services, EntityTable.Of<T>(app, table));
+        var other = services
+            .Where(service => service.ServiceType == typeof(EntityTable))
+            .Select(service => (EntityTable)service.ImplementationInstance!)
+            .FirstOrDefault(one => one.Name == added.Name);
+        if (other is null)
+        {
+            services.AddSingleton(added);
+        }
+        else if (other.App != app || other.Kind != added.Kind)
+        {
+            throw new ArgumentException(
+                $"The table '{added.Name}' is already declared for {other.Kind.Name} in app '{other.App}'. "
+                    + "Pass another name to AddEntityTable.",
+                nameof(table)
+            );
+        }
+
+        services.TryAddSingleton<IEntityTables, EntityTableService>();
+        services.AddHostedService<EntityTableService>();
+        return builder;
+    }
+}
