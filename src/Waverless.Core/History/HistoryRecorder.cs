@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Invocations;
+using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.History;
@@ -225,7 +226,10 @@ internal sealed class HistoryRecorder(
         return cause with
         {
             Event = call.EventId,
-            Key = record.Kind == EventKind.Message ? record.OrderingKey : record.Key,
+            Key =
+                record.Kind == EventKind.Message
+                    ? WorkflowIds.LocalOrderingKeyOf(record)
+                    : record.Key,
         };
     }
 }

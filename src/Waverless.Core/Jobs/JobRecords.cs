@@ -439,7 +439,7 @@ internal sealed class JobRecords(
         && (caller.Partition >= layout.Count || !layout.IsKeyed)
             ? caller with
             {
-                Partition = layout.PartitionOfValue(caller.Id),
+                Partition = layout.DirectoryOf(caller.Id).Number,
             }
             : caller;
 

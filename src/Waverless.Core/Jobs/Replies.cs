@@ -37,6 +37,7 @@ internal static class Replies
             Key = new WorkflowInput(kind, caller.Step, Type: type).Encode(),
             Payload = result,
             OrderingKey = Encoding.UTF8.GetBytes(caller.Id),
+            PartitionKey = WorkflowIds.TenantOf(caller.Id),
             // A call and its reply do not increase the cascade depth, so that a workflow can make any
             // number of calls.
             Cascade = cause.Cascade with

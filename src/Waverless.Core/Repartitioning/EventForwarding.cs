@@ -69,7 +69,7 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
                 starts.Add(commit, new(store.IdOf(at), function, EventState.Ready, 0, 0), record);
                 if (marker is null && commit.MutationCount > 0)
                 {
-                    await store.CommitAsync(to.PartitionOfValue(id), commit, epoch);
+                    await store.CommitAsync(to.DirectoryOf(id).Number, commit, epoch);
                 }
             }
         }

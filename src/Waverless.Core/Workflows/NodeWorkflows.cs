@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -70,7 +71,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         var start = await Starter.CreateAsync(function, input, options, ct);
         await FollowOutboxAsync(start.Target, start.Options.OrderingKey!, ct);
         return (
-            start.Options.OrderingKey!,
+            WorkflowIds.Local(start.Options.OrderingKey!),
             await Starter.BeginAsync(start, sender, null, mayQueue, ct)
         );
     }
@@ -83,9 +84,45 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     {
         CallerContext.Leave();
         var address = AddressOf(function);
+        return await FindStoredAsync(address, await StoredIdOfAsync(address, id, ct), ct);
+    }
+
+    /// <summary>Returns the stored id for an id that the calling code names.</summary>
+    public async ValueTask<string> StoredIdOfAsync(
+        FunctionAddress address,
+        string id,
+        CancellationToken ct
+    )
+    {
+        if (commits.Contexts.Tenants is null)
+        {
+            return id;
+        }
+
+        await commits.OpenAsync(ready, address.App, ct);
+        return await new TenantWorkflows(commits.Engine, commits.Catalog).FindIdAsync(
+            address,
+            id,
+            AmbientTenant.Current,
+            ct
+        );
+    }
+
+    public async ValueTask<Workflow?> FindStoredAsync(
+        FunctionAddress address,
+        string id,
+        CancellationToken ct
+    )
+    {
         await commits.OpenAsync(ready, address.App, ct);
         await FollowOutboxAsync(address, id, ct);
-        var stored = await WorkflowNames.FindAsync(commits, address, id, ct);
+        var stored = await WorkflowNames.FindAsync(
+            commits.Engine,
+            commits.Catalog,
+            address,
+            id,
+            ct
+        );
         var location = await LocationOf(stored, id).ReadAsync(ct);
         var status = await location.OrQueuedAsync(ct);
         await _markers.CheckAsync(location, status, ct);
@@ -96,7 +133,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
             status = (await location.ReadAsync(ct)).Status;
             if (status is null && waiting is not null)
             {
-                throw OutboxEntry.Waiting($"The workflow '{id}'");
+                throw OutboxEntry.Waiting($"The workflow '{WorkflowIds.Local(id)}'");
             }
         }
 
@@ -117,8 +154,15 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         CallerContext.Leave();
         var address = AddressOf(function);
         await commits.OpenAsync(ready, address.App, ct);
-        var stored = await WorkflowNames.FindAsync(commits, address, id, ct);
-        return await WaitAsync(stored, id, () => FindAsync(function, id, ct), ct);
+        id = await StoredIdOfAsync(address, id, ct);
+        var stored = await WorkflowNames.FindAsync(
+            commits.Engine,
+            commits.Catalog,
+            address,
+            id,
+            ct
+        );
+        return await WaitAsync(stored, id, () => FindStoredAsync(address, id, ct), ct);
     }
 
     /// <summary>Waits until a search returns an ended workflow or null.</summary>
@@ -167,7 +211,10 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         ArgumentOutOfRangeException.ThrowIfLessThan(wanted.Limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(wanted.Limit, WorkflowQuery.PageMax);
         await commits.OpenAsync(ready, wanted.App, ct);
-        return await new WorkflowScan(commits.Engine, wanted).ReadAsync(commits.Catalog, ct);
+        return await new WorkflowScan(commits.Engine, wanted, AmbientTenant.Current).ReadAsync(
+            commits.Catalog,
+            ct
+        );
     }
 
     public ValueTask<bool> RaiseEventAsync(
@@ -249,7 +296,13 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
 
         var payload = input?.ToArray() ?? default(ReadOnlyMemory<byte>);
         var message = Control(function, id, WorkflowInputKind.Rewind, number, payload);
-        return await RestartAsync(message with { Target = workflow.Function }, ct);
+        return await RestartAsync(
+            message.WithId(workflow.StoredId) with
+            {
+                Target = workflow.Function,
+            },
+            ct
+        );
     }
 
     /// <summary>
@@ -300,12 +353,12 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         }
     }
 
-    private async ValueTask<IReadOnlyList<WorkflowStep>> ReadStepsAsync(
+    public async ValueTask<IReadOnlyList<WorkflowStep>> ReadStepsAsync(
         Workflow workflow,
         CancellationToken ct
     )
     {
-        var records = new WorkflowRecords(workflow.Function.Function, workflow.Id);
+        var records = new WorkflowRecords(workflow.Function.Function, workflow.StoredId);
         var home = workflow.HomeIn(LayoutOf(workflow.Function.App));
         var history = await records.LoadAsync(new RecordReader(commits.Engine, home), ct);
         return WorkflowTimeline.Of(
@@ -323,7 +376,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         }
 
         return await TryCommitAsync(
-            LocationOf(message.Target, id).Directory,
+            LocationOf(message.Target, workflow.StoredId).Directory,
             new Commit(),
             [To(workflow, message, commits.Jobs.Behaviors)],
             ct

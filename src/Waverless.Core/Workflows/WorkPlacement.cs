@@ -156,7 +156,12 @@ internal static class WorkPlacement
             return [(at.Number % to.Count, entry)];
         }
 
-        var location = new WorkflowLocation(engine, app.Partitions, stored.Function, stored.Id);
+        var location = new WorkflowLocation(
+            engine,
+            app.Partitions,
+            stored.Function,
+            stored.StoredId
+        );
         if (
             WorkflowLocation.HasPointers(location.Layout)
             && (await location.ReadAsync(default)).Status?.CreatedAt > stored.CreatedAt
@@ -165,10 +170,10 @@ internal static class WorkPlacement
             return [];
         }
 
-        var status = await WithKeyAsync(app, store, stored, AncestorsMax);
-        var (home, directory) = (status.HomeIn(to).Number, to.IdOfValue(status.Id).Number);
+        var status = await WithKeyAsync(app, store, stored);
+        var (home, directory) = (status.HomeIn(to).Number, to.DirectoryOf(status.StoredId).Number);
         var history = await store.ReadRecordsAsync(
-            WorkflowRecords.HistoryOf(status.Function.Function, status.Id),
+            WorkflowRecords.HistoryOf(status.Function.Function, status.StoredId),
             default
         );
         List<(int, KvEntry)> all =
@@ -203,7 +208,7 @@ internal static class WorkPlacement
     /// <summary>Returns the partition of a pointer or start marker. Null for other system keys.</summary>
     public static int? OfPointer(KeyPartitioner to, ReadOnlySpan<byte> systemKey) =>
         PartsOf(systemKey) is ["workflow-pointer" or "workflow-start", _, var id, _]
-            ? to.IdOfValue(id).Number
+            ? to.DirectoryOf(id).Number
             : null;
 
     private static string[] PartsOf(ReadOnlySpan<byte> systemKey) =>
@@ -329,19 +334,19 @@ internal static class WorkPlacement
             || (to.Epoch != location.Layout.Epoch && location.Home != at)
         )
         {
-            return (to.PartitionOfValue(id), record);
+            return (to.DirectoryOf(id).Number, record);
         }
 
-        status = await WithKeyAsync(app, new(engine, location.Home), status, AncestorsMax);
+        status = await WithKeyAsync(app, new(engine, location.Home), status);
         return (status.HomeIn(to).Number, record);
     }
 
     /// <summary>Gives a workflow from before the app had keys the key of its input or its parent.</summary>
-    private static async ValueTask<Workflow> WithKeyAsync(
+    public static async ValueTask<Workflow> WithKeyAsync(
         DeployedApp app,
         RecordReader store,
         Workflow status,
-        int ancestors
+        int ancestors = AncestorsMax
     )
     {
         if (
@@ -359,7 +364,9 @@ internal static class WorkPlacement
         if (
             !function.NeedsFirstPartition
             && status.WaitsFor is not [WorkflowRecords.Restarting]
-            && await new WorkflowRecords(status.Function.Function, status.Id).ReadInputAsync(store)
+            && await new WorkflowRecords(status.Function.Function, status.StoredId).ReadInputAsync(
+                store
+            )
                 is { } input
         )
         {

@@ -9,13 +9,20 @@ namespace Waverless.Workflows;
 /// <summary>Status of a workflow. Immutable.</summary>
 public sealed record Workflow
 {
-    /// <summary>Id of the workflow, unique among the workflows of the same function.</summary>
-    public required string Id { get; init; }
+    /// <summary>Id of the workflow, unique among the workflows of the same function and tenant.</summary>
+    public required string Id
+    {
+        get => WorkflowIds.Local(StoredId);
+        init => StoredId = value;
+    }
+
+    /// <summary>The id in records and messages. See <see cref="WorkflowIds"/>.</summary>
+    internal string StoredId { get; private init; } = "";
 
     /// <summary>Function that contains the workflow's code.</summary>
     public required FunctionAddress Function { get; init; }
 
-    /// <summary>Partition key of the workflow. Null if it has none.</summary>
+    /// <summary>Partition key or tenant of the workflow. Null if it has none.</summary>
     public string? PartitionKey => Key is null ? null : PartitionKeyText.Display(Key);
 
     /// <summary><see cref="PartitionKey"/> in normal form.</summary>
@@ -104,7 +111,9 @@ public sealed record Workflow
 
     /// <summary>Returns the partition that stores the workflow in a layout.</summary>
     internal PartitionId HomeIn(KeyPartitioner layout) =>
-        layout.IdOfValue(!layout.IsKeyed ? Id : Key ?? (Anchor is "" ? null : Anchor ?? Id));
+        layout.IsKeyed && (Key ?? Anchor) is { } value
+            ? layout.IdOfValue(value is "" ? null : value)
+            : layout.DirectoryOf(StoredId);
 
     /// <summary>Returns this status with a partition key, which can be null.</summary>
     internal Workflow WithKey(string? key, DeployedFunction function) =>
@@ -121,7 +130,7 @@ public sealed record Workflow
     internal Workflow Restarted(DateTimeOffset now) =>
         new()
         {
-            Id = Id,
+            Id = StoredId,
             Function = Function,
             CreatedAt = now > CreatedAt.AddMilliseconds(1) ? now : CreatedAt.AddMilliseconds(1),
             ChangedAt = now,

@@ -121,7 +121,7 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
                 {
                     _counts[found.Function] = count + 1;
                     _unchecked.TryAdd(found.Function, []);
-                    _unchecked[found.Function].Enqueue(found.Id);
+                    _unchecked[found.Function].Enqueue(found.StoredId);
                 }
             }
 
@@ -143,9 +143,9 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
 
     private async Task CheckAsync(FunctionAddress function, Queue<string> ids)
     {
-        for (; node.IsReady && ids.TryPeek(out var id); ids.Dequeue())
+        for (; node.IsReady && ids.TryPeek(out var stored); ids.Dequeue())
         {
-            var result = await ReplayAsync(function, id);
+            var (id, result) = (WorkflowIds.Local(stored), await ReplayAsync(function, stored));
             if (!result.IsCompleted)
             {
                 node.Health.Fail(WorkKind.Replay, function, $"Workflow '{id}': {result.Error}");

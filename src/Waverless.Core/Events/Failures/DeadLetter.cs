@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Events;
@@ -24,7 +25,7 @@ public sealed record DeadLetter(DeadLetterId Id, EventRecord Record, bool IsPark
         Record switch
         {
             { Kind: not EventKind.Message, Key.IsEmpty: false } => new KvKey(Record.LocalKey),
-            { OrderingKey.IsEmpty: false } => new KvKey(Record.OrderingKey),
+            { OrderingKey.IsEmpty: false } => new KvKey(WorkflowIds.LocalOrderingKeyOf(Record)),
             _ => default(KvKey?),
         };
 

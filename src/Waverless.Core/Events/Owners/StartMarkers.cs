@@ -46,7 +46,7 @@ internal sealed class StartMarkers(AppCatalog catalog, TimeSpan retention, Func<
 
         var id = Encoding.UTF8.GetString(record.OrderingKey.Span);
         var layout = catalog.Current.Apps.GetValueOrDefault(home.App)?.Partitions;
-        if (layout?.PartitionOfValue(id) != home.Number || !isUnderstood())
+        if (layout?.DirectoryOf(id).Number != home.Number || !isUnderstood())
         {
             return;
         }
@@ -98,8 +98,9 @@ internal sealed class StartMarkers(AppCatalog catalog, TimeSpan retention, Func<
             || (
                 app.Partitions.Former is [var former, ..]
                 && record.CreatedMs <= former.EndedMs
-                && app.Partitions.PartitionOfValue(Encoding.UTF8.GetString(record.OrderingKey.Span))
-                    != target.Number
+                && app.Partitions.DirectoryOf(
+                    Encoding.UTF8.GetString(record.OrderingKey.Span)
+                ).Number != target.Number
             )
         );
 }

@@ -347,7 +347,7 @@ internal sealed record Message(
         var known = Home?.Number % layout.Count;
         if (WorkflowInput.IsIn(Request.Span))
         {
-            return known ?? layout.PartitionOfValue(Options.OrderingKey!);
+            return known ?? layout.DirectoryOf(Options.OrderingKey!).Number;
         }
 
         if (!layout.IsKeyed)

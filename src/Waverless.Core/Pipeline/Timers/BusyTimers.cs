@@ -65,7 +65,13 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
                 )
                     is { Value: var id }
                 && Encoding.UTF8.GetString(id.Span) is var text
-                && await WorkflowNames.FindAsync(parts.Commits, function.Address, text, default)
+                && await WorkflowNames.FindAsync(
+                    parts.Engine,
+                    catalog,
+                    function.Address,
+                    text,
+                    default
+                )
                     is var stored
                 && await parts.Commits.FindWorkflow(stored, text, default) is { HasEnded: false }
             )

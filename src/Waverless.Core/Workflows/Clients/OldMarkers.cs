@@ -31,7 +31,7 @@ internal sealed class OldMarkers(CommitPipeline commits)
             StartMarkers.Check,
             default
         );
-        var once = check.Options with { IdempotencyKey = $"{status.Id}/{_sinceMs}" };
+        var once = check.Options with { IdempotencyKey = $"{status.StoredId}/{_sinceMs}" };
         var origin = new CommitOrigin
         {
             Messages = [WorkflowMessage.InFlowOf(status, check with { Options = once })],

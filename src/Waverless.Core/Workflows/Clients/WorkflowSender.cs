@@ -41,12 +41,15 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
             host.Records,
             call
         );
-        var target = message.Resolve(call.Address.App);
+        var (target, sender) = (message.Resolve(call.Address.App), this);
         return AddAsync();
 
         // Invalid arguments throw before the first await.
         async ValueTask<string> AddAsync()
         {
+            message = options?.Id is null
+                ? message
+                : await sender.WithStoredIdAsync(host, message, cancellation);
             if (
                 options?.Id is not null
                 && host.Behaviors.StrictWorkflowIds
@@ -88,7 +91,7 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
             }
 
             batch.Add(message);
-            return message.Options.OrderingKey!;
+            return WorkflowIds.Local(message.Options.OrderingKey!);
         }
     }
 
@@ -115,6 +118,7 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
             return message;
         }
 
+        message = workflow is null ? await WithStoredIdAsync(host, message, cancellation) : message;
         if (call.PartitionKey is { } own && KeyConflicts.HaveSameKind(host.Function, deployed))
         {
             var input = WorkflowInput.Decode(message.Request.Span)! with { Type = own };
@@ -138,6 +142,40 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
             : message;
     }
 
+    private async ValueTask<Message> WithStoredIdAsync(
+        IWorkflowHost host,
+        Message message,
+        Func<CancellationToken> cancellation
+    )
+    {
+        var (target, id) = (message.Resolve(call.Address.App), message.Options.OrderingKey!);
+        var tenants = new TenantWorkflows(host.Engine, host.Catalog);
+        if (tenants.AppOf(target) is null || WorkflowIds.TenantOf(id) is not null)
+        {
+            return message;
+        }
+
+        Demand(host, message, conflict: null);
+        var tenant = (message.PartitionKey ?? call.Inherited.Baggage.TenantKey) is { } key
+            ? new(key)
+            : AmbientTenant.Current;
+        try
+        {
+            return message.WithId(await tenants.FindIdAsync(target, id, tenant, cancellation()));
+        }
+        catch (StorageException failure)
+        {
+            throw host.ToException(failure);
+        }
+        catch (InvalidOperationException refused)
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.PermissionDenied,
+                refused.Message
+            );
+        }
+    }
+
     // A function that may not send the message must not learn the workflow's key.
     private static void Demand(IWorkflowHost host, Message message, string? conflict)
     {
@@ -159,21 +197,10 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
     {
         try
         {
-            foreach (var name in target.Manifest.FormerNames.Prepend(target.Manifest.Name))
-            {
-                var location = new WorkflowLocation(
-                    host.Engine,
-                    target.App.Partitions,
-                    new(target.Address.App, name),
-                    message.Options.OrderingKey!
-                );
-                if ((await location.ReadAsync(ct)).Status is { } status)
-                {
-                    return status;
-                }
-            }
-
-            return null;
+            var id = message.Options.OrderingKey!;
+            return (
+                await WorkflowLocation.FindAsync(host.Engine, host.Catalog, target.Address, id, ct)
+            ).Status;
         }
         catch (StorageException failure)
         {

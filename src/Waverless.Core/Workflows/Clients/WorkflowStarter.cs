@@ -1,5 +1,6 @@
 using Waverless.Concurrency;
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
@@ -38,7 +39,25 @@ internal sealed class WorkflowStarter(
             options.Delay
         );
         message = options.RestartIfEnded ? message with { Request = Restart } : message;
-        return WorkflowMessage.Bind(message, options, commits.Catalog, commits.Jobs, sender: null);
+        message = WorkflowMessage.Bind(
+            message,
+            options,
+            commits.Catalog,
+            commits.Jobs,
+            sender: null
+        );
+        var tenants = new TenantWorkflows(commits.Engine, commits.Catalog);
+        return options.Id is null || tenants.AppOf(address) is null ? message
+            : MessageRejection.Of(commits.Catalog, address.App, null, message) is { } refused
+                ? throw new KvWriteException(refused.ToResult())
+            : message.WithId(
+                await tenants.FindIdAsync(
+                    address,
+                    options.Id,
+                    new(message.PartitionKey ?? AmbientTenant.Current.Key),
+                    ct
+                )
+            );
     }
 
     /// <summary>Starts a workflow. Returns false, and commits nothing, if its id is in use.</summary>
@@ -52,7 +71,7 @@ internal sealed class WorkflowStarter(
     {
         var (address, id) = (message.Target, message.Options.OrderingKey!);
         var deployed = WorkflowMessage.EnsureDeployed(commits.Catalog, address);
-        address = await WorkflowNames.FindAsync(commits, address, id, ct);
+        address = await WorkflowNames.FindAsync(commits.Engine, commits.Catalog, address, id, ct);
         var original = message = message with { Target = address };
         var restarts = message.Request.Span.SequenceEqual(Restart);
         message = restarts ? message with { Request = Start } : message;
@@ -149,13 +168,13 @@ internal sealed class WorkflowStarter(
             );
 
         async ValueTask<Workflow?> FindTerminatingAsync(long untilMs) =>
-            await workflows.FindAsync($"{address}", id, ct) is { } found
+            await workflows.FindStoredAsync(address, id, ct) is { } found
             && await location.IsTerminatingAsync(found, ct)
                 ? found.HasEnded || commits.Jobs.NowMs < untilMs
                     ? found
                     : throw new TimeoutException(
-                        $"The workflow '{id}' of '{address}' was not restarted, because its termination "
-                            + "has not run. Check its dead letters, or terminate the workflow again."
+                        $"The workflow '{found.Id}' of '{address}' was not restarted, because its "
+                            + "termination has not run. Check its dead letters, or terminate the workflow again."
                     )
                 : null;
     }
@@ -184,12 +203,14 @@ internal sealed class WorkflowStarter(
             {
                 // Lists show a workflow when its first message has stored the status in its partition.
                 messages.Add(
-                    WorkflowMessage.Control(
-                        $"{run.Function}",
-                        run.Id,
-                        WorkflowInputKind.Wake,
-                        run.CreatedAt.ToUnixTimeMilliseconds()
-                    ) with
+                    WorkflowMessage
+                        .Control(
+                            $"{run.Function}",
+                            run.Id,
+                            WorkflowInputKind.Wake,
+                            run.CreatedAt.ToUnixTimeMilliseconds()
+                        )
+                        .WithId(run.StoredId) with
                     {
                         Home = home,
                     }

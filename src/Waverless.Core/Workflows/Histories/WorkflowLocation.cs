@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 
 namespace Waverless.Workflows;
 
@@ -30,7 +31,7 @@ internal sealed class WorkflowLocation(
 
     public KeyPartitioner Layout => layout;
 
-    public PartitionId Directory { get; } = layout.IdOfValue(id);
+    public PartitionId Directory { get; } = layout.DirectoryOf(id);
 
     /// <summary>Partition of the workflow. The directory if there is no workflow.</summary>
     public PartitionId Home { get; private set; }
@@ -66,6 +67,24 @@ internal sealed class WorkflowLocation(
         }
 
         return id;
+    }
+
+    /// <summary>Reads the records of an id in a deployed app, under any name of the function.</summary>
+    public static async ValueTask<WorkflowLocation> FindAsync(
+        IStorageEngine engine,
+        CatalogSnapshot catalog,
+        FunctionAddress function,
+        string id,
+        CancellationToken ct
+    )
+    {
+        var name = await WorkflowNames.FindAsync(engine, catalog, function, id, ct);
+        return await new WorkflowLocation(
+            engine,
+            catalog.Apps[name.App].Partitions,
+            name,
+            id
+        ).ReadAsync(ct);
     }
 
     /// <summary>Reads the records of the id again.</summary>

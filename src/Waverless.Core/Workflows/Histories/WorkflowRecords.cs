@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Invocations;
+using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Workflows;
@@ -166,7 +167,7 @@ internal sealed class WorkflowRecords(string function, string id)
             HistoryRecord.Decode(stored, items, _causes)
                 ?? throw new InvocationRefusedException(
                     InvocationStatus.StorageFailed,
-                    $"The history of the workflow '{id}' of '{function}' is damaged."
+                    $"The history of the workflow '{WorkflowIds.Local(id)}' of '{function}' is damaged."
                 )
         );
         Bytes += stored.Length;

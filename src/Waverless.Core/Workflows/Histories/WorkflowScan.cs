@@ -1,5 +1,6 @@
 using System.Text;
 using Waverless.Apps;
+using Waverless.Flow;
 using Waverless.Jobs;
 using Waverless.Kv;
 
@@ -9,7 +10,7 @@ namespace Waverless.Workflows;
 /// Reads a page of workflows by scanning the partitions of all apps in turn. The page's continuation
 /// token consists of the partition and the key at which the scan stopped.
 /// </summary>
-internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
+internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query, AmbientTenant caller)
 {
     private readonly List<Workflow> _found = [];
     private int _scanned;
@@ -26,9 +27,7 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
         var partitions = catalog
             .Apps.Values.Where(app => query.App is null || query.App == app.Manifest.Name)
             .OrderBy(app => app.Manifest.Name, StringComparer.Ordinal)
-            .SelectMany(app =>
-                Enumerable.Range(0, app.Partitions.Count).Select(n => app.Partitions.IdOf(n))
-            )
+            .SelectMany(PartitionsOf)
             .SkipWhile(id => first is { } start && id != start);
         // No id is longer, and the store would reject the range.
         var canMatch =
@@ -37,7 +36,7 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
         {
             try
             {
-                if (await ScanAsync(partition, NamesIn(catalog, partition.App), key, ct) is { } end)
+                if (await ScanAsync(partition, catalog, key, ct) is { } end)
                 {
                     return new WorkflowPage(_found, $"{partition.App}/{PlaceOf(partition)}/{end}");
                 }
@@ -60,14 +59,17 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
     /// </summary>
     private async ValueTask<string?> ScanAsync(
         PartitionId partition,
-        string[]? names,
+        CatalogSnapshot catalog,
         string? before,
         CancellationToken ct
     )
     {
+        var names = NamesIn(catalog, partition.App);
+        var hasTenants = catalog.Apps[partition.App].Manifest.Tenancy is not null;
+        var tenant = hasTenants ? caller.Key : null;
         var prefix =
             WorkflowKeys.StatusPrefix
-            + (names is [var function] ? $"{function}/{query.IdPrefix}" : "");
+            + (names is [var function] ? $"{function}/{(hasTenants ? "" : query.IdPrefix)}" : "");
         var range = KvRange.Prefix(prefix) with { Reverse = true, Limit = 100 };
         if (before is not null)
         {
@@ -80,6 +82,15 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
             foreach (var entry in page.Entries)
             {
                 var key = Encoding.UTF8.GetString(entry.Key.Span);
+                // The page must not end at the key of another tenant, because the token shows that key.
+                if (
+                    tenant is not null
+                    && (WorkflowIds.TenantOf(IdIn(key)) ?? Read(partition, entry)?.Key) != tenant
+                )
+                {
+                    continue;
+                }
+
                 _scanned++;
                 if (
                     HasId(key)
@@ -105,9 +116,46 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
                 return null;
             }
 
-            range = range.ContinueAt(next);
+            range = tenant is null ? range.ContinueAt(next) : SkipOthers(range, next, tenant);
         }
     }
+
+    /// <summary>Continues a reverse scan at the next key that can match for a tenant.</summary>
+    private KvRange SkipOthers(KvRange range, KvKey next, string tenant)
+    {
+        if (
+            Encoding.UTF8.GetString(next.Span).Split('/') is not [_, var function, var id, _]
+            || WorkflowIds.TenantOf(id) is null
+        )
+        {
+            return range.ContinueAt(next);
+        }
+
+        var all = $"{WorkflowKeys.StatusPrefix}{function}/";
+        var own = KvRange.Prefix(all + WorkflowIds.Stored(tenant, query.IdPrefix ?? ""));
+        return next.Span.SequenceCompareTo(own.To.Span) >= 0
+            ? range with
+            {
+                To = own.To,
+            }
+            : range.ContinueAt(next.Span.StartsWith(own.From.Span) ? next : all);
+    }
+
+    private IEnumerable<PartitionId> PartitionsOf(DeployedApp app) =>
+        (app.Manifest.Tenancy, caller) switch
+        {
+            (not null, { Key: { } tenant }) when app.Partitions.IsKeyed =>
+            [
+                app.Partitions.IdOfValue(tenant),
+            ],
+            (not null, { Key: null, IsAcross: false }) => throw new InvalidOperationException(
+                $"The workflows of '{app.Manifest.Name}' belong to tenants, but the caller has no tenant. "
+                    + "Select one with TenantScope.Begin, or all with TenantScope.BeginAcross."
+            ),
+            _ => Enumerable.Range(0, app.Partitions.Count).Select(n => app.Partitions.IdOf(n)),
+        };
+
+    private static string IdIn(string key) => key.Split('/') is [_, _, var id, _] ? id : "";
 
     private string[]? NamesIn(CatalogSnapshot catalog, string app) =>
         query.Function is not { } name ? null
@@ -117,7 +165,7 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query)
 
     private bool HasId(string key) =>
         query.IdPrefix is not { } start
-        || (key.Split('/') is [_, _, var id, _] && id.StartsWith(start, StringComparison.Ordinal));
+        || WorkflowIds.Local(IdIn(key)).StartsWith(start, StringComparison.Ordinal);
 
     private static string PlaceOf(PartitionId id) =>
         id.Epoch > PartitionId.PlainEpoch ? $"{id.Number}-{id.Epoch}" : $"{id.Number}";

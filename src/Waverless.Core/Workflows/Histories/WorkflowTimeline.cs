@@ -1,5 +1,6 @@
 using System.Text;
 using Waverless.Invocations;
+using Waverless.Jobs;
 
 namespace Waverless.Workflows;
 
@@ -119,7 +120,7 @@ internal sealed class WorkflowTimeline
                 var other => other.ToString().ToLowerInvariant(),
             },
             Name = item.Kind is HistoryKind.Started or HistoryKind.Cancelled ? "" : item.Name,
-            Child = item.Child,
+            Child = item.Child is { } child ? WorkflowIds.Local(child) : null,
             StartedAt = Time(item.TimeMs),
             EndedAt = item.IsInstant || !item.IsStep ? Time(item.TimeMs) : null,
             DueAt = item.DueMs == 0 ? null : Time(item.DueMs),

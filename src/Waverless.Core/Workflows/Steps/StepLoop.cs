@@ -198,7 +198,7 @@ internal sealed class StepLoop(
         // A repeated error has no stack trace, and is not logged again.
         if (outcome is { Kind: HistoryKind.Retrying, StackTrace: { } trace })
         {
-            turn.Host.Reports.LogRetry(turn.Address, turn.Id, end.Name, trace);
+            turn.Host.Reports.LogRetry(turn.Address, turn.LocalId, end.Name, trace);
         }
 
         var isParallel = end.Writes?.Store is not null && Running.Count > 0;

@@ -39,7 +39,7 @@ internal sealed class StepMiddleware(
             new(this)
             {
                 StepName = step.Item.Name,
-                WorkflowId = turn.Id,
+                WorkflowId = turn.LocalId,
                 Attempt = step.FailedAttempts + 1,
                 IsAtomic = true,
             }

@@ -20,7 +20,10 @@ internal static class DuplicateStarts
     /// <summary>Adds the deletion of the record, if there is one, to a commit.</summary>
     public static async ValueTask ClearAsync(TurnContext turn, RecordReader store, Commit commit)
     {
-        if (await store.ReadEntryAsync(KeyOf(turn), turn.StoppingToken) is not null)
+        if (
+            turn.Host.Behaviors.StrictWorkflowIds
+            && await store.ReadEntryAsync(KeyOf(turn), turn.StoppingToken) is not null
+        )
         {
             commit.Delete(KeyOf(turn), KeyArea.System);
         }

@@ -2,6 +2,7 @@ using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Runtime;
@@ -33,8 +34,11 @@ internal sealed class TurnContext
 
     public WorkflowOutbox Outbox { get; }
 
-    /// <summary>Id of the workflow.</summary>
+    /// <summary>Stored id of the workflow.</summary>
     public string Id { get; }
+
+    /// <summary>The id that users see.</summary>
+    public string LocalId => WorkflowIds.Local(Id);
 
     /// <summary>Id of the message, which the history records with the items of this turn.</summary>
     public string Cause { get; }
@@ -96,6 +100,27 @@ internal sealed class TurnContext
 
     /// <summary>Cancelled when the node stops.</summary>
     public CancellationToken StoppingToken => Function.Resources.CallerToken;
+
+    /// <summary>Starts the workflow's code. Cached code keeps its tenant after the turn has ended.</summary>
+    public static Task<InvocationResult> Start(
+        WorkflowCode code,
+        WorkflowContext flow,
+        ReadOnlyMemory<byte> input
+    )
+    {
+        var pinned =
+            AmbientTenant.Current is var tenant && tenant != default
+                ? AmbientContext.BeginTenant(tenant)
+                : null;
+        try
+        {
+            return code(flow, input);
+        }
+        finally
+        {
+            pinned?.EndKey();
+        }
+    }
 
     /// <summary>Creates the scope of one run of the code. A trial must not change real services.</summary>
     public StepScope CreateScope()

@@ -296,7 +296,7 @@ internal sealed class TurnProgress(
         }
         else if (journal.FindOpenCalls().Any(call => call.Child is null))
         {
-            turn.Host.Reports.LogOpenCalls(turn.Address, turn.Id);
+            turn.Host.Reports.LogOpenCalls(turn.Address, turn.LocalId);
         }
 
         return journal.SignalChildrenAsync(WorkflowInputKind.Cancel, default);

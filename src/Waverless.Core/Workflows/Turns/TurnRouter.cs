@@ -128,11 +128,11 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         // A marker stays with the id when a repartitioning moves its start, or a turn forwards its restart.
         var (layout, here) = (turn.Host.Function.App.Partitions, turn.Call.Home);
         var isStart = WorkflowInput.IsStartIn(message.Key.Span);
-        var at = layout.HasChanged || (restarts && isStart) ? layout.IdOfValue(turn.Id) : here;
+        var at = layout.HasChanged || (restarts && isStart) ? layout.DirectoryOf(turn.Id) : here;
         var key = StartMarkers.KeyOf(turn.Address.Function, turn.Id, restarts);
         var store = new RecordReader(turn.Host.Engine, at, at == here ? revision : 0);
         if (
-            at != layout.IdOfValue(turn.Id)
+            at != layout.DirectoryOf(turn.Id)
             || await store.ReadEntryAsync(key, turn.StoppingToken) is not { } marker
         )
         {
@@ -186,7 +186,8 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         // A repartitioning can bring a workflow and its pointer into the same partition.
         if (
             (status.Key ?? status.Anchor) is not null
-            && (layout.HasChanged || layout.IdOfValue(turn.Id) != turn.Call.Home)
+            && WorkflowIds.TenantOf(turn.Id) is null
+            && (layout.HasChanged || layout.DirectoryOf(turn.Id) != turn.Call.Home)
         )
         {
             // A message could wait until the status has expired. The pointer would then stand in for it.

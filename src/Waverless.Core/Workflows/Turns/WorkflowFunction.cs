@@ -200,13 +200,19 @@ internal static class WorkflowFunction
         // caller can find the workflow immediately.
         var host = ((INodeHost)context.Host).Workflows;
         var layout = host.Function.App.Partitions;
-        var id = WorkflowLocation.NewIdIn(layout, context.Call.Home.Number, host.Records);
-        var message = WorkflowMessage.Start(
-            context.Address.ToString(),
-            id,
-            readRequest?.Invoke(context) ?? context.Payload.Bytes.ToArray()
-        );
         var key = host.Function.App.Manifest.IsKeyed ? context.Call.PartitionKey : null;
+
+        var id =
+            key is not null && host.Function.App.Manifest.Tenancy is not null
+                ? WorkflowIds.Stored(key, host.Records.NewKey())
+                : WorkflowLocation.NewIdIn(layout, context.Call.Home.Number, host.Records);
+        var message = WorkflowMessage
+            .Start(
+                context.Address.ToString(),
+                WorkflowIds.Local(id),
+                readRequest?.Invoke(context) ?? context.Payload.Bytes.ToArray()
+            )
+            .WithId(id);
         var run = WorkflowRecords
             .Starting(context.Address, id, host.Records.Now)
             .WithKey(key, host.Function);
@@ -227,7 +233,7 @@ internal static class WorkflowFunction
                 IsFromWorkflow = true,
                 IsBound = true,
                 PartitionKey = key,
-                Home = layout.IdOfValue(id),
+                Home = layout.DirectoryOf(id),
             }
         );
         if (
@@ -258,7 +264,7 @@ internal static class WorkflowFunction
 
         await context.CommitAsync(batch);
         return InvocationResult.Completed(
-            System.Text.Encoding.UTF8.GetBytes(id),
+            System.Text.Encoding.UTF8.GetBytes(run.Id),
             "text/plain; charset=utf-8"
         ) with
         {

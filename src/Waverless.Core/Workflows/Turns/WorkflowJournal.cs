@@ -260,7 +260,7 @@ internal sealed class WorkflowJournal(
         )
         {
             turn.Host.OnCommitted(() =>
-                turn.Host.Reports.LogStuck(turn.Address, turn.Id, Secrets().Mask(reason))
+                turn.Host.Reports.LogStuck(turn.Address, turn.LocalId, Secrets().Mask(reason))
             );
         }
 

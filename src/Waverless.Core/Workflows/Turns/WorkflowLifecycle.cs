@@ -343,7 +343,8 @@ internal sealed class WorkflowLifecycle(
         else
         {
             var text =
-                journal.Status.Error ?? $"The workflow '{turn.Id}' ended in the state {state}.";
+                journal.Status.Error
+                ?? $"The workflow '{turn.LocalId}' ended in the state {state}.";
             turn.Outbox.Reply(
                 parent,
                 WorkflowInputKind.Failure,
@@ -386,7 +387,7 @@ internal sealed class WorkflowLifecycle(
         {
             turn.Host.Reports.LogFailed(
                 turn.Address,
-                turn.Id,
+                turn.LocalId,
                 $"{journal.Secrets().Mask(error ?? "")}\n{ended.StackTrace}"
             );
         }

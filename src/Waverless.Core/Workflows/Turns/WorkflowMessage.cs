@@ -62,7 +62,7 @@ internal static class WorkflowMessage
         TimeSpan delay = default
     ) => Create(function, id, new WorkflowInput(WorkflowInputKind.Start), input, delay);
 
-    /// <summary>Returns a start with its partition key and its final id.</summary>
+    /// <summary>Returns a start with its partition key and, if its id is generated, its stored id.</summary>
     /// <exception cref="ArgumentException">The options have a key, but the app declares none.</exception>
     public static Message Bind(
         Message start,
@@ -97,19 +97,22 @@ internal static class WorkflowMessage
             .Bind(catalog, app, sender?.PartitionKey, context);
         return
             options?.Id is null && start.PartitionKey is { } key && target?.Partitions is { } layout
-            ? start with
-            {
-                Options = start.Options with
-                {
-                    OrderingKey = WorkflowLocation.NewIdIn(
-                        layout,
-                        layout.PartitionOfValue(key),
-                        ids
-                    ),
-                },
-            }
+            ? start.WithId(
+                target.Manifest.Tenancy is null
+                    ? WorkflowLocation.NewIdIn(layout, layout.PartitionOfValue(key), ids)
+                    : WorkflowIds.Stored(key, start.Options.OrderingKey!)
+            )
             : start;
     }
+
+    /// <summary>Addresses a message to a stored id.</summary>
+    public static Message WithId(this Message message, string id) =>
+        id == message.Options.OrderingKey
+            ? message
+            : message with
+            {
+                Options = message.Options with { OrderingKey = id },
+            };
 
     /// <summary>Creates a message to a workflow.</summary>
     /// <exception cref="ArgumentException">The address, the id or the delay is invalid.</exception>
@@ -149,13 +152,14 @@ internal static class WorkflowMessage
             : Create(function, id, new WorkflowInput(WorkflowInputKind.Event, Name: name), data);
     }
 
-    /// <summary>Gives a message the key and priority of its workflow, for pauses and limits.</summary>
+    /// <summary>Gives a message the stored id, fairness key and priority of its workflow.</summary>
     public static Message InFlowOf(Workflow workflow, Message message) =>
         message with
         {
             HasFinalKey = true,
             Options = message.Options with
             {
+                OrderingKey = workflow.StoredId,
                 FairnessKey = workflow.Context.FairnessKey ?? workflow.PartitionKey,
                 Priority = (MessagePriority)workflow.Context.Priority,
             },

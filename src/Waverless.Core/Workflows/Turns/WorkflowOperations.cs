@@ -3,7 +3,9 @@ using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Invocations;
+using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 using Waverless.Runtime;
 
 namespace Waverless.Workflows;
@@ -224,7 +226,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         var target = TargetOf(function);
         var batch = new KvBatch();
         batch.Add(
-            WorkflowMessage.Start(target.ToString(), id, payload) with
+            ForTenant(WorkflowMessage.Start(target.ToString(), id, payload)) with
             {
                 IsFromWorkflow = true,
             }
@@ -249,7 +251,8 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                     && found.Manifest.IsWorkflow;
                 var child = isWorkflow ? ChildId(item.Step) : null;
                 var batch = new KvBatch();
-                batch.Add(turn.Outbox.MessageOf(target, payload, isJson, item.Step, child));
+                var message = turn.Outbox.MessageOf(target, payload, isJson, item.Step, child);
+                batch.Add(isWorkflow ? ForTenant(message) : message);
                 if (AddEffects(item.Step, batch) is { } error)
                 {
                     return item with { Type = HistoryItem.Rejected, Data = error };
@@ -257,7 +260,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
 
                 return item with
                 {
-                    Type = child,
+                    Type = batch.Messages[0].Options.OrderingKey,
                     Data = payload.Length <= WorkflowLimits.CallInputBytesMax ? payload : default,
                 };
             },
@@ -272,12 +275,21 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
             ? parsed
             : new FunctionAddress(turn.Address.App, function);
 
+    /// <summary>Gives the start of a new workflow its stored id.</summary>
+    private Message ForTenant(Message start) =>
+        turn.Host.Catalog.Apps.GetValueOrDefault(start.Target.App)?.Manifest.Tenancy is null
+            ? start
+            : WorkflowMessage.Bind(start, null, turn.Host.Catalog, turn.Host.Records, turn.Call);
+
     private string ChildId(long step)
     {
         // The child's id includes a hash of the parent's address. Otherwise, parent workflows with
-        // the same id but different functions would create the same child id.
-        var parent = SHA256.HashData(Encoding.UTF8.GetBytes(turn.Address.ToString())).AsSpan(0, 3);
-        var id = $"{turn.Id}-child-{step}-{Convert.ToHexStringLower(parent)}";
+        // the same id but different functions would create the same child id. So would the parents
+        // of two tenants, for a child without a tenant.
+        var tenant = WorkflowIds.TenantOf(turn.Id);
+        var name = Encoding.UTF8.GetBytes(WorkflowIds.Stored(tenant, turn.Address.ToString()));
+        var parent = SHA256.HashData(name).AsSpan(0, tenant is null ? 3 : 12);
+        var id = $"{turn.LocalId}-child-{step}-{Convert.ToHexStringLower(parent)}";
         return WorkflowLimits.ValidateId(id) is null ? id : turn.Host.Records.NewKey();
     }
 

@@ -165,7 +165,7 @@ internal sealed class WorkflowTurn(
     {
         if (TurnInputs.ParentOf(turn.Input) is { } parent)
         {
-            var error = $"There is already a workflow '{turn.Id}' of '{turn.Address}'.";
+            var error = $"There is already a workflow '{turn.LocalId}' of '{turn.Address}'.";
             turn.Outbox.Reply(
                 parent,
                 WorkflowInputKind.Failure,
@@ -441,9 +441,9 @@ internal sealed class WorkflowTurn(
     {
         if (loaded is null)
         {
-            var flow = new WorkflowContext(turn.Address, turn.Id);
+            var flow = new WorkflowContext(turn.Address, turn.LocalId);
             var code = definition.Code;
-            var run = journal.CreateRun(payload => code(flow, payload));
+            var run = journal.CreateRun(payload => TurnContext.Start(code, flow, payload));
             run.Cleanup.CreateTrial = definition.TrialsOf(flow);
             loaded = new LoadedWorkflow(journal.Records, run, flow);
         }

@@ -131,8 +131,11 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
             return workflow;
         }
 
-        var steps = await workflows.ReadHistoryAsync(workflow.Function.ToString(), workflow.Id, ct);
-        return steps is null
+        var steps = await node.Workflows.ReadStepsAsync(workflow, ct);
+        return
+            steps is []
+            && await node.Workflows.FindStoredAsync(workflow.Function, workflow.StoredId, ct)
+                is null
             ? workflow with
             {
                 Error = null,

@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Text;
+using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -38,7 +39,7 @@ internal sealed class JoinedWorkflows(
         {
             batch.Add(await workflows.Starter.CreateAsync(function, input, options ?? new(), ct));
             await SendAsync(null, address.App, batch, ct);
-            return batch.Messages[0].Options.OrderingKey!;
+            return WorkflowIds.Local(batch.Messages[0].Options.OrderingKey!);
         }
 
         WorkflowMessage.EnsureDeployed(Commits.Catalog, address);
@@ -71,8 +72,10 @@ internal sealed class JoinedWorkflows(
     )
     {
         CallerContext.Leave();
-        await DemandCommittedAsync(function, id, orInputs: false);
-        return await workflows.FindAsync(function, id, ct);
+        var address = NodeWorkflows.AddressOf(function);
+        id = await workflows.StoredIdOfAsync(address, id, ct);
+        await DemandCommittedAsync(address, id, orInputs: false);
+        return await workflows.FindStoredAsync(address, id, ct);
     }
 
     public async ValueTask<Workflow?> WaitAsync(
@@ -82,7 +85,9 @@ internal sealed class JoinedWorkflows(
     )
     {
         CallerContext.Leave();
-        await DemandCommittedAsync(function, id, orInputs: true);
+        var address = NodeWorkflows.AddressOf(function);
+        var stored = await workflows.StoredIdOfAsync(address, id, ct);
+        await DemandCommittedAsync(address, stored, orInputs: true);
         return await workflows.WaitAsync(function, id, ct);
     }
 
@@ -156,9 +161,11 @@ internal sealed class JoinedWorkflows(
     )
     {
         CallerContext.Leave();
-        var (function, id) = ($"{message.Target}", message.Options.OrderingKey!);
+        var function = NodeWorkflows.AddressOf($"{message.Target}");
+        var id = await workflows.StoredIdOfAsync(function, message.Options.OrderingKey!, ct);
+        message = message.WithId(id);
         var batch = new KvBatch();
-        var workflow = await workflows.FindAsync(function, id, ct);
+        var workflow = await workflows.FindStoredAsync(function, id, ct);
         if (workflow is { HasEnded: false })
         {
             message = WorkflowMessage.To(workflow, message, Commits.Jobs.Behaviors);
@@ -181,9 +188,9 @@ internal sealed class JoinedWorkflows(
         return true;
     }
 
-    private ValueTask<bool> HasPendingAsync(string function, string id, bool orInputs)
+    private ValueTask<bool> HasPendingAsync(FunctionAddress address, string id, bool orInputs)
     {
-        var (address, app) = (NodeWorkflows.AddressOf(function), Reader?.Address.App ?? "");
+        var app = Reader?.Address.App ?? "";
         return HasPendingAsync(
             OutboxEntry.OrderOf(address, id),
             message =>
@@ -193,13 +200,13 @@ internal sealed class JoinedWorkflows(
         );
     }
 
-    private async ValueTask DemandCommittedAsync(string function, string id, bool orInputs)
+    private async ValueTask DemandCommittedAsync(FunctionAddress function, string id, bool orInputs)
     {
         if (await HasPendingAsync(function, id, orInputs))
         {
             throw new InvalidOperationException(
-                $"The workflow '{id}' receives nothing from this transaction until it commits. Return the "
-                    + "id, or start and signal the workflow with OutsideTransaction()."
+                $"The workflow '{WorkflowIds.Local(id)}' receives nothing from this transaction until it "
+                    + "commits. Return the id, or start and signal the workflow with OutsideTransaction()."
             );
         }
     }

@@ -84,6 +84,7 @@ internal readonly ref struct MessageAppender(
             : EventState.Ready;
         var partitionKey =
             message.PartitionKey
+            ?? (message.TakesKey ? null : WorkflowIds.TenantOf(options.OrderingKey!))
             ?? (
                 layout.Count > 1 || deployed.Declared.Count > 1 || options.Debounce is not null
                     ? options.PartitionKey

@@ -15,14 +15,15 @@ internal static class WorkflowNames
     /// <summary>Returns the name that has records for an id, or else the given name.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
     public static async ValueTask<FunctionAddress> FindAsync(
-        CommitPipeline commits,
+        IStorageEngine engine,
+        CatalogSnapshot catalog,
         FunctionAddress given,
         string id,
         CancellationToken ct
     )
     {
         if (
-            !commits.Catalog.TryFind(given.App, given.Function, out var found)
+            !catalog.TryFind(given.App, given.Function, out var found)
             || found.Manifest.FormerNames.IsEmpty
         )
         {
@@ -30,7 +31,7 @@ internal static class WorkflowNames
         }
 
         var (directory, ignored) = (
-            found.App.Partitions.IdOfValue(id),
+            found.App.Partitions.DirectoryOf(id),
             new ArrayBufferWriter<byte>()
         );
         string[] names = [given.Function, found.Manifest.Name, .. found.Manifest.FormerNames];
@@ -51,7 +52,7 @@ internal static class WorkflowNames
             {
                 if (
                     (
-                        await commits.Engine.GetAsync(
+                        await engine.GetAsync(
                             directory,
                             new KvKey(key),
                             ReadOptions.System,
@@ -93,7 +94,13 @@ internal static class WorkflowNames
             }
 
             var (id, rules) = (message.Options.OrderingKey!, commits.Queues.Rules);
-            var target = await FindAsync(commits, message.Resolve(app), id, ct);
+            var target = await FindAsync(
+                commits.Engine,
+                commits.Catalog,
+                message.Resolve(app),
+                id,
+                ct
+            );
             var key = (message.Sender?.Value ?? origin.Context)
                 .Named(message.Options.FairnessKey)
                 .OrImplied(message.PartitionKey)

@@ -1,0 +1,33 @@
+using Waverless.Events;
+
+namespace Waverless.Jobs;
+
+/// <summary>Adds the tenant to the id of a workflow. Part of the disk format.</summary>
+/// <remarks>
+/// Records, messages and caches use the stored id, and only users see the local id. A workflow from before
+/// its app had tenants keeps a stored id without a tenant.
+/// </remarks>
+internal static class WorkflowIds
+{
+    // No local id contains a control character, so the ids with a tenant sort before all others.
+    private const char Separator = '\u001F';
+
+    /// <summary>Returns the stored id for a tenant in normal form, or the id itself for null.</summary>
+    public static string Stored(string? tenant, string id) =>
+        tenant is null ? id : $"{Separator}{tenant}{Separator}{id}";
+
+    /// <summary>Returns the tenant in a stored id. Null if it contains none.</summary>
+    public static string? TenantOf(string stored) =>
+        PrefixLength(stored) is > 0 and var length ? stored[1..(length - 1)] : null;
+
+    public static string Local(string stored) => stored[PrefixLength(stored)..];
+
+    /// <summary>Returns the ordering key of a message, as its sender has named the key.</summary>
+    public static ReadOnlyMemory<byte> LocalOrderingKeyOf(EventRecord message) =>
+        WorkflowInput.IsIn(message.Key.Span)
+            ? message.OrderingKey[(message.OrderingKey.Span.LastIndexOf((byte)Separator) + 1)..]
+            : message.OrderingKey;
+
+    private static int PrefixLength(string stored) =>
+        stored is [Separator, ..] ? stored.IndexOf(Separator, 1) + 1 : 0;
+}
