@@ -446,6 +446,7 @@ internal sealed class Node : IAsyncDisposable
                 Queues = events.Queues,
                 Handover = events.Handover,
                 Known = node.Parts.Layouts,
+                Behaviors = node.Parts.Settings.Behaviors,
                 Locks = writes.Locks,
                 Limits = node.Parts.Settings.Kv,
                 Readiness = node.Readiness,

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Kv;
@@ -22,6 +23,8 @@ internal sealed class LayoutParts
     public required LockLeases Locks { get; init; }
 
     public required KvLimits Limits { get; init; }
+
+    public required Behaviors Behaviors { get; init; }
 
     public required NodeReadiness Readiness { get; init; }
 

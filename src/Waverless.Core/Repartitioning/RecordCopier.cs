@@ -37,7 +37,7 @@ internal sealed class RecordCopier(
             .Select(prefix => (KeyArea.System, KvRange.Prefix(prefix))),
     ];
 
-    private readonly RecordPlacement _placement = new(store, app, at, plan, parts.Logger);
+    private readonly RecordPlacement _placement = new(store, app, at, plan, parts);
     private readonly byte[] _token = [.. RelocationMarks.Prefix, (byte)'t', (byte)at];
     private readonly ulong[] _tokens = new ulong[plan.Involved];
     private readonly List<Relocation> _batch = [];

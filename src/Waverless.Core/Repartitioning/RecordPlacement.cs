@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
-using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 using Waverless.Kv.Transfer;
 using Waverless.Timers;
 using Waverless.Workflows;
@@ -27,7 +27,7 @@ internal sealed class RecordPlacement(
     DeployedApp app,
     int at,
     LayoutPlan plan,
-    ILogger logger
+    LayoutParts parts
 )
 {
     private readonly ConcurrentDictionary<string, bool> _warned = new(StringComparer.Ordinal);
@@ -133,13 +133,19 @@ internal sealed class RecordPlacement(
             return [To(at, KeyArea.System, key, null), To(at, KeyArea.System, alarm, null)];
         }
 
-        var (partition, name, value) = WorkPlacement.OfTimer(
-            app,
-            _to,
-            at,
-            key.Span,
-            stored.Value.Span
-        );
+        // A timer has no creation time from which its events could tell the age of its key.
+        var marked =
+            parts.Behaviors.StrictEntities
+            && timer.PartitionKey is { } own
+            && plan.Layout.Rules.Except(_to.Rules).Any()
+                ? (
+                    timer with
+                    {
+                        Context = FormerKeys.Mark(timer.Context, own) with { PrefersTags = true },
+                    }
+                ).Encode()
+                : stored.Value;
+        var (partition, name, value) = WorkPlacement.OfTimer(app, _to, at, key.Span, marked.Span);
         if (
             _to.IsKeyed
             && !plan.Layout.IsKeyed
@@ -147,7 +153,7 @@ internal sealed class RecordPlacement(
             && _warned.TryAdd(timer.Function, true)
         )
         {
-            Log.TimersWithoutKey(logger, store.App, timer.Function, TimerKeys.NameOf(name));
+            Log.TimersWithoutKey(parts.Logger, store.App, timer.Function, TimerKeys.NameOf(name));
         }
 
         if (partition == at && key.Span.SequenceEqual(name))

@@ -61,6 +61,20 @@ internal static partial class Log
     );
 
     [LoggerMessage(
+        1620,
+        LogLevel.Warning,
+        "Timer '{Timer}' of {Partition} is stored under the key '{Key}', which functions now spell "
+            + "differently, so they cannot change or delete the timer. Set or delete such timers with "
+            + "ITimers.ForKey and their stored key."
+    )]
+    public static partial void TimerMisspelled(
+        ILogger logger,
+        PartitionId partition,
+        string timer,
+        string key
+    );
+
+    [LoggerMessage(
         1606,
         LogLevel.Warning,
         "Timer '{Timer}' of {Partition} skipped its runs up to {Latest} (Unix milliseconds)."

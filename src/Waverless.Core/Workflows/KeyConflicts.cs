@@ -57,20 +57,6 @@ internal static class KeyConflicts
         return behaviors.StrictWorkflowIds;
     }
 
-    /// <summary>Returns whether two functions belong to one app, and their keys have one name.</summary>
-    public static bool HaveSameKind(DeployedFunction sender, DeployedFunction target) =>
-        sender.Address.App == target.Address.App
-        && NamesOf(sender).Union(NamesOf(target), StringComparer.OrdinalIgnoreCase).Count() == 1;
-
-    // A function without a declaration can inherit any key of its app.
-    private static IEnumerable<string> NamesOf(DeployedFunction function) =>
-        function.Manifest.PartitionBy is { } own
-            ? [own.Placeholder]
-            : function
-                .App.Manifest.Functions.Select(one => one.PartitionBy?.Placeholder)
-                .OfType<string>()
-                .Concat(function.App.Manifest.EntityKeys.Select(key => key.Name));
-
     private static string Describe(string? key) =>
         key is null ? "no partition key" : $"the partition key '{PartitionKeyText.Display(key)}'";
 }

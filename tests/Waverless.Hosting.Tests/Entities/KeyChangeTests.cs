@@ -129,6 +129,49 @@ public sealed class KeyChangeTests : IDisposable
         Assert.Equal("done", await node.Store("e").GetTextAsync("d_acme_ann"));
     }
 
+    [FullRunTheory]
+    [InlineData("job", "job", null)]
+    [InlineData("job", "job", "user")]
+    [InlineData("message", "message", "user")]
+    [InlineData("call", "job", null)]
+    [InlineData("job", "call", null)]
+    public async Task Work_that_may_have_run_under_an_earlier_key_is_rejected(
+        string first,
+        string second,
+        string? key
+    )
+    {
+        await using (var before = await StartAsync("tenant"))
+        {
+            Assert.Null(await FindErrorAsync(before, first, "acme"));
+            Assert.Null(await FindErrorAsync(before, first, "globex"));
+        }
+
+        await using var node = await StartAsync(key, isStrict: true);
+        Assert.Contains("for another key", await FindErrorAsync(node, second, key));
+
+        static async Task<string?> FindErrorAsync(TestNode node, string kind, string? key)
+        {
+            var request = new InvocationRequest("e/key", Payload.FromText(""))
+            {
+                PartitionKey = key,
+                IdempotencyKey = "once",
+                Trigger = TriggerKind.Http,
+            };
+            var batch = new KvBatch().Enqueue(
+                "key",
+                [],
+                new MessageOptions { PartitionKey = key, IdempotencyKey = "once" }
+            );
+            return kind switch
+            {
+                "call" => (await node.Invoker.InvokeAsync(request)).Error,
+                "job" => (await node.Node.Detached.EnqueueAsync(request, default)).Failure?.Error,
+                _ => (await node.Store("e").CommitAsync(batch)).Reason,
+            };
+        }
+    }
+
     private static async Task SendAsync(TestNode node, Hit hit, string? once = null)
     {
         var options = new MessageOptions { OrderingKey = "o", IdempotencyKey = once };
@@ -176,7 +219,7 @@ public sealed class KeyChangeTests : IDisposable
         await context.SetTextAsync(key, await context.GetTextAsync(key) + hit.Text);
     }
 
-    private async Task<TestNode> StartAsync(string? key)
+    private async Task<TestNode> StartAsync(string? key, bool isStrict = false)
     {
         const string Pattern = "d_{tenant}_{user}";
         var node = await TestNode.StartAsync(
@@ -207,7 +250,10 @@ public sealed class KeyChangeTests : IDisposable
                         },
                         f => f.OnNew($"w{Pattern}").Writes(Pattern)
                     ),
-            TestNode.Settings(("DataFolder", _folder["data"]))
+            TestNode.Settings(
+                ("DataFolder", _folder["data"]),
+                ("Compatibility:StrictJobs", $"{isStrict}")
+            )
         );
         await Eventually.HoldsAsync(() => !node.Node.Layouts.Changes.Any());
         return node;

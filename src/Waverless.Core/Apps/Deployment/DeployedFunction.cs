@@ -55,6 +55,26 @@ internal sealed class DeployedFunction
         }
     }
 
+    /// <summary>Names that the partition key can have. An inherited key can be any key of the app.</summary>
+    public string[] KeyNames =>
+        field ??= Manifest.PartitionBy is { } own
+            ? [own.Placeholder]
+            :
+            [
+                .. App
+                    .Manifest.Functions.Select(one => one.PartitionBy?.Placeholder)
+                    .OfType<string>()
+                    .Union(
+                        App.Manifest.EntityKeys.Select(key => key.Name),
+                        StringComparer.OrdinalIgnoreCase
+                    ),
+            ];
+
+    /// <summary>Returns whether two functions belong to one app, and their keys have one name.</summary>
+    public bool HasKeyKindOf(DeployedFunction other) =>
+        Address.App == other.Address.App
+        && KeyNames.Union(other.KeyNames, StringComparer.OrdinalIgnoreCase).Count() == 1;
+
     public DeployedApp App { get; }
 
     public FunctionManifest Manifest { get; }

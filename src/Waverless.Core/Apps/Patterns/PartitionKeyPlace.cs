@@ -57,7 +57,7 @@ internal sealed record PartitionKeyPlace(KeyInputPart Part, string Name, Type Ty
             : null;
 
     /// <summary>The text of the default of an integer or a GUID. Null for other types.</summary>
-    private string? DefaultText =>
+    public string? DefaultText =>
         (TypedId.Of(Type)?.ValueType ?? Type) switch
         {
             { IsPrimitive: true } => "0",

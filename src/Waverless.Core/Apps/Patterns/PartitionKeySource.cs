@@ -44,6 +44,10 @@ internal sealed class PartitionKeySource(string name)
     /// <summary>Returns whether the key replaces another value of a JSON member, without a refusal.</summary>
     public Func<bool> ReplacesMember { get; set; } = static () => false;
 
+    /// <summary>The payload member that contains the key. Null if there is none.</summary>
+    public PartitionKeyPlace? Member =>
+        Places is [.., { Path.IsEmpty: false, IsComputed: false } last] ? last : null;
+
     /// <summary>Returns the key in a payload, in normal form. Null if the payload has none.</summary>
     public string? InPayload(ReadOnlySpan<byte> payload) => Find(default, payload).Key;
 

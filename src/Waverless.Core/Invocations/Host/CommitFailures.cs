@@ -26,6 +26,7 @@ internal static class CommitFailures
                 or CommitRejection.Malformed
                 or CommitRejection.TransactionFailed => InvocationStatus.Failed,
                 CommitRejection.UnknownFunction => InvocationStatus.NotFound,
+                CommitRejection.IdempotencyKeyReused => InvocationStatus.IdempotencyKeyReused,
                 _ => InvocationStatus.StorageFailed,
             },
         };

@@ -207,7 +207,7 @@ internal static class WorkKeys
     }
 
     /// <summary>Returns whether an app has partitioned its data by another value since a time.</summary>
-    private static bool PredatesKeyChange(DeployedApp app, long timeMs)
+    public static bool PredatesKeyChange(DeployedApp app, long timeMs)
     {
         var layout = app.Partitions;
         foreach (var former in layout.Former)

@@ -147,10 +147,34 @@ internal sealed class JobQueue(CommitPipeline commits)
             }
         }
 
-        return await FormerRecords.SearchAsync(commits, target.App, message, ct) is { } found
-            ? await FindAsync(found.Home, found.Key, message, ct)
-            : null;
+        var found = await FormerRecords.SearchAsync(commits, target.App, message, ct);
+        return found is (var at, var record, IsAmbiguous: false)
+                ? await FindAsync(at, record, message, ct)
+            : found is null && !await MayHaveRunAsCallAsync(message, ct) ? null
+            : new(
+                default,
+                null,
+                CommitResult.Rejected(
+                    CommitRejection.IdempotencyKeyReused,
+                    FormerRecords.Ambiguous(target)
+                )
+            );
     }
+
+    private async ValueTask<bool> MayHaveRunAsCallAsync(Message message, CancellationToken ct) =>
+        commits.Jobs.Behaviors.StrictJobs
+        && message is { Principal: { } principal, Target: var target }
+        && commits.Catalog.TryFind(target.App, target.Function, out var function)
+        && await FormerRecords.SearchAsync(
+            commits,
+            target.App,
+            function,
+            message.KeyTenant,
+            scope =>
+                IdempotencyScope.OfCall(target, principal, message.Options.IdempotencyKey!, scope),
+            ct
+        )
+            is not [];
 
     private async ValueTask<QueuedJob?> FindAtAsync(
         PartitionId home,

@@ -152,8 +152,10 @@ internal sealed class CommitPipeline(
     )
     {
         var messages = await WorkflowNames.ResolveAsync(this, app, origin, ct);
-        var fresh = await FormerRecords.WithoutDuplicatesAsync(this, app, messages, ct);
-        return await CommitCoreAsync(app, home, commit, origin with { Messages = fresh }, ct);
+        var (fresh, error) = await FormerRecords.WithoutDuplicatesAsync(this, app, messages, ct);
+        return error is null
+            ? await CommitCoreAsync(app, home, commit, origin with { Messages = fresh }, ct)
+            : CommitResult.Rejected(CommitRejection.IdempotencyKeyReused, error);
     }
 
     /// <summary>Makes one attempt to commit, with bound messages.</summary>

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Diagnostics;
@@ -17,6 +19,8 @@ namespace Waverless.Timers;
 internal sealed class TimerFirings(DeadlineParts parts, BusyTimers busy)
 {
     private const int AttemptsMax = 3;
+
+    private readonly ConcurrentDictionary<PartitionId, bool> _misspelled = new();
 
     /// <summary>
     /// Fires the timers whose alarm keys have expired. Returns false if some timers must be retried
@@ -173,6 +177,20 @@ internal sealed class TimerFirings(DeadlineParts parts, BusyTimers busy)
         else
         {
             firing.Fire(key, read.Number, timer, alarm);
+            if (
+                timer.PartitionKey is { } own
+                && parts.Catalog.Current.Apps.TryGetValue(partition.App, out var app)
+                && PartitionKeySource.Respell(own, app.Manifest.KeyType) != own
+                && _misspelled.TryAdd(partition, true)
+            )
+            {
+                Log.TimerMisspelled(
+                    parts.Logger,
+                    partition,
+                    TimerKeys.NameOf(key),
+                    PartitionKeyText.Display(own)
+                );
+            }
         }
     }
 }

@@ -4,6 +4,7 @@ using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
+using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Tenancy;
 
@@ -22,11 +23,33 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
 
     public void CheckKeyKind(KeyPattern entities, string type, string property)
     {
-        // An atomic function writes only data of its own key, so a write declares that the kinds are equal.
-        var function = context.Call.Function;
+        if (context.Call is not { App: { Manifest.Tenancy: null } app } call)
+        {
+            return;
+        }
+
         if (
-            (function.PartitionBy?.Placeholder ?? FindTriggerKeyName()) is not { } name
-            || name.Equals(property, StringComparison.OrdinalIgnoreCase)
+            call.CurrentBaggage[BaggageTag.FormerKey] == PartitionKey
+            && app.Partitions.Former.Any(former =>
+                former.Replaced.Any(rule => rule.Pattern.Intersects(entities))
+            )
+        )
+        {
+            throw new InvalidOperationException(
+                $"'{context.Address}' has a partition key from before {type} was partitioned by {property}. "
+                    + $"Add Where({type}.By.{property} == ...) or AcrossPartitions() to the query."
+            );
+        }
+
+        // An atomic function writes only data of its own key, so a write declares that the kinds are equal.
+        var function = call.Function;
+        var names =
+            function.PartitionBy is null && FindTriggerKeyName() is { } trigger
+                ? [trigger]
+                : app.Functions[function.Name].KeyNames;
+        if (
+            Array.Find(names, one => !one.Equals(property, StringComparison.OrdinalIgnoreCase))
+                is not { } name
             || (
                 function.Commit != CommitMode.Immediate
                 && function.WrittenPatterns.Contains(entities)
@@ -37,9 +60,9 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
         }
 
         var message =
-            $"'{context.Address}' has the partition key '{name}', but queries {type}, which is partitioned "
-            + $"by {property}. Add Where({type}.By.{property} == ...) or AcrossPartitions(), or give both "
-            + "keys one name.";
+            $"'{context.Address}' {(names is [_] ? "has" : "can inherit")} the partition key '{name}', but "
+            + $"queries {type}, which is partitioned by {property}. Add Where({type}.By.{property} == ...) "
+            + $"or AcrossPartitions(), or partition the function by '{property}'.";
         if (Behaviors.StrictEntities)
         {
             throw new InvalidOperationException(message);

@@ -119,7 +119,7 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
         }
 
         message = workflow is null ? await WithStoredIdAsync(host, message, cancellation) : message;
-        if (call.PartitionKey is { } own && KeyConflicts.HaveSameKind(host.Function, deployed))
+        if (call.PartitionKey is { } own && host.Function.HasKeyKindOf(deployed))
         {
             var input = WorkflowInput.Decode(message.Request.Span)! with { Type = own };
             message = message with { Request = input.Encode() };

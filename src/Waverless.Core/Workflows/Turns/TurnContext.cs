@@ -5,6 +5,7 @@ using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Jobs;
+using Waverless.Kv.Messages;
 using Waverless.Runtime;
 
 namespace Waverless.Workflows;
@@ -121,6 +122,19 @@ internal sealed class TurnContext
             pinned?.EndKey();
         }
     }
+
+    /// <summary>Replaces the context of the message with that of its workflow.</summary>
+    public void SetContextOf(Workflow status) =>
+        Host.SetContext(
+            status.Key is { } key
+            && Host.Behaviors.StrictEntities
+            && WorkKeys.PredatesKeyChange(
+                Host.Function.App,
+                status.CreatedAt.ToUnixTimeMilliseconds()
+            )
+                ? FormerKeys.Mark(status.Context, key)
+                : status.Context
+        );
 
     /// <summary>Creates the scope of one run of the code. A trial must not change real services.</summary>
     public StepScope CreateScope()

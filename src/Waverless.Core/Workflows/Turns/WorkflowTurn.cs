@@ -108,7 +108,7 @@ internal sealed class WorkflowTurn(
 
             if (status is not null && !turn.Input.IsStart)
             {
-                turn.Host.SetContext(status.Context);
+                turn.SetContextOf(status);
             }
 
             ContextRule.ApplyCulture(turn.Call.Context.Baggage);

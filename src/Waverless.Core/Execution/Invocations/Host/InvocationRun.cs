@@ -8,6 +8,7 @@ using Waverless.Flow;
 using Waverless.History;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 using Waverless.Runtime;
 using Waverless.Transactions;
 
@@ -261,6 +262,15 @@ internal sealed class InvocationRun : IDisposable
         if (Call.Function is { IsWorkflow: true } or { Batch: not null })
         {
             Call.Context = rule.Narrow(Call.Context, "A batch or a workflow");
+        }
+
+        if (
+            Call is { PartitionKey: { } key, Event: { } record }
+            && Commits.Jobs.Behaviors.StrictEntities
+            && FormerKeys.IsKeptBy(Function, record)
+        )
+        {
+            Call.Context = FormerKeys.Mark(Call.Context, key);
         }
 
         Context = rule.WithFormat(Call.Inherited) with { Trace = span };

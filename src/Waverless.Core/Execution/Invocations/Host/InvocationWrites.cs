@@ -43,6 +43,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
             buffered,
             run.Call.PartitionKey,
             run.Commits.Limits,
+            run.Behaviors,
             run.TenantContext
         );
         ThrowIfTimersLackKey(batch);

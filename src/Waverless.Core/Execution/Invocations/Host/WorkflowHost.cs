@@ -115,6 +115,7 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node) : IW
             before: 0,
             run.Call.PartitionKey,
             run.Commits.Limits,
+            run.Behaviors,
             run.TenantContext
         );
         run.EnsureTransaction().Writes.Check(batch.Commit, run.Commits);

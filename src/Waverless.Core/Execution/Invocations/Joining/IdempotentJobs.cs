@@ -26,6 +26,7 @@ internal sealed class IdempotentJobs(InvocationRun run)
             0,
             run.Call.PartitionKey,
             run.Commits.Limits,
+            run.Behaviors,
             run.TenantContext
         );
         try

@@ -91,7 +91,8 @@ internal static class FormerRecords
     }
 
     /// <summary>Finds the record of a message under a changed or removed partition key, or null.</summary>
-    public static async ValueTask<(PartitionId Home, byte[] Key)?> SearchAsync(
+    /// <returns>The record, and whether the record can belong to another partition key.</returns>
+    public static async ValueTask<(PartitionId Home, byte[] Key, bool IsAmbiguous)?> SearchAsync(
         CommitPipeline commits,
         string app,
         Message message,
@@ -100,7 +101,8 @@ internal static class FormerRecords
     {
         var target = message.Resolve(app);
         commits.Catalog.TryFind(target.App, target.Function, out var function);
-        if (!IsKeyIn(function, message.Payload.Span, message.PartitionKey))
+        var isOwn = IsKeyIn(function, message.Payload.Span, message.PartitionKey);
+        if (!isOwn && !commits.Jobs.Behaviors.StrictJobs)
         {
             return null;
         }
@@ -113,6 +115,7 @@ internal static class FormerRecords
             scope => IdempotencyScope.OfMessage(message, app, scope),
             ct
         );
+        (PartitionId, byte[], bool)? match = null;
         foreach (var (home, scope) in places)
         {
             var key = IdempotencyScope.OfMessage(message, app, scope);
@@ -126,12 +129,18 @@ internal static class FormerRecords
                 )
             )
             {
-                return (home, key);
+                // Only a job returns something that depends on which record matches.
+                match = (home, key, !isOwn || (match is not null && message.Job is not null));
             }
         }
 
-        return null;
+        return match;
     }
+
+    /// <summary>Returns the error for an operation whose earlier record can belong to another key.</summary>
+    public static string Ambiguous(FunctionAddress function) =>
+        $"A call, message or job for '{function}' with this idempotency key took effect before the app's "
+        + "partition key changed, possibly for another key. Use another idempotency key for new work.";
 
     /// <summary>
     /// Returns whether an operation has no key, or has the key of its payload. Otherwise, a record with the
@@ -161,8 +170,8 @@ internal static class FormerRecords
         return false;
     }
 
-    /// <summary>Returns the messages that have no earlier record.</summary>
-    public static async ValueTask<List<Message>> WithoutDuplicatesAsync(
+    /// <summary>Returns the messages that have no earlier record, or else an error.</summary>
+    public static async ValueTask<(List<Message> Fresh, string? Error)> WithoutDuplicatesAsync(
         CommitPipeline commits,
         string app,
         IReadOnlyList<Message> messages,
@@ -186,16 +195,22 @@ internal static class FormerRecords
                 isDuplicate |= read.Found;
             }
 
-            if (
-                !isDuplicate
-                && (!NeedsRead(message) || await SearchAsync(commits, app, message, ct) is null)
-            )
+            var found =
+                !isDuplicate && NeedsRead(message)
+                    ? await SearchAsync(commits, app, message, ct)
+                    : null;
+            if (found is { IsAmbiguous: true })
+            {
+                return ([], Ambiguous(message.Resolve(app)));
+            }
+
+            if (!isDuplicate && found is null)
             {
                 fresh.Add(message);
             }
         }
 
-        return fresh;
+        return (fresh, null);
     }
 
     private static bool IsRetained(CommitPipeline commits, FormerLayout former) =>

@@ -109,19 +109,8 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
 
         async ValueTask<InvocationResult?> FindUnderOtherKeysAsync()
         {
-            var places = await FormerRecords.SearchAsync(
-                commits,
-                function.Address.App,
-                function,
-                tenant,
-                scope =>
-                    IdempotencyScope.OfCall(
-                        function.Address,
-                        request.Principal,
-                        request.Key,
-                        scope
-                    ),
-                CancellationToken.None
+            var places = await SearchAsync(scope =>
+                IdempotencyScope.OfCall(function.Address, request.Principal, request.Key, scope)
             );
             InvocationResult? match = null;
             foreach (var at in places)
@@ -143,8 +132,34 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
                 }
             }
 
-            return match;
+            return
+                match is null
+                && request.IsHttp
+                && commits.Jobs.Behaviors.StrictJobs
+                && await SearchAsync(scope =>
+                    IdempotencyScope.OfMessage(
+                        request.Principal,
+                        function.Address,
+                        request.Key,
+                        scope
+                    )
+                )
+                    is not []
+                ? Ambiguous(function)
+                : match;
         }
+
+        ValueTask<(PartitionId Home, RecordScope Scope)[]> SearchAsync(
+            Func<RecordScope, byte[]> keyOf
+        ) =>
+            FormerRecords.SearchAsync(
+                commits,
+                function.Address.App,
+                function,
+                tenant,
+                keyOf,
+                default
+            );
     }
 
     private async ValueTask<InvocationResult> RunAsync(
@@ -299,9 +314,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
     private static InvocationResult Ambiguous(DeployedFunction function) =>
         InvocationResult.Fail(
             InvocationStatus.IdempotencyKeyReused,
-            $"A call to '{function.Address}' with this idempotency key and payload took effect before the "
-                + "app's partition key changed, possibly for another key. Use another idempotency key for a "
-                + "new call."
+            FormerRecords.Ambiguous(function.Address)
         );
 
     private static InvocationResult Busy(DeployedFunction function) =>

@@ -68,7 +68,10 @@ internal static class KeyCopies
     public static ReadOnlySequence<byte> FillJson(FunctionContext context, JsonTypeInfo type)
     {
         var bytes = WebPayload.Utf8Of(context);
-        if (SourceOf(context) is not { Copies: [.., { Part: KeyInputPart.Payload } place] } source)
+        var place = SourceOf(context) is { Copies: [.., { Part: KeyInputPart.Payload } copy] }
+            ? copy
+            : FindMissingMember(context, bytes);
+        if (place is null || context.Call.Function.PartitionBy is not { } source)
         {
             return bytes;
         }
@@ -109,6 +112,21 @@ internal static class KeyCopies
             ? throw Refuse(context, source, place.ToString())
             : new(into.WrittenMemory);
     }
+
+    /// <summary>Returns the key's member if a message or call lacks it, and has its sender's key.</summary>
+    private static PartitionKeyPlace? FindMissingMember(
+        FunctionContext context,
+        ReadOnlySequence<byte> json
+    ) =>
+        context
+            is {
+                Behaviors.StrictCalls: true,
+                Call: { PartitionKey: not null, Function.PartitionBy.Member: { } member }
+            }
+        && !WebPayload.IsRequest(context)
+        && member.Read(default, json.IsSingleSegment ? json.FirstSpan : json.ToArray()) == default
+            ? member
+            : null;
 
     /// <summary>Returns null for invalid JSON, which the deserializer reports with its position.</summary>
     private static JsonDocument? Parse(ReadOnlyMemory<byte> json, JsonSerializerOptions options)

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Invocations;
 
@@ -14,6 +15,7 @@ internal static class OutgoingMessages
     /// <param name="before">Number of messages that are already part of the same commit.</param>
     /// <param name="key">Partition key of the sender. Null if it has none.</param>
     /// <param name="limits">Limits of the store.</param>
+    /// <param name="behaviors">Behaviors of the host.</param>
     /// <param name="context">Context of the sender, which has the tenant.</param>
     /// <exception cref="InvocationRefusedException">
     /// A message cannot be delivered, there are too many messages, or the batch has an idempotency
@@ -26,6 +28,7 @@ internal static class OutgoingMessages
         int before,
         string? key,
         KvLimits limits,
+        Behaviors behaviors,
         in WorkContext context = default
     )
     {
@@ -60,6 +63,38 @@ internal static class OutgoingMessages
             {
                 throw new InvocationRefusedException(refused.Status, refused.Reason);
             }
+
+            if (key is not null && behaviors.StrictCalls && (bound.PartitionKey ?? key) != key)
+            {
+                DemandKeyIsSet(catalog, sender, bound);
+            }
+        }
+    }
+
+    // A member of a value type that the sender has left unset is serialized like a key.
+    private static void DemandKeyIsSet(
+        CatalogSnapshot catalog,
+        DeployedFunction sender,
+        Message message
+    )
+    {
+        var target = message.Resolve(sender.Address.App);
+        if (
+            message is { Options.PartitionKey: null, ForwardedFromMs: null }
+            && catalog.TryFind(target.App, target.Function, out var function)
+            && function.Manifest.PartitionBy?.Member is { } member
+            && message.PartitionKey == member.DefaultText
+            && sender.HasKeyKindOf(function)
+        )
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.PermissionDenied,
+                WorkKeys.Invalid(
+                    function,
+                    $"has its default value in {member}, but '{sender.Address}' has another key. Set the "
+                        + $"member, or select the key {member.DefaultText} with PartitionKey in the options"
+                )
+            );
         }
     }
 }

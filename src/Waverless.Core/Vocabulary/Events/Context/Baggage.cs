@@ -23,6 +23,9 @@ internal enum BaggageTag : ushort
     /// <summary>The identity of the user to which jobs belong.</summary>
     Owner = 41,
 
+    /// <summary>A partition key from before its app was partitioned by another value.</summary>
+    FormerKey = 42,
+
     /// <summary>The tenant of <c>UseTenants</c>, in the normal form of partition keys.</summary>
     Tenant = 43,
 }
