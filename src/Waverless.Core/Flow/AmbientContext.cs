@@ -88,6 +88,9 @@ internal sealed class AmbientContext
         }
     }
 
+    /// <summary>Makes this context the current one again.</summary>
+    public void Restore() => Running.Value = this;
+
     public void EndKey()
     {
         if (Running.Value == this)

@@ -34,6 +34,8 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
 
     public WorkflowStarter Starter => new(this, commits, ready, _markers);
 
+    private AmbientTenant Caller => AmbientTenant.As(commits.Contexts.Tenants?.IdType);
+
     public async ValueTask<string> StartAsync(
         string function,
         ReadOnlyMemory<byte> input = default,
@@ -103,7 +105,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         return await new TenantWorkflows(commits.Engine, commits.Catalog).FindIdAsync(
             address,
             id,
-            AmbientTenant.Current,
+            Caller,
             ct
         );
     }
@@ -211,7 +213,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         ArgumentOutOfRangeException.ThrowIfLessThan(wanted.Limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(wanted.Limit, WorkflowQuery.PageMax);
         await commits.OpenAsync(ready, wanted.App, ct);
-        return await new WorkflowScan(commits.Engine, wanted, AmbientTenant.Current).ReadAsync(
+        return await new WorkflowScan(commits.Engine, wanted, Caller).ReadAsync(
             commits.Catalog,
             ct
         );

@@ -104,8 +104,8 @@ public sealed class AdoptedWorkflowTests : IDisposable
                             }
 
                             await flow.WaitForEvent("go");
-                            await flow.Call("child", "");
-                            return $"{input} {AmbientTenant.Current.Key} {await flow.Call<string>("child", "")}";
+                            var child = await flow.Call<string>("child", "");
+                            return $"{input} {AmbientTenant.Current.Key} {child}";
                         }
                     ),
             TestNode.Settings(("DataFolder", _folder["data"]), ("Defaults", "1.2"))

@@ -1,4 +1,6 @@
+using System.Text;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
@@ -192,6 +194,60 @@ public sealed class TenantWorkflowTests
             Assert.Contains("TenantScope.Begin", (await Record.ExceptionAsync(use))?.Message);
     }
 
+    [Fact]
+    public async Task A_workflow_across_tenants_selects_the_tenant_of_each_call()
+    {
+        await using var host = await StartAsync(8, WaitAsync);
+        await host.Workflows.StartAsync("app/all", "", new() { Id = "all" }, Ct);
+        var ended = await host.Workflows.WaitAsync("app/all", "all", Ct);
+        Assert.Equal((WorkflowState.Succeeded, null), (ended!.State, ended.Error));
+        foreach (var tenant in new[] { "acme", "globex" })
+        {
+            using var scope = TenantScope.Begin(tenant);
+            await host.Host.RunUntilIdleAsync(Ct);
+            Assert.Equal($"\"{tenant}\"", await host.ResultAsync("1"));
+            Assert.Equal(2, (await host.Workflows.ListAsync(ct: Ct)).Workflows.Count);
+            await Assert.ThrowsAsync<InvalidOperationException>(async () =>
+                await host.Workflows.CancelAsync("app/all", "all", Ct)
+            );
+        }
+    }
+
+    [Fact]
+    public async Task Keys_messages_and_timers_start_workflows_that_write_for_their_tenant()
+    {
+        await using var host = await StartAsync(1, WaitAsync);
+        var store = host.Host.Services.GetRequiredKeyedService<IKvStore>("app");
+        foreach (var tenant in new[] { "acme", "globex" })
+        {
+            using var scope = TenantScope.Begin(tenant);
+            Assert.Null(await store.GetTextAsync("out_in_1", Ct));
+            await store.CommitAsync(
+                new KvBatch()
+                    .Set("in_1", "x"u8)
+                    .Enqueue("copy", "in_2"u8)
+                    .SetTimer(
+                        new("t", "copy", FunctionTimer.Every(TimeSpan.FromSeconds(2)))
+                        {
+                            Payload = "in_3"u8.ToArray(),
+                        }
+                    ),
+                Ct
+            );
+            await host.AdvanceAsync(TimeSpan.FromSeconds(3));
+            var ids = new List<string?>();
+            foreach (var key in new[] { "out_in_1", "out_in_2", "out_in_3" })
+            {
+                ids.Add(await store.GetTextAsync(key, Ct));
+            }
+
+            Assert.Equal(
+                (await host.Workflows.ListAsync(ct: Ct)).Workflows.Select(one => one.Id).Order(),
+                ids.Order()
+            );
+        }
+    }
+
     [FullRunFact]
     public async Task Pages_skip_the_other_tenants_of_a_partition()
     {
@@ -243,6 +299,30 @@ public sealed class TenantWorkflowTests
         return input;
     }
 
+    private static async Task VisitAllAsync(WorkflowContext flow, string _)
+    {
+        foreach (var tenant in new[] { "acme", "globex" })
+        {
+            using var scope = TenantScope.Begin(tenant);
+            await flow.Call<string>("child", "");
+            await flow.Call<string>("context", tenant);
+            await Assert.ThrowsAsync<InvalidOperationException>(() =>
+                flow.Step("unscoped", () => Task.CompletedTask)
+            );
+        }
+    }
+
+    private static async Task CopyAsync(WorkflowContext flow, string key)
+    {
+        flow.Write(new KvBatch().Set($"out_first_{key}", Encoding.UTF8.GetBytes(flow.Id)));
+        var id = await flow.Step(
+            "read",
+            async () =>
+                await flow.Services.GetRequiredService<IKvStore>().GetTextAsync($"out_first_{key}")
+        );
+        flow.Write(new KvBatch().Set($"out_{key}", Encoding.UTF8.GetBytes(id!)));
+    }
+
     private static async Task<string> CallAsync(FlowHost host, string function, string input)
     {
         var result = await host
@@ -275,6 +355,12 @@ public sealed class TenantWorkflowTests
                         "app/child",
                         (WorkflowContext flow, string _) => Task.FromResult(flow.Id),
                         f => f.Rpc()
+                    )
+                    .AddWorkflow<string>("app/all", VisitAllAsync, f => f.AcrossTenants())
+                    .AddWorkflow<string>(
+                        "app/copy",
+                        CopyAsync,
+                        f => f.OnNew("in_{}").Reads("out_{*}").Writes("out_{*}")
                     )
                     .AddFunction("app/context", StartAndSignalAsync, f => f.Rpc().Sends(Function))
                     .AddFunction("plain/context", StartAndSignalAsync, f => f.Rpc().Sends(Function))

@@ -67,6 +67,9 @@ internal interface IWorkflowHost
     /// <summary>The workflow's function, or the function that starts a workflow.</summary>
     DeployedFunction Function { get; }
 
+    /// <summary>Context with the tenant of the function, or of its current <c>TenantScope</c>.</summary>
+    WorkContext TenantContext { get; }
+
     /// <summary>Commits system records of any partition. Returns false if a condition failed.</summary>
     /// <exception cref="InvocationRefusedException">The store rejected the commit.</exception>
     ValueTask<bool> TryCommitAsync(PartitionId partition, Commit commit);

@@ -47,7 +47,12 @@ internal readonly struct TenantWorkflows(IStorageEngine engine, CatalogSnapshot 
         if (caller.Key is null)
         {
             // Operators must be able to end the earlier workflows that no tenant has adopted.
-            return caller.IsAcross && await FindAsync(app, function, id, ct) is { Key: null }
+            return
+                caller.IsAcross
+                && await FindAsync(app, function, id, ct) is { } earlier
+                && TenantSettings.Parse(earlier.PartitionKey ?? "", app.Manifest.KeyType).Key
+                    is var owner
+                && (owner is null || owner != earlier.Key)
                 ? id
                 : throw new InvalidOperationException(
                     $"Each tenant can have a workflow '{id}' of '{function}', but the caller has no tenant. "

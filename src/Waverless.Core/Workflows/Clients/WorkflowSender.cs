@@ -39,9 +39,10 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
             options,
             host.Catalog,
             host.Records,
-            call
+            call,
+            host.TenantContext
         );
-        var (target, sender) = (message.Resolve(call.Address.App), this);
+        var target = message.Resolve(call.Address.App);
         return AddAsync();
 
         // Invalid arguments throw before the first await.
@@ -49,7 +50,7 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
         {
             message = options?.Id is null
                 ? message
-                : await sender.WithStoredIdAsync(host, message, cancellation);
+                : await WithStoredIdAsync(host, message, cancellation);
             if (
                 options?.Id is not null
                 && host.Behaviors.StrictWorkflowIds
@@ -142,13 +143,16 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
             : message;
     }
 
-    private async ValueTask<Message> WithStoredIdAsync(
+    private static async ValueTask<Message> WithStoredIdAsync(
         IWorkflowHost host,
         Message message,
         Func<CancellationToken> cancellation
     )
     {
-        var (target, id) = (message.Resolve(call.Address.App), message.Options.OrderingKey!);
+        var (target, id) = (
+            message.Resolve(host.Function.Address.App),
+            message.Options.OrderingKey!
+        );
         var tenants = new TenantWorkflows(host.Engine, host.Catalog);
         if (tenants.AppOf(target) is null || WorkflowIds.TenantOf(id) is not null)
         {
@@ -156,9 +160,11 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
         }
 
         Demand(host, message, conflict: null);
-        var tenant = (message.PartitionKey ?? call.Inherited.Baggage.TenantKey) is { } key
-            ? new(key)
-            : AmbientTenant.Current;
+        var sender = host.TenantContext;
+        var tenant = new AmbientTenant(
+            message.PartitionKey ?? sender.Baggage.TenantKey,
+            sender.Access
+        );
         try
         {
             return message.WithId(await tenants.FindIdAsync(target, id, tenant, cancellation()));

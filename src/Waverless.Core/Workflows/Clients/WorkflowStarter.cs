@@ -44,7 +44,8 @@ internal sealed class WorkflowStarter(
             options,
             commits.Catalog,
             commits.Jobs,
-            sender: null
+            sender: null,
+            commits.Contexts.TenantContext
         );
         var tenants = new TenantWorkflows(commits.Engine, commits.Catalog);
         return options.Id is null || tenants.AppOf(address) is null ? message
@@ -174,7 +175,8 @@ internal sealed class WorkflowStarter(
                     ? found
                     : throw new TimeoutException(
                         $"The workflow '{found.Id}' of '{address}' was not restarted, because its "
-                            + "termination has not run. Check its dead letters, or terminate the workflow again."
+                            + "termination has not run. Check its dead letters, or terminate the "
+                            + "workflow again."
                     )
                 : null;
     }

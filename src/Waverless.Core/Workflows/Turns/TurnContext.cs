@@ -109,17 +109,19 @@ internal sealed class TurnContext
         ReadOnlyMemory<byte> input
     )
     {
-        var pinned =
-            AmbientTenant.Current is var tenant && tenant != default
-                ? AmbientContext.BeginTenant(tenant)
-                : null;
+        if (AmbientContext.Current is not { } outer || outer.Tenant == default)
+        {
+            return code(flow, input);
+        }
+
+        AmbientContext.Enter(outer.Inherited);
         try
         {
             return code(flow, input);
         }
         finally
         {
-            pinned?.EndKey();
+            outer.Restore();
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Waverless.Apps;
 using Waverless.Compatibility;
+using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Jobs;
@@ -69,14 +70,11 @@ internal static class WorkflowMessage
         WorkflowOptions? options,
         CatalogSnapshot catalog,
         JobRecords ids,
-        Invocation? sender
+        Invocation? sender,
+        in WorkContext context
     )
     {
         var app = sender?.Address.App ?? start.Target.App;
-        var context =
-            (sender is null ? AmbientContext.Current : AmbientContext.Of(sender.Id))?.Inherited
-            ?? sender?.Inherited
-            ?? default;
         var target = catalog.Apps.GetValueOrDefault(start.Resolve(app).App);
         if (options?.PartitionKey is { } given)
         {

@@ -26,6 +26,10 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
     public IServiceProvider? StepServices =>
         run.IsCurrent ? null : StepScope.Of(turn.Function)?.Services;
 
+    /// <summary>Whether the code of a workflow without a tenant has selected a tenant.</summary>
+    private bool HasScope =>
+        turn.Call.TenantKey is null && turn.Host.TenantContext.Baggage.TenantKey is not null;
+
     /// <summary>Returns the operations for a trial of the same workflow.</summary>
     public WorkflowOperations ForTrial(
         List<HistoryItem> history,
@@ -55,6 +59,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
     )
     {
         EnsureValidName(name, nameof(name));
+        RefuseScope("a step");
         return run.Begin(
             HistoryKind.Step,
             name,
@@ -196,6 +201,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
             );
         }
 
+        RefuseScope("Write");
         run.Serializer.Losses.Report(batch.Loss);
         Write(batch, start: null);
     }
@@ -226,7 +232,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         var target = TargetOf(function);
         var batch = new KvBatch();
         batch.Add(
-            ForTenant(WorkflowMessage.Start(target.ToString(), id, payload)) with
+            WithScope(ForTenant(WorkflowMessage.Start(target.ToString(), id, payload))) with
             {
                 IsFromWorkflow = true,
             }
@@ -252,7 +258,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                 var child = isWorkflow ? ChildId(item.Step) : null;
                 var batch = new KvBatch();
                 var message = turn.Outbox.MessageOf(target, payload, isJson, item.Step, child);
-                batch.Add(isWorkflow ? ForTenant(message) : message);
+                batch.Add(WithScope(isWorkflow ? ForTenant(message) : message));
                 if (AddEffects(item.Step, batch) is { } error)
                 {
                     return item with { Type = HistoryItem.Rejected, Data = error };
@@ -275,11 +281,33 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
             ? parsed
             : new FunctionAddress(turn.Address.App, function);
 
+    // The commit takes place after the scope has ended.
+    private Message WithScope(Message message) =>
+        HasScope ? message with { SenderBaggage = turn.Host.TenantContext.Baggage } : message;
+
+    private void RefuseScope(string operation)
+    {
+        if (HasScope)
+        {
+            throw new InvalidOperationException(
+                $"A TenantScope in the code of '{turn.Address}' does not apply to {operation}. Begin the "
+                    + "scope inside a step, or call a function."
+            );
+        }
+    }
+
     /// <summary>Gives the start of a new workflow its stored id.</summary>
     private Message ForTenant(Message start) =>
         turn.Host.Catalog.Apps.GetValueOrDefault(start.Target.App)?.Manifest.Tenancy is null
             ? start
-            : WorkflowMessage.Bind(start, null, turn.Host.Catalog, turn.Host.Records, turn.Call);
+            : WorkflowMessage.Bind(
+                start,
+                null,
+                turn.Host.Catalog,
+                turn.Host.Records,
+                turn.Call,
+                turn.Host.TenantContext
+            );
 
     private string ChildId(long step)
     {

@@ -87,6 +87,8 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node) : IW
 
     public DeployedFunction Function => run.Function;
 
+    public WorkContext TenantContext => run.TenantContext;
+
     public async ValueTask<bool> TryCommitAsync(PartitionId partition, Commit commit)
     {
         run.ThrowIfDryRun("records a step");
