@@ -131,11 +131,12 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node) : IW
     {
         run.ThrowIfDryRun("records a step");
         var function = run.Function;
-        var (commit, reads) = (batch.Commit, 0);
+        var stored = run.ToStored(batch);
+        var (commit, reads) = (stored.Commit, 0);
         var origin = run.Origin() with
         {
             Messages = batch.Messages,
-            NamedKeys = batch.NamedKeys,
+            NamedKeys = stored.NamedKeys,
             Context = run.Context with { Baggage = run.Outgoing().Baggage },
         };
         var joined =
@@ -145,8 +146,8 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node) : IW
             // The batch can contain writes that follow the step.
             commit = await joined.CompleteAsync(hasSql: transaction is not null);
             reads = commit.ConditionCount;
-            commit.Append(batch.Commit);
-            origin = joined.AddTo(origin, batch);
+            commit.Append(stored.Commit);
+            origin = joined.AddTo(origin, stored);
         }
 
         commit.Ownership = run.Attempt.Lane?.Partition.Ownership;
