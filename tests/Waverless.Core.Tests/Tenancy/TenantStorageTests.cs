@@ -65,12 +65,14 @@ public sealed class TenantStorageTests
         app.Partitions = 2;
         app.Function("f", f => f.Rpc().Writes("note_{}_{}"), _ => Task.CompletedTask);
         string[] tenants = ["a", "ab", "b", "c", "d"];
+        var (round, isMoving) = (0, false);
         sim.Run(async () =>
         {
             await sim.Loop.DelayAsync(20);
             foreach (var partitions in (int[])[2, 2, 5, 5, 1, 1])
             {
-                if (partitions != app.Partitions)
+                (round, isMoving) = (round + 1, partitions != app.Partitions);
+                if (isMoving)
                 {
                     app.Partitions = partitions;
                     foreach (var id in (uint[])[1, 2])
@@ -116,8 +118,9 @@ public sealed class TenantStorageTests
                     2 => await store.CommitAsync(
                         new KvBatch().Set(key, value, TimeSpan.FromSeconds(5))
                     ),
+                    // A moved blob has a lease, which delays its deletion. Only other blobs are replaced.
                     _ => await store.SetBlobAsync(
-                        key,
+                        $"{key}-{round}-{(isMoving ? i : 0)}",
                         new MemoryStream(value),
                         i % 2 == 0 ? null : "a/b"
                     ),
