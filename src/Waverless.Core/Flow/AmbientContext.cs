@@ -54,7 +54,7 @@ internal sealed class AmbientContext
     /// <summary>Key of the innermost <c>FairnessScope</c>. Null if there is none.</summary>
     public string? NamedKey => _key;
 
-    /// <summary>Returns the current context if an invocation has entered it as a sender, or else null.</summary>
+    /// <summary>Returns the current context if its sender is the invocation, or else null.</summary>
     public static AmbientContext? Of(ulong invocationId) =>
         Current is { } current && current.Sender?.InvocationId == invocationId ? current : null;
 
@@ -121,7 +121,7 @@ internal readonly record struct AmbientTenant(string? Key, TenantAccess Access =
     /// <summary>Returns the tenant to which a service is confined. Null across tenants.</summary>
     /// <param name="service">Name of the service, for errors.</param>
     /// <param name="given">Tenant that the caller has named, in normal form. Null if there is none.</param>
-    /// <exception cref="InvalidOperationException">There is no tenant, or the caller names another.</exception>
+    /// <exception cref="InvalidOperationException">The tenant is missing, or differs.</exception>
     public string? Demand(string service, string? given = null) =>
         Key is not null && (given ?? Key) != Key
             ? throw new InvalidOperationException(

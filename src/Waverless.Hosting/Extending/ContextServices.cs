@@ -72,7 +72,7 @@ internal sealed class ContextServices(IServiceProvider root, ContextRule rule)
             : off is not null
                 ? $"relies on 'Waverless:Compatibility:{off}', which is false. Remove that setting"
             : services.GetService<CarriedServices>() is { HasTenant: true }
-                ? "replaces CarryScoped(\"tenant\"). Remove that call, and let the service read ICurrentTenant"
+                ? "replaces CarryScoped(\"tenant\"). Remove it, and let the service read ICurrentTenant"
             : null;
     }
 

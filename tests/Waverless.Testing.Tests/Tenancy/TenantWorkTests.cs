@@ -405,52 +405,21 @@ public sealed class TenantWorkTests : IAsyncDisposable
         await ExpectAsync("7 7 7");
     }
 
-    [Theory]
-    [InlineData("Add [EachTenant]")]
-    [InlineData("has no timer")]
-    [InlineData("has no tenants")]
-    [InlineData("has no partition key")]
-    [InlineData("JoinServices")]
-    [InlineData("defaults of 1.2")]
-    [InlineData("ICurrentTenant")]
-    [InlineData("already comes from")]
-    public Task Contradicting_declarations_stop_the_start(string error) =>
-        RefusedAsync(
-            error,
-            () =>
-                StartAsync(w =>
-                    _ = error switch
-                    {
-                        "Add [EachTenant]" => w.AddFunction(
-                            "crm/f",
-                            () => { },
-                            f => f.Timer(Hourly.When)
-                        ),
-                        "has no timer" => w.AddFunction("crm/f", () => { }, f => f.EachTenant()),
-                        "has no tenants" => w.UseTenants(tenants => tenants.Except("crm")),
-                        "has no partition key" => w.AddFunction(
-                            "crm/f",
-                            (Note note) => note,
-                            f => f.Rpc().AcrossTenants().PartitionBy("tenant")
-                        ),
-                        "JoinServices" => (object)
-                            w.Services.PostConfigure<WaverlessOptions>(options =>
-                                options.Compatibility.JoinServices = false
-                            ),
-                        "defaults of 1.2" => w.Services.PostConfigure<WaverlessOptions>(options =>
-                            options.Defaults = null
-                        ),
-                        "ICurrentTenant" => w
-                            .Services.AddScoped(_ => new Note(null))
-                            .AddWaverless(more =>
-                                more.CarryScoped<Note>("tenant", note => note.Tenant, (_, _) => { })
-                            ),
-                        _ => w.UseTenants(tenants => tenants.FromHeader("Tenant")),
-                    }
-                )
+    [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
+    public async Task Stored_work_without_a_tenant_does_not_run()
+    {
+        await StartAsync(w =>
+            w.UseTenants(tenants => tenants.Except("mail"))
+                .AddFunction("mail/send", () => { }, f => f.OnMessage())
         );
 
-    private static async Task RefusedAsync(string error, Func<Task> action) =>
+        await Get<IJobs>().EnqueueTextAsync("mail/send", "", new() { Then = "crm/work" });
+
+        await RefusedAsync("is missing", () => _host.AdvanceAsync(TimeSpan.FromHours(1)));
+    }
+
+    internal static async Task RefusedAsync(string error, Func<Task> action) =>
         Assert.Contains(
             error,
             (await Assert.ThrowsAnyAsync<Exception>(action)).Message,

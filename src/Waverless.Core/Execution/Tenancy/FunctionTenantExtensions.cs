@@ -16,7 +16,7 @@ public static class FunctionTenantExtensions
     public static FunctionBuilder EachTenant(this FunctionBuilder function) =>
         Set(function, TenantMode.Each);
 
-    /// <summary>Returns the tenant whose call, message or failure has started the function, or null.</summary>
+    /// <summary>Returns the tenant whose work has started the function, or null.</summary>
     public static string? GetSenderTenant(this FunctionContext context)
     {
         ArgumentNullException.ThrowIfNull(context);

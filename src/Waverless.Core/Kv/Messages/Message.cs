@@ -306,7 +306,7 @@ internal sealed record Message(
             && one.NeedsTenant();
     }
 
-    /// <summary>Returns the context that a bound message inherits, with the tenant that it runs for.</summary>
+    /// <summary>Returns the context that a bound message inherits, with its tenant.</summary>
     public WorkContext ContextWith(CatalogSnapshot catalog, string app, in WorkContext writer)
     {
         var sender = Sender?.Value ?? writer;

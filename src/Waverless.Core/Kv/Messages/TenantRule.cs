@@ -6,7 +6,7 @@ using Waverless.Invocations;
 namespace Waverless.Kv.Messages;
 
 /// <summary>Decides the tenant of every call, message, job and timer in an app with tenants.</summary>
-/// <remarks>Work has its sender's tenant. A key in the input never selects a tenant, and must agree.</remarks>
+/// <remarks>Work has its sender's tenant. A key in the input only has to agree.</remarks>
 internal static class TenantRule
 {
     /// <summary>Phrase that completes "the tenant ..." for work that needs a tenant.</summary>
@@ -52,7 +52,7 @@ internal static class TenantRule
     }
 
     /// <summary>Returns the tenant of a call for a user: that of the user, or else of the caller.</summary>
-    /// <exception cref="InvocationRefusedException">The user's tenant is invalid, or the two differ.</exception>
+    /// <exception cref="InvocationRefusedException">The tenants are invalid or differ.</exception>
     public static string? ForUser(FoundKey user, string? caller) =>
         user.Error is not null || user.Contradicts(caller ?? user.Key)
             ? throw new InvocationRefusedException(

@@ -6,6 +6,7 @@ using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Nodes;
 using Waverless.Runtime;
+using Waverless.Tenancy;
 
 namespace Waverless.AspNetCore.Functions;
 
@@ -18,9 +19,14 @@ public sealed class ContextPairTests
     [FullRunTheory]
     [InlineData(1, false)]
     [InlineData(3, true)]
-    public async Task Every_pair_of_ways_keeps_the_context_of_its_request(int nodes, bool isAmbient)
+    [InlineData(3, false, true)]
+    public async Task Every_pair_of_ways_keeps_the_context_of_its_request(
+        int nodes,
+        bool isAmbient,
+        bool usesTenants = false
+    )
     {
-        var relay = new ContextRelay(isAmbient);
+        var relay = new ContextRelay(isAmbient, usesTenants);
         await using var cluster = await WebCluster.StartAsync(nodes, relay.Add);
         await Eventually.HoldsAsync(() =>
             Enumerable
@@ -91,10 +97,14 @@ public sealed class ContextPairTests
         );
     }
 
-    [FullRunFact]
-    public async Task A_replay_has_the_original_context_instead_of_that_of_the_operator()
+    [FullRunTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_replay_has_the_original_context_instead_of_that_of_the_operator(
+        bool usesTenants
+    )
     {
-        var relay = new ContextRelay(isAmbient: false);
+        var relay = new ContextRelay(isAmbient: false, usesTenants);
         await using var node = await WebNode.StartAsync(relay.Add);
         await SendAsync(node.Client, "north", "/a/hop", "message.history");
         await ArriveAsync("history");
@@ -103,6 +113,7 @@ public sealed class ContextPairTests
 
         await SendAsync(node.Client, "north", "/a/hop", "dead.letter");
         await ArriveAsync("letter");
+        using var across = usesTenants ? TenantScope.BeginAcross() : null;
         await node
             .Services.GetRequiredService<IDeadLetters>()
             .ReplayAllAsync(new() { App = "a" }, Ct);

@@ -12,6 +12,7 @@ using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Tenancy;
 using Waverless.Timers;
 using Waverless.Workflows;
 
@@ -20,7 +21,7 @@ namespace Waverless.AspNetCore.Functions;
 /// <summary>
 /// An app that passes a route such as <c>call.timer.ID</c> through each of its ways to start work.
 /// </summary>
-internal sealed class ContextRelay(bool isAmbient) : IStartupFilter
+internal sealed class ContextRelay(bool isAmbient, bool usesTenants = false) : IStartupFilter
 {
     public static readonly string[] Injected =
     [
@@ -58,12 +59,21 @@ internal sealed class ContextRelay(bool isAmbient) : IStartupFilter
     public void Add(IWaverlessBuilder waverless)
     {
         waverless
-            .Services.AddScoped(_ => new RelayTenant(isAmbient))
+            .Services.AddScoped(scope => new RelayTenant(
+                isAmbient,
+                scope.GetService<ICurrentTenant>()
+            ))
             .AddSingleton<IStartupFilter>(this);
         var moment = TimeSpan.FromMilliseconds(5);
+        _ = usesTenants
+            ? waverless.UseTenants(tenants => tenants.FromHeader("Tenant"))
+            : waverless.CarryScoped<RelayTenant>(
+                "tenant",
+                tenant => tenant.Id,
+                (tenant, id) => tenant.Id = id
+            );
         waverless
             .UseDefaults("1.2")
-            .CarryScoped<RelayTenant>("tenant", tenant => tenant.Id, (tenant, id) => tenant.Id = id)
             .UseWorkHeaders(
                 (scope, headers) =>
                 {
@@ -261,13 +271,13 @@ internal sealed class ContextRelay(bool isAmbient) : IStartupFilter
 /// <summary>
 /// Keeps the tenant in the scope, or in an <see cref="AsyncLocal{T}"/> as some libraries do.
 /// </summary>
-internal sealed class RelayTenant(bool isAmbient)
+internal sealed class RelayTenant(bool isAmbient, ICurrentTenant? current = null)
 {
     private static readonly AsyncLocal<string?> Ambient = new();
 
     public string? Id
     {
-        get => isAmbient ? Ambient.Value : field;
+        get => current?.Id ?? (isAmbient ? Ambient.Value : field);
         set => _ = isAmbient ? Ambient.Value = value : field = value;
     }
 

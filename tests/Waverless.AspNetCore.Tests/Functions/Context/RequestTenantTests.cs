@@ -3,6 +3,7 @@ using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
 using Waverless.AspNetCore.Users;
 using Waverless.Functions;
@@ -88,6 +89,21 @@ public sealed class RequestTenantTests
         }
     }
 
+    [Theory]
+    [InlineData("tenants: each, timer: {every: 1h}", true)]
+    [InlineData("tenants: across, instance: reuse", true)]
+    [InlineData("timer: {every: 1h}", false)]
+    [InlineData("instance: reuse", false)]
+    [InlineData("tenants: across, partition: {header: X}", false)]
+    public void A_manifest_declares_the_tenants_of_a_function(string settings, bool isValid)
+    {
+        var app = new TenantSettings().Apply(
+            ManifestReader.Parse($"fns:\n  f: {{rpc: , {settings}}}", "app.yaml", "crm")[0]
+        );
+
+        Assert.Equal(isValid, Record.Exception(() => TenantDeclarations.Check(app)) is null);
+    }
+
     private static ClaimsPrincipal UserOf(string tenants) =>
         new(
             new ClaimsIdentity(
@@ -152,7 +168,7 @@ public sealed class RequestTenantTests
 [Functions("saas"), PartitionBy("tenant")]
 internal static class SaasFunctions
 {
-    [Function]
+    [Function, Writes("visits")]
     public static string Who(string tenant) => tenant;
 
     [Function, AcrossTenants]

@@ -59,13 +59,7 @@ internal static class RunKeys
 
     // Only a run without a tenant can select one with a scope.
     private static AmbientTenant CallerOf(InvocationRun run) =>
-        (
-            run.Function.App.Manifest.Tenancy is null
-                ? run.Call.Context.Baggage.TenantKey
-                : run.Call.PartitionKey
-        )
-            is { } own
-            ? new(own)
+        run.Call.TenantKey is { } own ? new(own)
         : run.Ambient is { HasTenantScope: true }
             ? AmbientTenant.As(run.Commits.Contexts.Tenants!.IdType)
         : new(null, run.Call.Function.Tenants == TenantMode.Across ? TenantAccess.Across : default);
