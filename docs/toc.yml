@@ -24,6 +24,7 @@
         - { name: "Transactions", href: guides/transactions.md }
         - { name: "Long work", href: guides/long-work.md }
         - { name: "Services", href: guides/services.md }
+        - { name: "Tenants", href: guides/tenants.md }
         - { name: "Partitions", href: guides/partitions.md }
         - { name: "Repartitioning", href: guides/repartitioning.md }
         - { name: "Entity Framework Core", href: guides/ef-core.md }

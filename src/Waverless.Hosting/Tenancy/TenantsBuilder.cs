@@ -54,13 +54,13 @@ public sealed class TenantsBuilder
         return this;
     }
 
-    /// <summary>Declares entities that all tenants can read. Only code without a tenant can write them.</summary>
+    /// <summary>Declares entities that all tenants can read, and that no tenant can write.</summary>
     /// <typeparam name="T">The entity type.</typeparam>
     /// <param name="app">Name of the app.</param>
     public TenantsBuilder Share<T>(string app)
         where T : class, IEntity<T> => Share(app, T.Entity.Pattern.Text);
 
-    /// <summary>Declares an app without tenants. All tenants use the same data and ids in that app.</summary>
+    /// <summary>Declares an app without tenants. All tenants use the same keys in that app.</summary>
     /// <param name="app">Name of the app.</param>
     public TenantsBuilder Except(string app)
     {

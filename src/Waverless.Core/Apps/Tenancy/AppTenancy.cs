@@ -7,7 +7,7 @@ namespace Waverless.Apps;
 /// <param name="Shared">Patterns of the keys that belong to no tenant.</param>
 internal sealed record AppTenancy(ImmutableArray<KeyPattern> Shared)
 {
-    /// <summary>Gives the keys under <see cref="TenantKeys.Prefix"/> their tenant as the partition key.</summary>
+    /// <summary>Gives the keys under <see cref="TenantKeys.Prefix"/> their partition key.</summary>
     public static PartitionRule Rule { get; } =
         new(KeyPattern.Parse(TenantKeys.Prefix + "{}/{*}"), 0);
 }

@@ -94,7 +94,7 @@ internal sealed class TenantSettings
                 ]),
             };
 
-    /// <summary>Like <see cref="Apply(AppManifest)"/>. The hash stays, because it names the stored package.</summary>
+    /// <summary>Like <see cref="Apply(AppManifest)"/>. Keeps the hash of the stored package.</summary>
     public AppVersion Apply(AppVersion version) =>
         version with
         {

@@ -43,8 +43,8 @@ internal static class TenantDirectory
     }
 
     /// <summary>Returns the tenants of one partition.</summary>
-    /// <param name="rules">Rules of the keys to read. <see cref="AppTenancy.Rule"/> finds private keys.</param>
-    /// <param name="scan">Reads stored keys. Use <see cref="OwnedScan"/> to omit copies of moving keys.</param>
+    /// <param name="rules">Rules of the keys. <see cref="AppTenancy.Rule"/> finds private keys.</param>
+    /// <param name="scan">Reads stored keys. <see cref="OwnedScan"/> omits copies of moving keys.</param>
     public static async ValueTask<SortedSet<string>> ListAsync(
         IEnumerable<PartitionRule> rules,
         Func<KvRange, ValueTask<KvPage>> scan

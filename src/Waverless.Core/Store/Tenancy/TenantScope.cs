@@ -4,7 +4,7 @@ using Waverless.Flow;
 namespace Waverless.Tenancy;
 
 /// <summary>Selects the tenant whose data and work the calling code and its tasks use.</summary>
-/// <remarks>Requests and functions already have their tenant. A tenant's function cannot select another.</remarks>
+/// <remarks>Requests and functions already have their tenant. A function cannot leave its tenant.</remarks>
 public sealed class TenantScope : IDisposable
 {
     private readonly AmbientContext _ambient;

@@ -14,7 +14,7 @@ internal interface IFunctionMark : IFunctionSetting;
 internal interface IInheritedSetting : IFunctionSetting;
 
 /// <summary>An attribute that says for which tenants a function runs. No host ignores it.</summary>
-internal interface ITenantSetting : IFunctionSetting;
+internal interface ITenantSetting;
 
 /// <summary>An inherited attribute that names a type which generated code cannot access.</summary>
 internal sealed record InaccessibleSetting(string Name) : IFunctionSetting
