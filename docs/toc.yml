@@ -100,6 +100,7 @@
     - { name: "HTTP", href: reference/http.md }
     - { name: "Management API", href: reference/management.md }
     - { name: "Command line", href: reference/cli.md }
+    - { name: "Export format", href: reference/export-format.md }
     - { name: "Metrics", href: reference/metrics.md }
     - { name: "Process protocol", href: reference/process-protocol.md }
     - { name: "WebAssembly imports", href: reference/wasm-imports.md }

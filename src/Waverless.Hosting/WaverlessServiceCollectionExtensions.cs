@@ -9,12 +9,14 @@ using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
 using Waverless.Compatibility;
+using Waverless.Exports;
 using Waverless.Flow;
 using Waverless.Hosting;
 using Waverless.Hosting.Audit;
 using Waverless.Hosting.Checks;
 using Waverless.Hosting.Cluster;
 using Waverless.Hosting.Entities;
+using Waverless.Hosting.Exports;
 using Waverless.Hosting.Extending;
 using Waverless.Hosting.Health;
 using Waverless.Hosting.Joining;
@@ -177,6 +179,7 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton<LocalRemovals>();
         services.AddSingleton<NodeApps>();
         services.AddSingleton<IApps>(provider => provider.GetRequiredService<NodeApps>());
+        services.AddSingleton<IAppExports>(provider => new AppExports(provider));
         services.AddSingleton<ITriggerSwitch>(provider =>
         {
             // In a cluster, triggers are paused and resumed on all nodes.

@@ -57,6 +57,7 @@ internal static class ManagementRoutes
         new TriggerRoutes(node).Map(routes, guard);
         new FlowRoutes(node).Map(routes, guard);
         new MaintenanceRoutes(node).Map(routes, guard);
+        ExportRoutes.Map(routes, guard);
         new ClusterRoutes(node).Map(routes, guard);
         new NodeChangeRoutes(node).Map(routes, guard);
         new VersionRoutes(node, logger).Map(routes, guard);

@@ -23,12 +23,32 @@ internal sealed class MissedErasures(
 {
     private const string Prefix = "erasures/";
 
+    /// <summary>Replaces the app in the record of a tenant. The hash of the tenant follows.</summary>
+    private const string OfTenant = "~";
+
     private readonly Gate _writing = new(concurrency: 1, queueMax: int.MaxValue);
     private readonly Dictionary<string, long> _applied = [];
 
     /// <summary>Stores that only the given nodes have erased a key of an app.</summary>
     /// <exception cref="StorageException">The metadata is unavailable.</exception>
-    public async Task RecordAsync(string app, string[] users, NodeId[] nodes, CancellationToken ct)
+    public Task RecordAsync(string app, string[] users, NodeId[] nodes, CancellationToken ct) =>
+        RecordAsync(app, users, nodes, lifetime: null, ct);
+
+    /// <summary>Stores that only the given nodes have erased the tenant with a hash.</summary>
+    public Task RecordTenantAsync(
+        byte[] hash,
+        NodeId[] nodes,
+        TimeSpan lifetime,
+        CancellationToken ct
+    ) => RecordAsync(OfTenant + Convert.ToHexString(hash), [], nodes, lifetime, ct);
+
+    private async Task RecordAsync(
+        string app,
+        string[] users,
+        NodeId[] nodes,
+        TimeSpan? lifetime,
+        CancellationToken ct
+    )
     {
         await _writing.EnterAsync(ct);
         try
@@ -36,7 +56,7 @@ internal sealed class MissedErasures(
             CommitResult result;
             do
             {
-                result = await TryRecordAsync(Prefix + app, users, nodes, ct);
+                result = await TryRecordAsync(Prefix + app, users, nodes, lifetime, ct);
             } while (result.Status == CommitStatus.ConditionFailed);
 
             if (!result.IsCommitted)
@@ -60,6 +80,7 @@ internal sealed class MissedErasures(
         KvKey key,
         string[] users,
         NodeId[] nodes,
+        TimeSpan? lifetime,
         CancellationToken ct
     )
     {
@@ -77,7 +98,12 @@ internal sealed class MissedErasures(
         };
         var batch = new KvBatch();
         _ = read.Found ? batch.RequireRevision(key, read.Number) : batch.RequireAbsent(key);
-        return await Metadata.CommitAsync(batch.Set(key, after.ToByteArray()), ct);
+        return await Metadata.CommitAsync(
+            lifetime is { } span
+                ? batch.Set(key, after.ToByteArray(), span)
+                : batch.Set(key, after.ToByteArray()),
+            ct
+        );
     }
 
     protected override async Task ApplyAsync(KvEntry entry)
@@ -86,7 +112,11 @@ internal sealed class MissedErasures(
         var (key, missed) = (entry.Key.ToString(), MissedBy(self, record));
         if (history is not null && missed > _applied.GetValueOrDefault(key))
         {
-            await history.EraseAsync(record.Users, head => head.StartedMicros < missed);
+            await (
+                key.Split(OfTenant) is [Prefix, var hash]
+                    ? history.EraseTenantAsync(Convert.FromHexString(hash), missed)
+                    : history.EraseAsync(record.Users, head => head.StartedMicros < missed)
+            );
             _applied[key] = missed;
         }
     }

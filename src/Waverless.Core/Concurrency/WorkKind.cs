@@ -176,6 +176,9 @@ internal sealed record WorkKind(string Name, string Title, string Impact)
             "The app's data uses space, and its name cannot be deployed."
         );
 
+    public static WorkKind Closure { get; } =
+        new("closure", "Opening the", "Its calls get status 503, and its events wait.");
+
     public static WorkKind History { get; } =
         new("history", "Writing the", "Invocations are missing from the history.");
 

@@ -94,7 +94,7 @@ internal static class HistoryCodec
                     Output = entry.Output.Redacted(),
                     Lines = [],
                     Keys = null,
-                    Context = default,
+                    Context = RecordedCaller.OnlyTenant(entry.Context.Baggage.TenantKey),
                     LacksCaller = entry.LacksCaller || !entry.Context.Baggage.IsEmpty,
                     IsRedacted = true,
                     IsErased = true,

@@ -91,4 +91,9 @@ internal sealed record HistoryEntry
 
     /// <summary>Partition key in a keyed app. Null if there is none, or if it can be sensitive.</summary>
     public string? PartitionKey { get; init; }
+
+    /// <summary>Returns the tenant, or null. An entry from before the tenants has only its key.</summary>
+    public string? TenantIn(TenantSettings? tenants) =>
+        Context.Baggage.TenantKey
+        ?? (tenants?.Excluded.Contains(Function.App) == false ? PartitionKey : null);
 }

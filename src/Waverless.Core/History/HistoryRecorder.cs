@@ -3,6 +3,7 @@ using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 
 namespace Waverless.History;
 
@@ -24,6 +25,9 @@ internal sealed class HistoryRecorder(
     public SharedHistory? Shared { get; init; }
 
     public required RecentErasures Erasures { get; init; }
+
+    /// <summary>The invocations of a closed tenant are not recorded.</summary>
+    public Closures? Closures { get; init; }
 
     public LastFirings Firings { get; } = new();
 
@@ -89,6 +93,14 @@ internal sealed class HistoryRecorder(
         lock (Erasures.Lock)
         {
             record = Erasures.Apply(record, end.Call.Id);
+            if (
+                record is []
+                || Closures?.FindRefusal(null, entry.Context.Baggage.TenantKey) is not null
+            )
+            {
+                return;
+            }
+
             queue.Add(record);
             if (entry.Outcome is not (InvocationStatus.Completed or InvocationStatus.Throttled))
             {
@@ -146,6 +158,7 @@ internal sealed class HistoryRecorder(
 
         var key = isFull && sensitive is null ? RecordedCaller.KeyOf(function, call) : null;
         var context = RecordedCaller.ContextOf(call, RecordsContext);
+        var tenant = RecordedCaller.TenantOf(function, call);
         var ended = failure ?? result;
         return new HistoryEntry
         {
@@ -159,7 +172,12 @@ internal sealed class HistoryRecorder(
             LacksCaller =
                 RecordedCaller.IsIncomplete(function, call, key, RecordsContext)
                 || !(isFull || context.Baggage.IsEmpty),
-            Context = isFull ? context : default,
+            Context = isFull
+                ? context with
+                {
+                    Baggage = context.Baggage.With(BaggageTag.Tenant, tenant),
+                }
+                : RecordedCaller.OnlyTenant(tenant),
             Attempt = call.Attempt,
             StartedMicros = nowMicros - micros,
             DurationMicros = micros,

@@ -2,6 +2,7 @@ using System.Text;
 using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 
 namespace Waverless.History;
 
@@ -28,6 +29,9 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
 
     /// <summary>Null if no invocations are recorded.</summary>
     public RecentErasures? Erasures { get; init; }
+
+    /// <summary>Null if the host has no tenants.</summary>
+    public TenantSettings? Tenants { get; init; }
 
     /// <summary>Hides the invocations of apps whose data was deleted. Null to hide none.</summary>
     public IReadOnlyDictionary<string, AppRemoval>? Removals { get; init; }
@@ -95,9 +99,7 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
     )
     {
         byte[][] names = [.. apps.Select(Encoding.UTF8.GetBytes)];
-        Erasures?.Add(HasUsed);
-        await queue.FlushAsync();
-        store.Overwrite(record => HasUsed(new(record)) ? HistoryCodec.Erase(record) : null);
+        await ReplaceAsync(record => HasUsed(new(record)) ? HistoryCodec.Erase(record) : null);
 
         bool HasUsed(HistoryRecordHeader head) =>
             head is { IsSupported: true, IsRedacted: false }
@@ -116,6 +118,25 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
 
             return false;
         }
+    }
+
+    /// <summary>Deletes the invocations of the tenant with a hash that began before a time.</summary>
+    /// <exception cref="IOException">The disk has failed.</exception>
+    public Task EraseTenantAsync(byte[] hash, long beforeMicros = long.MaxValue) =>
+        ReplaceAsync(record =>
+            HistoryCodec.Decode(record) is { } entry
+            && entry.StartedMicros < beforeMicros
+            && entry.TenantIn(Tenants) is { } tenant
+            && DataScope.HashOf(tenant).SequenceEqual(hash)
+                ? []
+                : null
+        );
+
+    private async Task ReplaceAsync(Func<ReadOnlySpan<byte>, byte[]?> replace)
+    {
+        Erasures?.Add(replace);
+        await queue.FlushAsync();
+        store.Overwrite(replace);
     }
 
     private static bool IsDeleted(

@@ -37,6 +37,9 @@ internal static class LockRecord
     public static Func<ReadOnlyMemory<byte>, bool> MatchesBoot(ulong boot) =>
         key => key.Length > 16 && BinaryPrimitives.ReadUInt64BigEndian(key.Span[^16..]) == boot;
 
+    public static ReadOnlySpan<byte> LockedKeyOf(ReadOnlySpan<byte> record) =>
+        record[Prefix.Length..^17];
+
     public static ReadOnlySpan<byte> ValueOf(LockMode mode) =>
         mode == LockMode.Write ? [Version, 0] : [Version, 1];
 }

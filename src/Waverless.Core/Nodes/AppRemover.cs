@@ -196,7 +196,13 @@ internal sealed class AppRemover(
         if (
             served.Contains(0)
             && node.Rules
-                is not { IsLoaded: true, Count: 0, Limits.IsEmpty: true, Resumes.IsEmpty: true }
+                is not {
+                    IsLoaded: true,
+                    Count: 0,
+                    PauseCount: 0,
+                    Limits.IsEmpty: true,
+                    Resumes.IsEmpty: true
+                }
         )
         {
             await confirm();

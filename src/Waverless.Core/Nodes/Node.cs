@@ -118,6 +118,10 @@ internal sealed class Node : IAsyncDisposable
 
     public NodeTenants Tenants => _writes.Tenants;
 
+    public NodeFoundation Foundation => _node;
+
+    public NodeWrites Writes => _writes;
+
     public NodeExecution Execution { get; }
 
     public NodeParts Parts => _node.Parts;

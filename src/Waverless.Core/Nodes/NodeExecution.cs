@@ -193,6 +193,7 @@ internal sealed class NodeExecution
             {
                 Shared = shared,
                 Erasures = new(Ids.Next),
+                Closures = node.Rules.Closures,
                 RecordsContext = parts.Settings.Behaviors.PropagateContext,
                 RecordsKeys = parts.Settings.Behaviors.EraseHistory,
             };
@@ -200,6 +201,7 @@ internal sealed class NodeExecution
             {
                 Removals = node.Catalog.Removals,
                 Erasures = recorder.Erasures,
+                Tenants = parts.Contexts.Tenants,
                 Firings = recorder.Firings,
                 Shared = shared,
             };

@@ -39,6 +39,7 @@ internal sealed class NodeFoundation
         );
         Spans = new InvocationSpans(settings.NodeId);
         Tasks = new BackgroundTasks(local.Time, local.Scheduler, Health, delays, local.Activity);
+        Rules.Closures.Changed += (closure, hasBegun) => Alerts.OnChanged(closure, hasBegun);
         var connection = Connection = local.Cluster?.Connect(
             local,
             Catalog,
@@ -91,6 +92,8 @@ internal sealed class NodeFoundation
     public FlowRules Rules { get; }
 
     public RuleStore RuleStore { get; }
+
+    public ClosureAlerts Alerts => field ??= new(Rules, Tasks);
 
     public LimitCatalog Limits { get; }
 

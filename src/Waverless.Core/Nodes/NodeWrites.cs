@@ -19,6 +19,7 @@ internal sealed class NodeWrites
         var isBuiltIn = node.LocalEngine.As<IRepartitionable>() is not null;
         var system = new SystemCommits(parts.Engine, node.Catalog, parts.Time, settings.Quota)
         {
+            Closures = node.Rules.Closures,
             Tenants =
                 isBuiltIn && parts.Contexts.Tenants is { } tenants
                     ? new(tenants, parts.Contexts.Services, settings.Quota)

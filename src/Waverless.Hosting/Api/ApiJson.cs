@@ -177,6 +177,8 @@ internal static class ApiJsonWarmup
 [JsonSerializable(typeof(TriggersReport))]
 [JsonSerializable(typeof(UploadResult))]
 [JsonSerializable(typeof(RemovalResult))]
+[JsonSerializable(typeof(TenantList))]
+[JsonSerializable(typeof(DataChangeResult))]
 [JsonSerializable(typeof(RemovedAppList))]
 [JsonSerializable(typeof(VersionList))]
 [JsonSerializable(typeof(WaitingList))]

@@ -1,4 +1,5 @@
 using Waverless.Hosting;
+using Waverless.Hosting.Exports;
 using Waverless.Hosting.Tenancy;
 using Waverless.Nodes;
 using Waverless.Tenancy;
@@ -23,9 +24,7 @@ public static class WaverlessTenantExtensions
         {
             builder.Services.AddSingleton(sources.Tenants = new());
             builder.Services.AddSingleton<ICurrentTenant, CurrentTenant>();
-            builder.Services.AddSingleton<ITenants>(services =>
-                services.GetRequiredService<Node>().Tenants
-            );
+            builder.Services.AddSingleton<ITenants, HostTenants>();
         }
 
         configure(new(builder, sources.Tenants));

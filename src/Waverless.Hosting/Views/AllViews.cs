@@ -4,6 +4,7 @@ using Waverless.Cluster.Views;
 using Waverless.Hosting.Audit;
 using Waverless.Hosting.Checks;
 using Waverless.Hosting.Cluster;
+using Waverless.Hosting.Exports;
 using Waverless.Hosting.Logs;
 using Waverless.Maintenance;
 using Waverless.Nodes;
@@ -68,6 +69,7 @@ internal static class AllViews
             },
             new TraceView(node.History) { Shared = shared is null ? null : new TraceView(shared) },
             new HistoryErasure(node),
+            new ScopeView(services),
             new LogsView(node, Get<LogRing>()),
             new AuditView(Get<AuditLog>()),
         ];

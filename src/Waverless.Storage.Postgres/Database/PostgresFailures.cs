@@ -165,6 +165,14 @@ internal sealed class PostgresFailures(PostgresConnections connections) : IFailu
         );
     }
 
+    public Task DeleteAsync(Predicate<HistoryEntry> isSelected) =>
+        RowDeletion.RunAsync(
+            connections,
+            $"wv_record WHERE {IsFailure}",
+            record => HistoryCodec.Decode(record) is { } entry && isSelected(entry),
+            CancellationToken.None
+        );
+
     private static byte[] KeyAt(long micros) => [.. "failure/"u8, .. Encode(micros)];
 
     private static byte[] KeyOf(FailureRecord record)

@@ -153,6 +153,14 @@ internal sealed class OutboxTable(ApplicationDatabase database)
         return [.. taken.Order().Select(position => rows[position - 1])];
     }
 
+    public Task DeleteAsync(Predicate<OutboxEntry> isSelected, CancellationToken ct) =>
+        RowDeletion.RunAsync(
+            Node,
+            Rows,
+            value => OutboxCodec.Decode(value) is { } entry && isSelected(entry),
+            ct
+        );
+
     private static OutboxEntry? EntryOf(NpgsqlDataReader row) =>
         OutboxCodec.Decode(row.GetFieldValue<byte[]>(0));
 

@@ -63,6 +63,9 @@ internal sealed class PostgresOutbox(OutboxTable table, OutboxRelay relay) : IWo
 
     public Task FlushAsync(bool retries, CancellationToken ct) => relay.FlushAsync(retries, ct);
 
+    public Task DeleteAsync(Predicate<OutboxEntry> isSelected, CancellationToken ct) =>
+        table.Exists ? table.DeleteAsync(isSelected, ct) : Task.CompletedTask;
+
     public async Task<OutboxEntry?> DeliverAsync(
         string subject,
         PartitionId home,

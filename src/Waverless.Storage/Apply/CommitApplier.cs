@@ -459,7 +459,7 @@ internal sealed class CommitApplier
             case CommitTag.Cursor:
                 state.Functions.MoveCursor(_batch, _keys, o.Function, o.Position);
                 break;
-            case CommitTag.Forget:
+            case CommitTag.Forget or CommitTag.ForgetTenant:
                 ValueHistory.Remove(_keyspace, _keys, _batch, o);
                 break;
             default:

@@ -1,5 +1,6 @@
 using Waverless.Events;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 using Waverless.Storage.Keyspaces;
 
 namespace Waverless.Storage.Apply;
@@ -89,10 +90,16 @@ internal sealed class CommitCheck(
                 o.Tag
                 is CommitTag.RequireRangeUnchanged
                     or CommitTag.RequireEvent
-                    or CommitTag.Forget;
+                    or CommitTag.Forget
+                    or CommitTag.ForgetTenant;
             if (looksAtWritten && !groupIsEmpty)
             {
                 return new ApplyDecision(ApplyOutcome.WriteGroupFirst, default);
+            }
+
+            if (o.Tag == CommitTag.RequireOpen && IsOvertaken(o))
+            {
+                return ApplyDecision.Reject(CommitRejection.Unavailable, Closures.Overtaken);
             }
 
             if (!o.Tag.IsCondition())
@@ -232,6 +239,11 @@ internal sealed class CommitCheck(
             CommitTag.RequireEvent => EventExists(o.State, o.Function, o.Position),
             _ => RangeUnchanged(state, o.Key, o.Value, o.Number, ref ranges),
         };
+
+    private bool IsOvertaken(in CommitOperation o) =>
+        old.TryGetRevision(KeyArea.System, o.Key, out _)
+        && DataScope.ReadFence(old.Read(KeyArea.System, o.Key, byte.MaxValue)).Version
+            > (long)o.Number;
 
     private bool EventExists(EventState state, ReadOnlySpan<byte> function, EventPosition position)
     {

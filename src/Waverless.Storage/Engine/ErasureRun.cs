@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Kv;
+using Waverless.Repartitioning;
 using Waverless.Storage.Apply;
 using Waverless.Storage.Keyspaces;
 
@@ -26,6 +27,9 @@ internal sealed class ErasureRun(
     // Revision of the last commit that this step has made. 0 if there is none.
     private ulong _changed;
 
+    private RecordOwner? Tenant { get; } =
+        erasure.Step == ErasureStep.Tenant ? RecordOwner.Decode(erasure.Key.Span) : null;
+
     public async ValueTask<CommitResult> RunAsync()
     {
         try
@@ -35,6 +39,7 @@ internal sealed class ErasureRun(
                 ErasureStep.Purge => null,
                 ErasureStep.Deadlines => await EraseDeadlinesAsync(),
                 ErasureStep.OldChanges => await EraseOldChangesAsync(),
+                ErasureStep.Tenant => await EraseDeadlinesAsync() ?? await EraseTenantAsync(),
                 _ => await EraseEventsAsync(),
             };
             var result = failure ?? await partition.Sequencer.CommitAsync(request, ct);
@@ -101,13 +106,14 @@ internal sealed class ErasureRun(
         {
             var listed = cursor.Key[PartitionKeys.PrefixBytes..];
             var name = listed[(sizeof(long) + 1)..];
+            var area = (KeyArea)listed[sizeof(long)];
             if (
-                (KeyArea)listed[sizeof(long)] == KeyArea.Data
-                && IndexKeys.IsEntryOf(name, erasure.Key.Span)
+                Tenant?.MayHaveOwned(area, name)
+                ?? (area == KeyArea.Data && IndexKeys.IsEntryOf(name, erasure.Key.Span))
             )
             {
                 var entry = new ExpiringKey(
-                    KeyArea.Data,
+                    area,
                     new KvKey(name.ToArray()),
                     BinaryPrimitives.ReadUInt64LittleEndian(cursor.Value),
                     BinaryPrimitives.ReadInt64BigEndian(listed)
@@ -116,6 +122,46 @@ internal sealed class ErasureRun(
                 {
                     yield return entry;
                 }
+            }
+        }
+    }
+
+    private async ValueTask<CommitResult?> EraseTenantAsync()
+    {
+        foreach (var page in FindChanges().Chunk(RecordsPerCommit))
+        {
+            var commit = new Commit();
+            foreach (var near in page.GroupBy(revision => revision / RecordsPerCommit))
+            {
+                commit.EraseTenant(erasure.Key.Span, near.First() - 1, near.Last());
+            }
+
+            if (await CommitAsync(commit) is { } failure)
+            {
+                return failure;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the revisions in the change log that name a key of the tenant.</summary>
+    private IEnumerable<ulong> FindChanges()
+    {
+        using var log = KeyspaceScan.OpenChangeLog(keyspace, partition.Keys, 0);
+        while (log.MoveNext())
+        {
+            var isFound = false;
+            for (var changes = new ChangeRecordReader(log.Value); !isFound && changes.MoveNext(); )
+            {
+                isFound = Tenant!.OwnsKey(changes.Key);
+            }
+
+            if (isFound)
+            {
+                yield return BinaryPrimitives.ReadUInt64BigEndian(
+                    log.Key[PartitionKeys.PrefixBytes..]
+                );
             }
         }
     }

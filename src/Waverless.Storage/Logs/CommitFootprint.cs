@@ -127,6 +127,9 @@ internal sealed class CommitFootprint
                     (Encoding.UTF8.GetString(o.Key), CommitCheck.QuotaOf(o))
                 );
                 return;
+            case CommitTag.RequireOpen:
+                AddHash(ref _required, (int)KeyArea.System, o.Key);
+                return;
             case CommitTag.DeferredMax:
                 var allowed = CommitCheck.QuotaOf(o);
                 _deferredMax = new DeferredCounts(allowed.Bytes, allowed.Keys);
@@ -178,7 +181,12 @@ internal sealed class CommitFootprint
     private void AddMutation(in CommitOperation o)
     {
         AddHash(ref _changed, (int)o.Area, o.Key);
-        SetsFence |= o.Area == KeyArea.System && o.Key.SequenceEqual(PartitionFence.Key);
+        SetsFence |=
+            o.Area == KeyArea.System
+            && (
+                o.Key.SequenceEqual(PartitionFence.Key)
+                || o.Key.SequenceEqual(DataScope.AppFenceKey)
+            );
         if (o.Area == KeyArea.Data)
         {
             (_changedKeys ??= []).Add(new KvKey(o.Key.ToArray()));

@@ -12,6 +12,7 @@ namespace Waverless.Storage.Relocation;
 internal sealed class FenceKeeper(PartitionKeys keys, OldValues old, RecordBatch batch, string app)
 {
     private volatile PartitionFence? _current;
+    private bool _isClosed;
 
     /// <summary>The fence after the last applied commit. Null if there is none. Thread-safe.</summary>
     public PartitionFence? Current => _current;
@@ -26,6 +27,7 @@ internal sealed class FenceKeeper(PartitionKeys keys, OldValues old, RecordBatch
     public void Load(IKeyspaceView keyspace)
     {
         _current = HiddenRecords.FenceIn(keyspace, keys);
+        _isClosed = HiddenRecords.IsClosedIn(keyspace, keys);
         Generation = _current is null
             ? AppGeneration.None
             : HiddenRecords.GenerationIn(keyspace, keys);
@@ -35,6 +37,8 @@ internal sealed class FenceKeeper(PartitionKeys keys, OldValues old, RecordBatch
     public ApplyDecision? Decide(Commit commit) =>
         AppGeneration.IsOutdated(commit.Generation, Generation)
             ? ApplyDecision.Reject(CommitRejection.Unavailable, KvRejection.Removed(app))
+        : _isClosed && WritesData(commit)
+            ? ApplyDecision.Reject(CommitRejection.Unavailable, Closures.Overtaken)
         : _current is { } fence
         && (
             fence.Rejects(commit.Epoch)
@@ -73,6 +77,19 @@ internal sealed class FenceKeeper(PartitionKeys keys, OldValues old, RecordBatch
         }
 
         return true;
+    }
+
+    private static bool WritesData(Commit commit)
+    {
+        for (var reader = commit.Read(); reader.TryRead(out var o); )
+        {
+            if (o.ChangesData && o.Tag != CommitTag.Expire)
+            {
+                return !commit.IsOfClosure && !commit.IsRelocation;
+            }
+        }
+
+        return false;
     }
 
     private static bool IsLateCopy(PartitionFence fence, in CommitOperation o) =>
@@ -144,6 +161,14 @@ internal sealed class FenceKeeper(PartitionKeys keys, OldValues old, RecordBatch
             )
             {
                 Generation = AppGeneration.Decode(o.Value);
+            }
+            else if (
+                o.Area == KeyArea.System
+                && o.Tag.IsMutation()
+                && o.Key.SequenceEqual(DataScope.AppFenceKey)
+            )
+            {
+                _isClosed = DataScope.ReadFence(o.Value).IsClosed;
             }
         }
 

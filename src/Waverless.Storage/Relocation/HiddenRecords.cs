@@ -16,6 +16,12 @@ internal sealed class HiddenRecords(IKeyspaceView view, PartitionKeys keys, Relo
         return stored.IsFound ? PartitionFence.Decode(StoredValue.Bytes(stored.Bytes)) : null;
     }
 
+    public static bool IsClosedIn(IKeyspaceView view, PartitionKeys keys)
+    {
+        using var stored = view.Pin(FullKey(keys, DataScope.AppFenceKey));
+        return stored.IsFound && DataScope.ReadFence(StoredValue.Bytes(stored.Bytes)).IsClosed;
+    }
+
     public static long GenerationIn(IKeyspaceView view, PartitionKeys keys)
     {
         using var stored = view.Pin(FullKey(keys, AppGeneration.Key));

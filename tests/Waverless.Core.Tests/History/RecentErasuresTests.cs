@@ -10,7 +10,7 @@ public sealed class RecentErasuresTests
     public void An_erasure_applies_only_to_invocations_that_began_before_it()
     {
         var erasures = new RecentErasures(() => ++_lastId);
-        erasures.Add(_ => true);
+        erasures.Add(HistoryCodec.Erase);
         Assert.True(IsErased(erasures, 1));
         Assert.False(IsErased(erasures, ++_lastId));
     }
@@ -22,7 +22,7 @@ public sealed class RecentErasuresTests
         for (var count = 0; count <= RecentErasures.CountMax; count++)
         {
             Assert.False(IsErased(erasures, 1));
-            erasures.Add(_ => false);
+            erasures.Add(_ => null);
         }
 
         Assert.True(IsErased(erasures, 1));

@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using System.Text.Json;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
 
@@ -43,6 +44,15 @@ internal abstract class EntityKind
     /// <param name="entry">The entity.</param>
     /// <param name="error">Reason why the value is invalid. Null if it is valid.</param>
     public abstract KvKey[]? FindIndexKeys(KvEntry entry, out string? error);
+
+    /// <summary>The stored state in which all indexes are complete.</summary>
+    public abstract byte[] CompleteState { get; }
+
+    /// <summary>Returns a valid entity in the current version, with all its indexed values.</summary>
+    public abstract KvEntry Normalize(KvEntry entry, LossPolicy losses);
+
+    /// <summary>Returns the values that an entity's index entries claim in unique indexes.</summary>
+    public abstract IEnumerable<KvKey> UniqueValuesIn(KvKey[] entries);
 
     /// <summary>Adds the state and the unique values of a write to a batch.</summary>
     /// <returns>The result that reports a duplicate. Null if there is none.</returns>
@@ -95,6 +105,27 @@ internal sealed class EntityKind<T> : EntityKind
     public override bool IsEntity(KvEntry entry) => T.Entity.IsEntity(entry);
 
     public override bool CanMaintain(IndexState state) => state.IsKnownTo<T>();
+
+    public override byte[] CompleteState => IndexState.Encode(IndexCheck.Complete<T>());
+
+    public override KvEntry Normalize(KvEntry entry, LossPolicy losses) =>
+        EntityVersion.Of(entry.Value.Span) == Version
+        && (
+            T.Entity.Indexed.AreFixedBy(entry.Value.Span)
+            || FindIndexKeys(entry, out _).SequenceEqual(FindIndexKeys(entry, out _))
+        )
+            ? entry
+            : entry with
+            {
+                Value = T.Entity.Encode(T.Entity.Decode(entry), losses),
+            };
+
+    public override IEnumerable<KvKey> UniqueValuesIn(KvKey[] entries) =>
+        from pair in T.Entity.Indexes.Zip(entries)
+        where pair.First.IsUnique
+        let values = new KvKey(pair.Second.Utf8[..^pair.First.EntityKeyOf(pair.Second).Length])
+        where !UniqueCheck.HasNull(values.Span[pair.First.PrefixLength..])
+        select values;
 
     public override KvKey[]? FindIndexKeys(KvEntry entry, out string? error)
     {

@@ -83,6 +83,13 @@ internal sealed class DebounceStore(IStorageEngine engine, PartitionId partition
         return isFound;
     }
 
+    /// <summary>Deletes the pointers of an event whose key is deleted with all its events.</summary>
+    public void RemovePointers(Commit commit, PendingEvent pending)
+    {
+        commit.Delete(SlotOf(pending.Record), KeyArea.System);
+        commit.Delete(ReplacementKeyOf(pending.Position), KeyArea.System);
+    }
+
     public void Remove(Commit commit, EventPosition position) =>
         commit.Complete(
             _function,

@@ -279,7 +279,7 @@ internal sealed class EventQueues(
 
             if (skippedOrdinals.BinarySearch(ordinal) < 0)
             {
-                Committed(inbox, revision, ordinal, operation, outbox);
+                Committed(inbox, revision, ordinal, operation, outbox, commit.IsOfClosure);
             }
             else if (operation is { Tag: CommitTag.Accept, When: EventCondition.RecordWasAbsent })
             {
@@ -293,7 +293,8 @@ internal sealed class EventQueues(
         ulong revision,
         int ordinal,
         in CommitOperation operation,
-        Outbox? outbox
+        Outbox? outbox,
+        bool isImported
     )
     {
         if (EventRecord.Decode(operation.Value) is not { } record)
@@ -337,7 +338,11 @@ internal sealed class EventQueues(
                 inbox.Id.App,
                 Encoding.UTF8.GetString(operation.Function)
             );
-            Log.Buried(parts.Logger, function, pending.Id, record.LastError ?? "");
+            if (!isImported)
+            {
+                Log.Buried(parts.Logger, function, pending.Id, record.LastError ?? "");
+            }
+
             var id = DeadLetterId.Of(inbox.Id, function.Function, position);
             keeper.Add(inbox.Lane(operation.Function), id, record);
             parts.Cascades.Ended(record.Cascade, pending.Id, failed: true);

@@ -4,6 +4,7 @@ using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 using Waverless.Kv.Transfer;
 
 namespace Waverless.Events;
@@ -104,6 +105,17 @@ internal sealed record EventParts
 
     /// <summary>Called with the app's name when an event has released its ordering key.</summary>
     public Action<string, PendingEvent>? Released { get; set; }
+
+    /// <summary>Makes an event's commits require its record, which an erasure may have deleted.</summary>
+    public void GuardErased(string app, PendingEvent pending) =>
+        pending.MayHaveDuplicate |=
+            Rules.Closures.WereUsed
+            && Rules.Closures.FindRefusal(
+                app,
+                TenantRule.Of(Catalog.Current, app, pending.Record),
+                began: 0
+            )
+                is not null;
 
     public long NowMs => Tasks.NowMs;
 }

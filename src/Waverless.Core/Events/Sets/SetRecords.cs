@@ -35,6 +35,21 @@ internal static class SetRecords
         return new KvKey((byte[])[.. Prefix, .. hash, (byte)kind, .. key.Span]);
     }
 
+    /// <summary>Returns a record for a store with other revisions. The next write compares the set.</summary>
+    public static KvEntry WithoutRevision(KvEntry record) =>
+        (SetRecord)record.Key.Span[Prefix.Length + sizeof(ulong)] switch
+        {
+            SetRecord.Member when SetMember.Decode(record.Value.Span) is { } member => record with
+            {
+                Value = (member with { Revision = 1 }).Encode(),
+            },
+            SetRecord.Header when SetHeader.SetOf(record.Value.Span) is { } set => record with
+            {
+                Value = (SetHeader.Decode(record.Value.Span) with { Stamp = 0 }).Encode(set),
+            },
+            _ => record,
+        };
+
     public static KvKey DataKeyOf(KvKey record) =>
         new(record.Utf8[(Prefix.Length + sizeof(ulong) + 1)..]);
 }

@@ -46,6 +46,7 @@ internal sealed class EventRunner(
             events is null ? null : new(events),
             waiter
         );
+        parts.GuardErased(lane.Address.App, first);
         FunctionOutcome? outcome = null;
         EarlyEnd? end = null;
 

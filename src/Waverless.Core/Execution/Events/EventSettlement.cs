@@ -391,6 +391,7 @@ internal sealed partial class EventSettlement(
         Commit commit
     )
     {
+        parts.GuardErased(lane.Address.App, pending);
         if (pending.MayHaveDuplicate)
         {
             commit.RequireEvent(lane.Utf8Function, pending.State, pending.Position);

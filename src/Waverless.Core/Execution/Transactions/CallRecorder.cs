@@ -111,7 +111,7 @@ internal sealed class CallRecorder(
             log.Record(ordinal, slot is null ? call : call with { DeadlineMs = slot.DeadlineMs });
             if (slot is { IsRecorded: false })
             {
-                await StoreAsync(slot, result);
+                await StoreAsync(slot, result, run);
             }
         }
 
@@ -144,10 +144,11 @@ internal sealed class CallRecorder(
             : null;
     }
 
-    private async ValueTask StoreAsync(ResultSlot slot, InvocationResult result)
+    private async ValueTask StoreAsync(ResultSlot slot, InvocationResult result, InvocationRun run)
     {
         var commit = new Commit();
         slot.AppendTo(commit, result);
+        run.RequireOpen(commit);
         var committed = await commits.CommitAsync(
             caller.Home.App,
             caller.Home,

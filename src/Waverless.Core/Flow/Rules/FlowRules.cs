@@ -4,6 +4,7 @@ using System.Text;
 using Waverless.Apps;
 using Waverless.Entities.Keys;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 
 namespace Waverless.Flow;
 
@@ -53,6 +54,8 @@ internal sealed class FlowRules(
     public ImmutableDictionary<string, long> Resumes { get; private set; } =
         ImmutableDictionary<string, long>.Empty;
 
+    public Closures Closures { get; } = new();
+
     public int PauseCount => _pauses;
 
     /// <summary>A number that changes when a pause has ended, before <see cref="Resumed"/>.</summary>
@@ -64,11 +67,14 @@ internal sealed class FlowRules(
 
     /// <summary>Returns whether a function or its app is paused.</summary>
     public bool IsPaused(FunctionAddress function) =>
-        CanBePaused(function) && Find(function, null).IsPaused;
+        CanBePaused(function)
+        && (Find(function, null).IsPaused || Closures.FindRefusal(function.App, null) is not null);
 
     /// <summary>Returns whether a fairness key is paused for a function.</summary>
     public bool IsPaused(FunctionAddress function, string key) =>
-        CanBePaused(function) && Find(function, RuleScope.Encode(key)).IsPaused;
+        CanBePaused(function)
+        && RuleScope.Encode(key) is var encoded
+        && (Find(function, encoded).IsPaused || Closures.FindRefusal(null, encoded) is not null);
 
     /// <summary>Returns whether a function has certainly been paused since a Unix time in ms.</summary>
     public bool IsPausedSince(FunctionAddress function, long timeMs)
@@ -176,6 +182,11 @@ internal sealed class FlowRules(
         foreach (var scope in before.Rules.Keys.Except(page.Rules.Keys))
         {
             rules.TryRemove(scope, out _);
+        }
+
+        if (page.Number == RulePage.OfClosures)
+        {
+            Closures.Replace([.. page.Closures], page.Version);
         }
 
         _rules = rules.IsEmpty ? null : rules;

@@ -1,5 +1,6 @@
 using Waverless.Binary;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 
 namespace Waverless.Flow;
 
@@ -11,6 +12,9 @@ internal sealed class RulePage(int number)
 
     /// <summary>Prefix of the records in the system area of <see cref="Partition"/>.</summary>
     public const string Prefix = "flow/";
+
+    /// <summary>Number of the page with the closures.</summary>
+    public const int OfClosures = 0;
 
     private const byte Format = 1;
 
@@ -31,8 +35,15 @@ internal sealed class RulePage(int number)
     /// <remarks>Earlier releases ignore these values, and drop them when they change the page.</remarks>
     public Dictionary<string, long> Resumes { get; init; } = [];
 
+    public List<Closure> Closures { get; init; } = [];
+
     public IEnumerable<RuleScope> Paused =>
-        Rules.Where(one => one.Value.IsPaused).Select(one => one.Key);
+        Rules
+            .Where(one => one.Value.IsPaused)
+            .Select(one => one.Key)
+            .Concat(
+                Closures.Select(one => new RuleScope(one.Scope.Closed.App, "", one.Scope.Tenant))
+            );
 
     public static KvKey KeyOf(int number) => $"{Prefix}{number:D2}";
 
@@ -126,6 +137,10 @@ internal sealed class RulePage(int number)
                     writer.Write(one.Value);
                 }
             );
+            if (Closures.Count > 0)
+            {
+                writer.WriteList(Closures, one => Write(writer, one));
+            }
         });
 
     private static RulePage Read(BinaryReader reader) =>
@@ -139,6 +154,10 @@ internal sealed class RulePage(int number)
                     ? reader
                         .ReadList(() => (reader.ReadString(), reader.ReadInt64()))
                         .ToDictionary()
+                    : [],
+            Closures =
+                reader.BaseStream.Position < reader.BaseStream.Length
+                    ? [.. reader.ReadList(() => ReadClosure(reader))]
                     : [],
         };
 
@@ -154,9 +173,27 @@ internal sealed class RulePage(int number)
         writer.Write(rule.BacklogMax ?? -1);
     }
 
+    private static void Write(BinaryWriter writer, Closure closure)
+    {
+        writer.Write(closure.Scope.App ?? "");
+        writer.Write(closure.Scope.Tenant ?? "");
+        writer.Write((byte)closure.Kind);
+        writer.Write(closure.Version);
+    }
+
+    private static Closure ReadClosure(BinaryReader reader) =>
+        new(
+            new(ReadText(reader), ReadText(reader)),
+            (ClosureKind)reader.ReadByte(),
+            reader.ReadInt64()
+        );
+
+    private static string? ReadText(BinaryReader reader) =>
+        reader.ReadString() is [_, ..] text ? text : null;
+
     private static (RuleScope, Rule) ReadRule(BinaryReader reader)
     {
-        string? Text() => reader.ReadString() is [_, ..] text ? text : null;
+        string? Text() => ReadText(reader);
         return (
             new(Text(), Text(), Text(), reader.ReadBoolean()),
             new(

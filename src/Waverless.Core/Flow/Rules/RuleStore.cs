@@ -2,6 +2,7 @@ using System.Buffers;
 using Microsoft.Extensions.Logging;
 using Waverless.Concurrency;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 
 namespace Waverless.Flow;
 
@@ -142,7 +143,8 @@ internal sealed partial class RuleStore(
                 .Limits.Keys.Union(known.Resumes.Keys)
                 .Where(name => name.StartsWith(app + ":", StringComparison.Ordinal))
                 .ToList();
-            if (scopes.Count + names.Count > 0)
+            var closure = known.Closures.Find(one => one.Scope == new DataScope(app, null));
+            if (scopes.Count + names.Count > 0 || closure is not null)
             {
                 await ChangeAsync(
                     number,
@@ -151,6 +153,7 @@ internal sealed partial class RuleStore(
                         scopes.ForEach(scope => page.Rules.Remove(scope));
                         names.ForEach(name => page.Limits.Remove(name));
                         names.ForEach(name => page.Resumes.Remove(name));
+                        page.Closures.Remove(closure!);
                     },
                     ct
                 );
@@ -194,11 +197,8 @@ internal sealed partial class RuleStore(
         page.Rules[scope] = after;
     }
 
-    private async Task<uint[]> ChangeAsync(
-        int number,
-        Action<RulePage> change,
-        CancellationToken ct
-    )
+    /// <summary>Changes a copy of a page. The change runs again after a conflict.</summary>
+    public async Task<uint[]> ChangeAsync(int number, Action<RulePage> change, CancellationToken ct)
     {
         var page = await StoreAsync(number, change, ct);
         return Publish is null ? [] : await Publish(page, ct);
@@ -253,6 +253,7 @@ internal sealed partial class RuleStore(
                 Rules = new(page.Rules),
                 Limits = new(page.Limits),
                 Resumes = new(page.Resumes),
+                Closures = [.. page.Closures],
             };
             change(page);
         }

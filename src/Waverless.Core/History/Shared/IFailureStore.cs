@@ -26,6 +26,9 @@ internal interface IFailureStore
 
     /// <summary>Deletes the records of an app's earlier generations, and rejects further ones.</summary>
     Task DeleteAsync(string app, long generation);
+
+    /// <summary>Deletes selected records of all apps.</summary>
+    Task DeleteAsync(Predicate<HistoryEntry> isSelected);
 }
 
 /// <summary>An encoded history entry, with its app and <see cref="Apps.AppGeneration"/>.</summary>

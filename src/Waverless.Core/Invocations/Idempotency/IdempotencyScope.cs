@@ -48,6 +48,18 @@ internal static class IdempotencyScope
     public static byte[] OfBatch(string key, RecordScope scope = default) =>
         Of(Batch, "", "", key, scope);
 
+    /// <summary>Returns the partition key at the end of a record's key, or null.</summary>
+    public static string? PartitionKeyOf(ReadOnlySpan<byte> key)
+    {
+        var rest = key["idempotency/c/".Length..];
+        rest = rest[(rest.IndexOf((byte)'/') + 1 + SHA256.HashSizeInBytes)..];
+        return rest.IsEmpty ? null : Encoding.UTF8.GetString(rest);
+    }
+
+    /// <summary>Returns the key that shows the tenant of a record without that partition key.</summary>
+    public static byte[] MarkOf(string tenant, ReadOnlySpan<byte> key) =>
+        [.. Encoding.UTF8.GetBytes($"tenant/{tenant}/"), .. key];
+
     private static byte[] Of(
         char kind,
         string function,

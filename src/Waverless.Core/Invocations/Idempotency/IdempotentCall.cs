@@ -36,6 +36,9 @@ internal sealed class IdempotentCall(
     /// </summary>
     public byte[]? JobKey { get; init; }
 
+    /// <summary>Tenant of the caller, if the function has no tenants. Otherwise null.</summary>
+    public string? Tenant { get; init; }
+
     public PayloadFingerprint Fingerprint { get; } = fingerprint;
 
     /// <summary>The fingerprint without the HTTP method, as 1.0.0 stored it.</summary>
@@ -59,6 +62,16 @@ internal sealed class IdempotentCall(
 
         commit.RequireAbsent(RecordKey, KeyArea.System);
         commit.PutFor(RecordKey, response.Encode(), lifetimeMs, KeyArea.System);
+        if (Tenant is not null)
+        {
+            commit.PutFor(
+                IdempotencyScope.MarkOf(Tenant, RecordKey),
+                default,
+                lifetimeMs,
+                KeyArea.System
+            );
+        }
+
         if (Fingerprint.IsRewritten)
         {
             commit.PutFor(NormalizedKey, Fingerprint.Normalized, lifetimeMs, KeyArea.System);

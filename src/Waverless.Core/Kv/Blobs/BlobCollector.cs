@@ -234,7 +234,8 @@ internal sealed class BlobCollector : IDisposable
         await DeleteMarkedAsync(partition);
     }
 
-    private async Task DeleteMarkedAsync(PartitionId partition)
+    /// <summary>Deletes the chunks of the blobs that are marked for deletion.</summary>
+    public async Task DeleteMarkedAsync(PartitionId partition)
     {
         await foreach (var doomed in EntriesAsync(partition, BlobKeys.DeletionMarks()))
         {

@@ -36,7 +36,7 @@ internal struct CommitMark
                 Conditions++;
                 ReadsBeforeWrite = true;
                 break;
-            case CommitTag.Quota or CommitTag.TenantQuota:
+            case CommitTag.Quota or CommitTag.TenantQuota or CommitTag.RequireOpen:
                 ReadsBeforeWrite = true;
                 break;
             case CommitTag.DeferredMax or CommitTag.Writer or CommitTag.Relocate:

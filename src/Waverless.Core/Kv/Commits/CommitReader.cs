@@ -61,8 +61,8 @@ public ref struct CommitReader
     private bool ReadFields(CommitTag tag, scoped ref CommitOperation o) =>
         tag switch
         {
-            CommitTag.RequireRevision or CommitTag.DeleteIfRevision => ReadKey(ref o)
-                && ReadNumber(ref o),
+            CommitTag.RequireRevision or CommitTag.DeleteIfRevision or CommitTag.RequireOpen =>
+                ReadKey(ref o) && ReadNumber(ref o),
             CommitTag.RequireAbsent or CommitTag.RequirePresent or CommitTag.Delete => ReadKey(
                 ref o
             ),
@@ -86,7 +86,9 @@ public ref struct CommitReader
                 ReadCompletion(ref o),
             CommitTag.Reschedule => ReadCompletion(ref o) && ReadNewDue(ref o) && ReadValue(ref o),
             CommitTag.Bury => ReadCompletion(ref o) && ReadValue(ref o),
-            CommitTag.Forget => ReadKey(ref o) && ReadNumber(ref o) && ReadUntil(ref o),
+            CommitTag.Forget or CommitTag.ForgetTenant => ReadKey(ref o)
+                && ReadNumber(ref o)
+                && ReadUntil(ref o),
             _ => false,
         };
 

@@ -64,6 +64,12 @@ public enum CommitTag : byte
     /// </summary>
     TenantQuota = 10,
 
+    /// <summary>
+    /// Rejects the commit if the system record <c>Key</c> shows that its tenant was closed after the version
+    /// <c>Number</c>. Only the built-in engines and their decorators receive this operation.
+    /// </summary>
+    RequireOpen = 11,
+
     /// <summary>Writes a value.</summary>
     Put = 16,
 
@@ -129,6 +135,12 @@ public enum CommitTag : byte
     /// Applies to the revisions after <c>Number</c>, up to and including <c>Position.Revision</c>.
     /// </summary>
     Forget = 53,
+
+    /// <summary>
+    /// Like <see cref="Forget"/>, for the names and values of all keys of the tenant that <c>Key</c>
+    /// describes. Only the built-in engines use this operation.
+    /// </summary>
+    ForgetTenant = 54,
 }
 
 /// <summary>

@@ -20,6 +20,7 @@ internal static class CommitTagExtensions
             is not (
                 CommitTag.Quota
                 or CommitTag.TenantQuota
+                or CommitTag.RequireOpen
                 or CommitTag.DeferredMax
                 or CommitTag.RequireEvent
                 or CommitTag.Writer

@@ -26,6 +26,9 @@ internal enum ErasureStep : byte
 
     /// <summary>Removes old commits from the change log.</summary>
     OldChanges = 5,
+
+    /// <summary>Removes the deleted keys of a tenant from the deadlines and the change log.</summary>
+    Tenant = 6,
 }
 
 /// <summary>A request to the owner of a partition, which is routed and fenced as a commit.</summary>

@@ -69,6 +69,18 @@ internal static class PlatformOperations
         public void EraseHistory(ReadOnlySpan<byte> key, ulong after, ulong until) =>
             commit.Buffer.Begin(CommitTag.Forget).Bytes(key).Number(after).Number(until);
 
+        /// <inheritdoc cref="CommitTag.ForgetTenant"/>
+        public void EraseTenant(ReadOnlySpan<byte> owner, ulong after, ulong until) =>
+            commit.Buffer.Begin(CommitTag.ForgetTenant).Bytes(owner).Number(after).Number(until);
+
+        /// <inheritdoc cref="CommitTag.RequireOpen"/>
+        public void RequireOpen(ReadOnlySpan<byte> fence, long version) =>
+            commit.Buffer.Begin(CommitTag.RequireOpen).Bytes(fence).Number((ulong)version);
+
+        /// <summary>Whether the commit belongs to an import or an erasure, and triggers nothing.</summary>
+        public bool IsOfClosure =>
+            commit.Encoded[Commit.HeaderBytes..].StartsWith((byte)CommitTag.RequireOpen);
+
         /// <summary>Whether the first operation is <see cref="CommitTag.Relocate"/>.</summary>
         public bool IsRelocation =>
             commit.Encoded[Commit.HeaderBytes..].StartsWith((byte)CommitTag.Relocate);

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Kv.Transfer;
 
 namespace Waverless.Kv;
 
@@ -21,6 +22,8 @@ internal sealed class SystemCommits(
     /// <summary>Null if the host has no tenants, or a custom storage engine.</summary>
     public TenantQuotas? Tenants { get; init; }
 
+    public required Closures Closures { get; init; }
+
     public ValueTask<CommitResult> CommitAsync(
         PartitionId partition,
         Commit commit,
@@ -28,13 +31,36 @@ internal sealed class SystemCommits(
     )
     {
         var snapshot = catalog.Current;
-        if (AddQuota(commit, snapshot, partition.App, isFromFunction: false) is { } refusal)
+        if (
+            (
+                Guard(commit, snapshot, partition.App)
+                ?? AddQuota(commit, snapshot, partition.App, isFromFunction: false)
+            ) is
+            { } refusal
+        )
         {
             return new(refusal);
         }
 
         commit.Stamp(default, time.GetUtcNow().ToUnixTimeMilliseconds(), snapshot.Version);
         return engine.CommitAsync(partition, commit, ct);
+    }
+
+    /// <inheritdoc cref="Closures.Guard" path="/summary"/>
+    public CommitResult? Guard(
+        Commit commit,
+        CatalogSnapshot snapshot,
+        string app,
+        string? tenant = null,
+        string? partitionKey = null,
+        long? began = null
+    )
+    {
+        var rules = Tenants?.RulesOf(snapshot, app);
+        tenant = Tenants is null ? null : (rules is null ? null : partitionKey) ?? tenant;
+        return Closures.Guard(commit, app, rules, tenant, began) is { } reason
+            ? CommitResult.Rejected(CommitRejection.Unavailable, reason)
+            : null;
     }
 
     /// <summary>Makes a commit check the app's storage quota, if the commit changes data.</summary>
@@ -65,7 +91,8 @@ internal sealed class SystemCommits(
         return null;
     }
 
-    private AppQuota? QuotaOf(CatalogSnapshot snapshot, string app) =>
+    /// <summary>Returns the quota of each partition of an app without tenants.</summary>
+    public AppQuota? QuotaOf(CatalogSnapshot snapshot, string app) =>
         snapshot.Apps.TryGetValue(app, out var deployed) ? QuotaOf(deployed) : quota;
 
     // While the layout changes, one partition can hold all data of the app.

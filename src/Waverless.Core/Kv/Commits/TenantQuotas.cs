@@ -14,12 +14,20 @@ internal sealed class TenantQuotas(
     AppQuota? fallback
 )
 {
+    private static readonly KeyPartitioner PrivateKeys = new(1, [AppTenancy.Rule]);
+
     /// <summary>Returns the rules that assign an app's keys to tenants.</summary>
     /// <remarks>The stored rules are preferred, because all versions of the app have the same.</remarks>
     public static KeyPartitioner RulesOf(DeployedApp app) =>
         app.Partitions is var stored && stored.Rules.Contains(AppTenancy.Rule)
             ? stored
             : app.Declared;
+
+    /// <summary>Returns the rules of an app that need not be deployed. Null without tenants.</summary>
+    public KeyPartitioner? RulesOf(CatalogSnapshot catalog, string app) =>
+        settings.Excluded.Contains(app) || app == PartitionId.MetadataApp ? null
+        : catalog.Apps.TryGetValue(app, out var deployed) ? RulesOf(deployed)
+        : PrivateKeys;
 
     /// <summary>Returns the quota of a tenant in normal form, or of the shared keys for "".</summary>
     public AppQuota? Of(DeployedApp app, string tenant) =>

@@ -5,10 +5,12 @@ using Waverless.Concurrency;
 using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
 using Waverless.Locks;
+using Waverless.Tenancy;
 
 namespace Waverless.Kv;
 
@@ -57,6 +59,11 @@ internal sealed class AppKvStore(
 
     public AppLayouts Layouts => AppLayouts.Of(commits.Catalog, app);
 
+    private bool IsClosed =>
+        commits.Closures.WereUsed
+        && app != PartitionId.MetadataApp
+        && commits.Closures.FindRefusal(app, AmbientTenant.Current.Key) is not null;
+
     private bool IsOpen
     {
         get
@@ -66,6 +73,7 @@ internal sealed class AppKvStore(
             return ready.IsReady
                 && EarlyRead.Pending is null
                 && !commits.IsRemoved(app)
+                && !IsClosed
                 && commits.ChangingGateOf(app) is not { IsOpen: false };
         }
     }
@@ -106,7 +114,13 @@ internal sealed class AppKvStore(
             ? commits.Metrics.Watch(
                 app,
                 commits.Metrics.Begin(),
-                commits.Engine.GetAsync(commits.PartitionOf(app, key.Span), key, default, into, ct)
+                commits.Engine.GetAsync(
+                    commits.OpenPartitionOf(app, key.Span),
+                    key,
+                    default,
+                    into,
+                    ct
+                )
             )
             : GetWhenReadyAsync(key, into, ct);
     }
@@ -120,7 +134,8 @@ internal sealed class AppKvStore(
         ArgumentNullException.ThrowIfNull(keys);
         await OpenAsync(ct);
         var began = commits.Metrics.Begin();
-        var places = keys.Select(key => (key, commits.PartitionOf(app, key.Span), key)).ToList();
+        var places = keys.Select(key => (key, commits.OpenPartitionOf(app, key.Span), key))
+            .ToList();
         var entries = await SnapshotReads.ReadAsync(commits.Engine, places, ct);
         commits.Metrics.RecordScan(app, began, new KvPage([.. entries.OfType<KvEntry>()], null));
         return ReadsBlobs
@@ -274,7 +289,7 @@ internal sealed class AppKvStore(
     {
         CallerContext.Leave();
         await OpenAsync(ct);
-        return await blobs.OpenReadAsync(commits.PartitionOf(app, key.Span), key, ct);
+        return await blobs.OpenReadAsync(commits.OpenPartitionOf(app, key.Span), key, ct);
     }
 
     public ValueTask<KvLock> LockAsync(

@@ -1,5 +1,7 @@
 using Waverless.Apps;
+using Waverless.Kv.Messages;
 using Waverless.Kv.Transfer;
+using Waverless.Timers;
 
 namespace Waverless.Kv;
 
@@ -82,6 +84,37 @@ internal static class CommitKeys
         return operations > limits.BatchOperationsMax || commit.EncodedBytes > limits.BatchBytesMax
             ? KvRejection.BatchSize(commit, limits)
             : null;
+    }
+
+    /// <summary>
+    /// Returns the partition for a batch from host code. A batch with keys uses the partition of its
+    /// keys. A batch with only messages uses the partition of its first message, so that this message
+    /// bypasses the outbox.
+    /// </summary>
+    public static PartitionId HomeOf(
+        this CommitPipeline commits,
+        string app,
+        Commit commit,
+        IReadOnlyList<Message>? messages,
+        IReadOnlyList<TimerChange>? timers,
+        string? key = null
+    )
+    {
+        var reader = commit.Read();
+        while (reader.TryRead(out var operation))
+        {
+            if (operation.HasDataKey && !IndexKeys.IsPerPartition(operation.Key))
+            {
+                return commits.PartitionOf(app, operation.Key);
+            }
+        }
+
+        return messages is [var first, ..] && timers is not { Count: > 0 }
+            ? first.PartitionIn(commits.Catalog, app)
+            : commits
+                .Catalog.Apps.GetValueOrDefault(app)
+                ?.Partitions.IdOfValue(timers is { Count: > 0 } ? key : null)
+                ?? new PartitionId(app, 0);
     }
 
     /// <summary>Returns a rejection if a key is empty or a key or value is too long, or null.</summary>

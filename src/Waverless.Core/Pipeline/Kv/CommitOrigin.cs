@@ -61,6 +61,9 @@ internal readonly record struct CommitOrigin(
     /// <summary>Time from the start of the function to the commit, in microseconds.</summary>
     public long AfterMicros { get; init; }
 
+    /// <summary>Version of the closures with which the function began. Null for other code.</summary>
+    public long? Began { get; init; }
+
     /// <summary>Adds further conditions to the commit. Null if there are none.</summary>
     public ICommitGuard? Guard { get; init; }
 

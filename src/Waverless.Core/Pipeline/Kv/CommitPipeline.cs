@@ -6,6 +6,8 @@ using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv.Messages;
+using Waverless.Kv.Transfer;
+using Waverless.Tenancy;
 using Waverless.Timers;
 
 namespace Waverless.Kv;
@@ -36,6 +38,10 @@ internal sealed class CommitPipeline(
     public KvLimits Limits => limits;
 
     public EventQueues Queues => completions;
+
+    public SystemCommits Quiet => system;
+
+    public Closures Closures => system.Closures;
 
     public required MessageBinder Binder { get; init; }
 
@@ -209,7 +215,12 @@ internal sealed class CommitPipeline(
     )
     {
         var (commit, _, app, _, partition, snapshot, nowMs, delayed) = built;
-        if (system.AddQuota(commit, snapshot, app, origin.Function is not null) is { } refusal)
+        var tenant = origin.Context.Baggage.TenantKey;
+        var closed = system.Guard(commit, snapshot, app, tenant, origin.InheritedKey, origin.Began);
+        if (
+            (closed ?? system.AddQuota(commit, snapshot, app, origin.Function is not null)) is
+            { } refusal
+        )
         {
             return new(refusal);
         }
@@ -368,36 +379,6 @@ internal sealed class CommitPipeline(
         }
     }
 
-    /// <summary>
-    /// Returns the partition for a batch from host code. A batch with keys uses the partition of its
-    /// keys. A batch with only messages uses the partition of its first message, so that this message
-    /// bypasses the outbox.
-    /// </summary>
-    public PartitionId HomeOf(
-        string app,
-        Commit commit,
-        IReadOnlyList<Message>? messages,
-        IReadOnlyList<TimerChange>? timers,
-        string? key = null
-    )
-    {
-        var reader = commit.Read();
-        while (reader.TryRead(out var operation))
-        {
-            if (operation.HasDataKey && !IndexKeys.IsPerPartition(operation.Key))
-            {
-                return PartitionOf(app, operation.Key);
-            }
-        }
-
-        return messages is [var first, ..] && timers is not { Count: > 0 }
-            ? first.PartitionIn(catalog.Current, app)
-            : Catalog
-                .Apps.GetValueOrDefault(app)
-                ?.Partitions.IdOfValue(timers is { Count: > 0 } ? key : null)
-                ?? new PartitionId(app, 0);
-    }
-
     /// <summary>Returns the rejection that a commit of a bound message would get now, or null.</summary>
     public CommitResult? Check(OutboxEntry entry)
     {
@@ -446,6 +427,7 @@ internal sealed class CommitPipeline(
 
             var overloaded =
                 backlog.GetRejection(message.Resolve(app).App, origin.IsRoot)
+                ?? this.RefuseClosed(app, message, origin.Context)
                 ?? message.CheckHeaders(origin.Context.Baggage)
                 ?? Quotas.Check(app, message, message.ContextWith(snapshot, app, origin.Context))
                 ?? new DelayedLimit(engine, deferred).Check(

@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Flow;
 using Waverless.Kv.Transfer;
 
 namespace Waverless.Kv;
@@ -28,6 +29,11 @@ internal static class LayoutWaits
         if (EarlyRead.Pending is { } early && await early.WaitAsync(ct) is { } loss)
         {
             throw new StorageException(StorageError.Unavailable, loss);
+        }
+
+        if (commits.Closures.WereUsed && app != PartitionId.MetadataApp)
+        {
+            commits.Closures.ThrowIfClosed(app, AmbientTenant.Current.Key);
         }
 
         if (app is null)

@@ -29,6 +29,7 @@ internal sealed class SetMatcher(
         catalog.FindWithKeySets(app) is { } found
         && commit.MutationCount > 0
         && !commit.IsRelocation
+        && !commit.IsOfClosure
             ? new(found, commit, origin, limits, nowMs)
             : null;
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Waverless.Apps;
+using Waverless.Tenancy;
 
 namespace Waverless.Kv;
 
@@ -37,15 +38,18 @@ internal sealed class StorePartition(
             return Open(number ?? 0).ScanStoredAsync(range);
         }
 
-        return number is { } named
-            ? Open(named).ScanAsync(range)
-            : MergedScan.ReadPageAsync(
-                layout,
-                layout.PartitionsOf(range.From.Span, range.To.Span),
-                range,
-                commits.Limits,
-                (one, page) => Open(one).ScanStoredAsync(page)
-            );
+        return commits.IfOpenAsync(
+            app,
+            number is { } named
+                ? Open(named).ScanAsync(range)
+                : MergedScan.ReadPageAsync(
+                    layout,
+                    layout.PartitionsOf(range.From.Span, range.To.Span),
+                    range,
+                    commits.Limits,
+                    (one, page) => Open(one).ScanStoredAsync(page)
+                )
+        );
     }
 
     public async ValueTask<KvEntry?> GetAsync(KvKey key)

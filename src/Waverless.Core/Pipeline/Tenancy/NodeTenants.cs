@@ -6,13 +6,13 @@ using Waverless.Kv;
 
 namespace Waverless.Tenancy;
 
-/// <inheritdoc/>
+/// <summary>Lists and measures the tenants for <see cref="ITenants"/>.</summary>
 internal sealed class NodeTenants(
     CommitPipeline commits,
     TenantQuotas? quotas,
     NodeReadiness ready,
     TimeProvider time
-) : ITenants
+)
 {
     public async Task<IReadOnlyList<string>> ListAsync(CancellationToken ct = default)
     {
@@ -68,7 +68,7 @@ internal sealed class NodeTenants(
         return all;
     }
 
-    private static void RequireAcross(string subject)
+    public static void RequireAcross(string subject)
     {
         if (!AmbientTenant.Current.IsAcross)
         {
@@ -79,7 +79,7 @@ internal sealed class NodeTenants(
         }
     }
 
-    private string? Respell(string? key) =>
+    public string? Respell(string? key) =>
         TenantSettings.Respell(key, commits.Contexts.Tenants?.IdType);
 
     private string EncodeListed(string id) =>

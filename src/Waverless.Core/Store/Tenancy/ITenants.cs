@@ -1,8 +1,9 @@
 using Waverless.Apps;
+using Waverless.Exports;
 
 namespace Waverless.Tenancy;
 
-/// <summary>Lists the tenants of a host with <c>UseTenants</c>, and measures their data.</summary>
+/// <summary>Lists, measures, exports, imports and erases the tenants of <c>UseTenants</c>.</summary>
 public interface ITenants
 {
     /// <summary>Returns the ids of the tenants that have keys in any app, in ordinal order.</summary>
@@ -20,6 +21,55 @@ public interface ITenants
     /// </exception>
     Task<IReadOnlyList<TenantStorageUsage>> GetUsageAsync(
         string tenant,
+        CancellationToken ct = default
+    );
+
+    /// <summary>Writes a tenant's data and work in all apps as JSON Lines, while the tenant works.</summary>
+    /// <param name="tenant">Id of the tenant.</param>
+    /// <param name="destination">Receives the lines, and stays open.</param>
+    /// <param name="progress">Receives the counts so far.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    /// <exception cref="InvalidOperationException">
+    /// The caller works neither for that tenant nor across tenants.
+    /// </exception>
+    /// <exception cref="Kv.StorageException">The tenant is closed, or a node is unavailable.</exception>
+    Task<DataProgress> ExportAsync(
+        string tenant,
+        Stream destination,
+        IProgress<DataProgress>? progress = null,
+        CancellationToken ct = default
+    );
+
+    /// <summary>Checks all lines of an export, and then writes them while the tenant is closed.</summary>
+    /// <remarks>After an interruption, the tenant stays closed until you repeat the call.</remarks>
+    /// <param name="tenant">Id of the tenant.</param>
+    /// <param name="source">The lines. The stream stays open.</param>
+    /// <param name="options">Null for the defaults.</param>
+    /// <param name="progress">Receives the counts so far.</param>
+    /// <param name="ct">Interrupts the operation.</param>
+    /// <exception cref="InvalidDataException">A line cannot be imported. Nothing changed.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The tenant is not empty, or the caller does not work across tenants. Nothing changed.
+    /// </exception>
+    /// <exception cref="Kv.StorageException">A node or a partition is unavailable.</exception>
+    Task<DataProgress> ImportAsync(
+        string tenant,
+        Stream source,
+        ImportOptions? options = null,
+        IProgress<DataProgress>? progress = null,
+        CancellationToken ct = default
+    );
+
+    /// <summary>Deletes a tenant's data, earlier values, work and history in all apps.</summary>
+    /// <remarks>After an interruption, the tenant stays closed until you repeat the call.</remarks>
+    /// <param name="tenant">Id of the tenant.</param>
+    /// <param name="progress">Receives the counts so far.</param>
+    /// <param name="ct">Interrupts the operation.</param>
+    /// <exception cref="InvalidOperationException">The caller does not work across tenants.</exception>
+    /// <exception cref="Kv.StorageException">A node or a partition is unavailable.</exception>
+    Task<DataProgress> EraseAsync(
+        string tenant,
+        IProgress<DataProgress>? progress = null,
         CancellationToken ct = default
     );
 }

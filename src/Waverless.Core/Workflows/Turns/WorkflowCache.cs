@@ -1,3 +1,5 @@
+using Waverless.Kv.Transfer;
+
 namespace Waverless.Workflows;
 
 /// <summary>A workflow whose code has run to the end of its history.</summary>
@@ -37,6 +39,22 @@ internal sealed class WorkflowCache(int cachedFrom = WorkflowCache.HistoryItemsM
     private readonly LinkedList<(string Id, LoadedWorkflow Workflow)> _byAge = [];
     private readonly Lock _lock = new();
     private long _bytes;
+    private Closures? _watched;
+
+    /// <summary>Empties the cache whenever an import or an erasure begins or ends.</summary>
+    public void Watch(Closures closures)
+    {
+        if (_watched != closures && Interlocked.Exchange(ref _watched, closures) != closures)
+        {
+            closures.Changed += (_, _) =>
+            {
+                lock (_lock)
+                {
+                    _byId.Keys.ToList().ForEach(id => Take(id));
+                }
+            };
+        }
+    }
 
     /// <summary>Removes a workflow and returns it. Null if it is not in memory.</summary>
     public LoadedWorkflow? Take(string id)

@@ -31,6 +31,7 @@ internal sealed class WorkflowTurn(
         WorkflowDefinition definition
     )
     {
+        definition.Cache.Watch(turn.Host.Rules.Closures);
         WorkflowJournal? journal = null;
         try
         {

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
 using Waverless.Compatibility;
+using Waverless.History;
 using Waverless.Kv;
 using Waverless.Nodes;
 
@@ -61,18 +62,28 @@ internal sealed class HistoryErasure(Node node) : INodeView
             return default;
         }
 
+        var (app, key) = (query[App]!, new KvKey(Convert.FromHexString(query[Key]!)));
+        var users = node.Catalog.Current.AppsWithAccessTo(app, includesHost: true);
+        return await RunAsync(
+            history,
+            () =>
+                Task
+                    .Factory.StartNew(
+                        () => history.EraseAsync(app, key, users),
+                        ct,
+                        TaskCreationOptions.None,
+                        _scans
+                    )
+                    .Unwrap()
+        );
+    }
+
+    /// <summary>Changes this node's history, and waits until its failures are in the database.</summary>
+    public static async Task<ViewResponse> RunAsync(InvocationHistory history, Func<Task> erase)
+    {
         try
         {
-            var (app, key) = (query[App]!, new KvKey(Convert.FromHexString(query[Key]!)));
-            var users = node.Catalog.Current.AppsWithAccessTo(app, includesHost: true);
-            await Task
-                .Factory.StartNew(
-                    () => history.EraseAsync(app, key, users),
-                    ct,
-                    TaskCreationOptions.None,
-                    _scans
-                )
-                .Unwrap();
+            await erase();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

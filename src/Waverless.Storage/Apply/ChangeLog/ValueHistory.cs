@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Waverless.Apps;
 using Waverless.Kv;
+using Waverless.Repartitioning;
 using Waverless.Storage.Keyspaces;
 
 namespace Waverless.Storage.Apply;
@@ -21,6 +22,7 @@ internal static class ValueHistory
     )
     {
         var changed = new ChangeRecord();
+        var tenant = forget.Tag == CommitTag.ForgetTenant ? RecordOwner.Decode(forget.Key) : null;
         using var log = KeyspaceScan.OpenChangeLog(keyspace, keys, forget.Number);
         while (log.MoveNext())
         {
@@ -30,7 +32,7 @@ internal static class ValueHistory
                 return;
             }
 
-            if (TryRemove(log.Value, forget.Key, changed))
+            if (TryRemove(log.Value, forget.Key, tenant, changed))
             {
                 batch.Put(log.Key, changed.Encoded);
             }
@@ -40,6 +42,7 @@ internal static class ValueHistory
     private static bool TryRemove(
         ReadOnlySpan<byte> record,
         ReadOnlySpan<byte> key,
+        RecordOwner? tenant,
         ChangeRecord changed
     )
     {
@@ -48,7 +51,7 @@ internal static class ValueHistory
         changed.Begin(changes.StoreTimeMs);
         while (changes.MoveNext())
         {
-            if (IndexKeys.IsEntryOf(changes.Key, key))
+            if (tenant?.OwnsKey(changes.Key) ?? IndexKeys.IsEntryOf(changes.Key, key))
             {
                 isFound = true;
                 continue;

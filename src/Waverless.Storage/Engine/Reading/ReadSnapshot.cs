@@ -42,7 +42,11 @@ internal sealed class ReadSnapshot(
 
     /// <inheritdoc />
     public ValueTask<KvPage> ScanAsync(KvRange range, KeyArea area, CancellationToken ct) =>
-        new(RangeReader.Scan(view, keys, area, range, time, limits, Hidden));
+        new(
+            area == KeyArea.System && range.From.Span.StartsWith(SnapshotEvents.Prefix)
+                ? SnapshotEvents.Scan(view, keys, range, limits)
+                : RangeReader.Scan(view, keys, area, range, time, limits, Hidden)
+        );
 
     /// <inheritdoc />
     public void Dispose() => view.Dispose();

@@ -13,10 +13,13 @@ public sealed class ResponseTests
 {
     private const string Root = "/_waverless/api/v1/";
 
-    /// <summary>Operations that need a disk, three nodes or a script engine. Other tests call them.</summary>
+    /// <summary>Operations that need a disk, three nodes, tenants or scripts. Tested elsewhere.</summary>
     private static readonly string[] CalledElsewhere =
     [
         $"POST {Root}backups",
+        $"POST {Root}import",
+        $"GET {Root}tenants",
+        $"POST {Root}tenants/erase",
         $"POST {Root}cluster/leave",
         .. ApiDescription
             .Instance.Operations.Where(one =>

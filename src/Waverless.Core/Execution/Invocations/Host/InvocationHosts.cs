@@ -51,6 +51,10 @@ internal sealed class InvocationHosts(
     public ValueTask<InvocationResult> InvokeAsync(InvocationHost host)
     {
         var run = host.Run;
+        if (run.ClosedReason is { } closed)
+        {
+            return new(InvocationResult.Fail(InvocationStatus.Unavailable, closed));
+        }
 
         // Stored work can lack a tenant. A workflow takes its tenant from its status.
         if (

@@ -136,6 +136,11 @@ internal readonly struct InvocationReads(InvocationRun run)
         {
             if (!view.Caller.IsAcross)
             {
+                if (run.Commits.Closures.FindRefusal(view.App, view.Caller.Key) is { } closed)
+                {
+                    throw new InvocationRefusedException(InvocationStatus.Unavailable, closed);
+                }
+
                 return scan.Qualify(
                     await ScanAsync(view, scan, isOfEntities: partition is not null, ct)
                 );
@@ -147,9 +152,15 @@ internal readonly struct InvocationReads(InvocationRun run)
         var keyed = partition is null ? ScanScope.Find(run, scan) : null;
         var source = keyed?.Partition ?? scan.Partition;
         var isOfHome = source == run.Call.Home && (keyed is null || run.Call.HasKey(keyed.Key));
-        return scan.Qualify(
+        var page = scan.Qualify(
             await ScanStoredAsync(scan, source, scan.Range, isOfHome && !isDetached, keyed, ct)
         );
+        for (var index = 0; run.Commits.Closures.WereUsed && index < page.Entries.Count; index++)
+        {
+            run.IfOpen(page.Entries[index].Key);
+        }
+
+        return page;
     }
 
     private ValueTask<KvPage> ScanAsync(

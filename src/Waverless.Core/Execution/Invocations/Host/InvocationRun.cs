@@ -24,6 +24,7 @@ internal sealed class InvocationRun : IDisposable
     private readonly FunctionCall _call;
     private readonly Activity? _ambientActivity;
     private readonly bool _isTraced;
+    private readonly long _began;
     private HostTraffic _traffic;
     private InvocationLog? _log;
     private InvocationJob? _job;
@@ -46,6 +47,7 @@ internal sealed class InvocationRun : IDisposable
         (Commits, Contention, Listeners, Waiter) = (commits, contention, listeners, waiter);
         (_function, _call, _isTraced) = (function, call, activity is not null);
         _ambientActivity = activity ?? Activity.Current;
+        _began = turn?._began ?? commits.Closures.Version;
         var trace = activity is null
             ? listeners.Recorder?.TraceOf(Call) ?? Call.Trace
             : TraceRef.From(activity.Context);
@@ -151,6 +153,16 @@ internal sealed class InvocationRun : IDisposable
 
     public bool HasEnded { get; private set; }
 
+    /// <summary>Why the run cannot use its app or tenant after an import or erasure began, or null.</summary>
+    public string? ClosedReason =>
+        Commits.Closures.WereUsed
+            ? Commits.Closures.FindRefusal(
+                Call.Address.App,
+                RecordedCaller.TenantOf(_function, Call),
+                _began
+            )
+            : null;
+
     /// <summary>Null until the function requests a lock.</summary>
     public HeldLocks? Locks => _locks;
 
@@ -250,6 +262,7 @@ internal sealed class InvocationRun : IDisposable
         new(Function, Call.Cascade, Context)
         {
             AfterMicros = MicrosSinceBegin,
+            Began = _began,
             IsTransaction = IsAtomic,
             InheritedKey = Call.PartitionKey,
             Writer = Listeners.Recorder?.IdOf(Call),
@@ -383,15 +396,34 @@ internal sealed class InvocationRun : IDisposable
 
     public void ExpectLogs() => _function.Sampler.ExpectLogs();
 
-    /// <summary>Keeps the run from the next app with the same name. Call this after a read.</summary>
+    /// <summary>Keeps the run from data that has replaced its own. Call this after a read.</summary>
     public void ThrowIfDeleted()
     {
-        if (_function.App.IsDeleted)
+        if (
+            (_function.App.IsDeleted ? KvRejection.Removed(Call.Address.App) : ClosedReason) is
+            { } reason
+        )
         {
-            throw new InvocationRefusedException(
-                InvocationStatus.Unavailable,
-                KvRejection.Removed(Call.Address.App)
-            );
+            throw new InvocationRefusedException(InvocationStatus.Unavailable, reason);
+        }
+    }
+
+    /// <summary>Keeps a commit without the run's origin from passing an import or an erasure.</summary>
+    public void RequireOpen(Commit commit)
+    {
+        if (
+            Commits.Quiet.Guard(
+                commit,
+                Catalog,
+                Call.Address.App,
+                Context.Baggage.TenantKey,
+                Call.PartitionKey,
+                _began
+            ) is
+            { } closed
+        )
+        {
+            throw new InvocationRefusedException(InvocationStatus.Unavailable, closed.Reason!);
         }
     }
 

@@ -21,7 +21,17 @@ internal static class RunKeys
         KvKey key,
         bool isWrite = false,
         bool isOfEntities = false
-    )
+    ) => run.IfOpen(Translate(run, key, isWrite, isOfEntities));
+
+    /// <summary>Returns a stored key, unless its app or its tenant is closed.</summary>
+    public static KvKey IfOpen(this InvocationRun run, KvKey key) =>
+        run.Commits.Closures.WereUsed
+        && run.Commits.Locate(run.Call.Address.App, key) is var (partition, local)
+        && run.Commits.FindClosure(partition.App, local.Span) is { } reason
+            ? throw new InvocationRefusedException(InvocationStatus.Unavailable, reason)
+            : key;
+
+    private static KvKey Translate(InvocationRun run, KvKey key, bool isWrite, bool isOfEntities)
     {
         if (
             run.Commits.Contexts.Tenants is null

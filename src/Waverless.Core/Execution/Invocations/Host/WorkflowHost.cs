@@ -92,6 +92,7 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node) : IW
     public async ValueTask<bool> TryCommitAsync(PartitionId partition, Commit commit)
     {
         run.ThrowIfDryRun("records a step");
+        run.RequireOpen(commit);
         var result = await run.Commits.CommitQuietlyAsync(
             partition,
             commit,

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using Waverless.Apps;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 
 namespace Waverless.Invocations.Idempotency;
 
@@ -34,6 +35,17 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
         }
 
         var (layout, key) = (function.App.Partitions, request.PartitionKey);
+        if (
+            commits.Closures.FindRefusal(
+                function.Address.App,
+                function.NeedsTenant() ? key : request.Baggage.TenantKey
+            ) is
+            { } closed
+        )
+        {
+            return new(InvocationResult.Fail(InvocationStatus.Unavailable, closed));
+        }
+
         var payload = PayloadFingerprint.Of(request.Payload.Bytes);
         var (fingerprint, withoutMethod) = (
             request.FingerprintOf(payload),
@@ -65,6 +77,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
             )
             {
                 WithoutMethod = withoutMethod,
+                Tenant = function.NeedsTenant() ? null : request.Baggage.TenantKey,
                 JobKey = mayBeJob
                     ? IdempotencyScope.OfMessage(principal, function.Address, request.Key, at.Scope)
                     : null,

@@ -40,6 +40,9 @@ internal interface IWorkOutbox
     /// <param name="ct">Cancels the wait.</param>
     Task FlushAsync(bool retries, CancellationToken ct);
 
+    /// <summary>Deletes committed messages.</summary>
+    Task DeleteAsync(Predicate<OutboxEntry> isSelected, CancellationToken ct);
+
     /// <summary>Delivers the committed messages of a subject. Returns one that must wait, or null.</summary>
     /// <param name="subject">The job or workflow that a read has not found.</param>
     /// <param name="home">Its partition.</param>

@@ -1083,6 +1083,19 @@ export interface Backup {
 
 export interface BackupPartition { app: string; partition: number; revision: number }
 
+/** The amounts that were imported or erased. */
+export interface DataChangeResult {
+  /** Number of keys, without the keys of indexes. */
+  keys: number;
+  /** Size of the values and blobs of these keys. */
+  bytes: number;
+  /** Number of events, and of the records of timers, workflows and jobs. */
+  records: number;
+}
+
+/** The ids of the tenants. */
+export interface TenantList { tenants: string[] }
+
 export interface Members { self: number; epoch: number; members: ClusterMember[] }
 
 /** A member of the cluster as the responding node sees it. */

@@ -1,0 +1,10 @@
+namespace Waverless.Hosting.Api;
+
+/// <summary>The ids of the tenants.</summary>
+internal sealed record TenantList(string[] Tenants);
+
+/// <summary>The amounts that were imported or erased.</summary>
+/// <param name="Keys">Number of keys, without the keys of indexes.</param>
+/// <param name="Bytes">Size of the values and blobs of these keys.</param>
+/// <param name="Records">Number of events, and of the records of timers, workflows and jobs.</param>
+internal sealed record DataChangeResult(long Keys, long Bytes, long Records);

@@ -1,0 +1,377 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Unicode;
+using Waverless.Apps;
+using Waverless.Entities.Storing;
+using Waverless.Events;
+using Waverless.Exports;
+using Waverless.Kv;
+using Waverless.Tenancy;
+
+namespace Waverless.Hosting.Exports;
+
+/// <summary>Writes the lines of docs/reference/export-format.md.</summary>
+internal sealed class Exporter : IDisposable
+{
+    private const int FlushBytes = 256 * 1024;
+    private const int SnapshotAttemptsMax = 8;
+
+    /// <summary>Another node closes a snapshot that is not read for a minute.</summary>
+    private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(10);
+
+    private readonly ScopeStore _store;
+    private readonly Stream _destination;
+    private readonly ArrayBufferWriter<byte> _buffer = new();
+    private readonly Utf8JsonWriter _json;
+    private readonly Queue<ScopeSnapshot> _snapshots = new();
+    private readonly HashSet<(string App, string Area)> _indexes = [];
+    private long _touched = TimeProvider.System.GetTimestamp();
+
+    private Exporter(ScopeStore store, Stream destination) =>
+        (_store, _destination, _json) = (
+            store,
+            destination,
+            new(_buffer, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping })
+        );
+
+    public static async Task<DataProgress> RunAsync(ScopeStore store, Stream destination)
+    {
+        ArgumentNullException.ThrowIfNull(destination);
+        await store.OpenAsync();
+        await (
+            store.Node.Commits.Outbox?.FlushAsync(retries: true, store.Token) ?? Task.CompletedTask
+        );
+        using var exporter = new Exporter(store, destination);
+        await exporter.OpenAsync();
+        await exporter.WriteAsync();
+        return store.Report();
+    }
+
+    public void Dispose()
+    {
+        CloseSnapshots();
+        _json.Dispose();
+    }
+
+    /// <summary>Returns whether a value is JSON that a reader of the line gets byte for byte.</summary>
+    private static bool IsInline(ReadOnlySpan<byte> value)
+    {
+        if (
+            value is not [(byte)'{' or (byte)'[', .., (byte)'}' or (byte)']']
+            || value.ContainsAny("\r\n"u8)
+        )
+        {
+            return false;
+        }
+
+        try
+        {
+            var reader = new Utf8JsonReader(value);
+            return reader.Read() && reader.TrySkip() && !reader.Read();
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
+    }
+
+    private void CloseSnapshots()
+    {
+        while (_snapshots.TryDequeue(out var snapshot))
+        {
+            snapshot.Dispose();
+        }
+    }
+
+    /// <summary>Opens all snapshots, if possible at a moment when no event is between two of them.</summary>
+    private async Task OpenAsync()
+    {
+        var (closures, scope) = (_store.Node.Commits.Closures, _store.Scope);
+        var version = closures.Version;
+        var partitions = await _store.ListPartitionsAsync();
+        if (partitions is [] && scope.Tenant is null)
+        {
+            throw new KeyNotFoundException($"There is no {scope}.");
+        }
+
+        for (var attempt = 1; ; attempt++)
+        {
+            CloseSnapshots();
+            foreach (var partition in partitions)
+            {
+                _snapshots.Enqueue(await ScopeSnapshot.OpenAsync(_store, partition));
+            }
+
+            if (attempt == SnapshotAttemptsMax || await IsOneMomentAsync())
+            {
+                break;
+            }
+
+            await _store.Node.Foundation.Tasks.DelayAsync(
+                TimeSpan.FromMilliseconds(attempt * attempt)
+            );
+        }
+
+        if (
+            (
+                closures.Active.FirstOrDefault(one => one.Scope.Overlaps(scope))?.Reason
+                ?? closures.FindRefusal(scope.App, scope.Tenant, version)
+            ) is
+            { } reason
+        )
+        {
+            throw ScopeStore.Unavailable(reason);
+        }
+    }
+
+    private async Task<bool> IsOneMomentAsync()
+    {
+        foreach (var first in _snapshots.SkipLast(1))
+        {
+            using var again = await ScopeSnapshot.OpenAsync(_store, first.Id);
+            if (again.Reader.Number != first.Reader.Number)
+            {
+                return false;
+            }
+        }
+
+        return !await _snapshots
+            .ToAsyncEnumerable()
+            .SelectMany(one => one.EventsAsync(state: EventState.Outbox))
+            .AnyAsync();
+    }
+
+    private async Task WriteAsync()
+    {
+        Begin("waverless", _store.Scope.App);
+        _json.WriteNumber("version", 1);
+        WriteText(
+            "tenant",
+            _store.Scope.Tenant is { } tenant ? PartitionKeyText.Display(tenant) : null
+        );
+        _json.WriteString("created", _store.Node.Parts.Time.GetUtcNow().UtcDateTime);
+        await EndAsync();
+        for (; _snapshots.TryPeek(out var snapshot); _snapshots.Dequeue().Dispose())
+        {
+            var app = await _store.FindAppAsync(snapshot.Id.App);
+            await foreach (var entry in snapshot.KeysAsync())
+            {
+                await WriteKeyAsync(snapshot, app, entry);
+            }
+
+            await foreach (
+                var entry in snapshot.RecordsAsync().Where(one => WorkItem.IsExported(one.Key))
+            )
+            {
+                await WriteWorkAsync(
+                    new(new(snapshot.Id, "", 0, 0, 0), (entry.Number, -1), null, [entry])
+                );
+            }
+
+            var calls = await snapshot.ReadCallsAsync();
+            await foreach (var found in snapshot.EventsAsync())
+            {
+                var ((stored, target), prefix) = (found, (KvKey)found.Calls);
+                var recorded = calls.ContainsKey(found.Calls)
+                    ? await snapshot
+                        .ScanAsync(KvRange.Prefix(prefix))
+                        .Select(call =>
+                            call with
+                            {
+                                Key = new(call.Key.Utf8[prefix.Span.Length..]),
+                            }
+                        )
+                        .ToListAsync()
+                    : [];
+
+                // An event of an outbox follows all events that have arrived.
+                var order =
+                    stored.State == EventState.Outbox
+                        ? (ulong.MaxValue, 0)
+                        : (stored.Position.Revision, stored.Position.Ordinal);
+                await WriteWorkAsync(new(target, order, stored.Record, recorded));
+            }
+
+            await FlushAsync();
+        }
+
+        Begin("end", null);
+        await EndAsync();
+        await FlushAsync();
+        await _destination.FlushAsync(_store.Token);
+    }
+
+    private async ValueTask WriteKeyAsync(ScopeSnapshot snapshot, StoredApp app, KvEntry entry)
+    {
+        var local = new KvKey(
+            entry.Key.Utf8[(app.Rules is null ? 0 : TenantKeys.PrefixLength(entry.Key.Span))..]
+        );
+        if (IndexKeys.Contains(local.Span))
+        {
+            await WriteIndexAsync(app.Name, local, entry.Value);
+            return;
+        }
+
+        var (key, blob) = (
+            _store.Scope.Tenant is null ? entry.Key : local,
+            BlobDescriptor.Decode(entry.Value.Span)
+        );
+        _store.CountKey(entry.Value);
+        Begin(blob is null ? "key" : "blob", app.Name);
+        WriteBytes("key", "keyBase64", key.Span);
+        if (entry.DeadlineMs != 0)
+        {
+            _json.WriteString(
+                "expires",
+                DateTimeOffset
+                    .FromUnixTimeMilliseconds(
+                        Math.Min(entry.DeadlineMs, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
+                    )
+                    .UtcDateTime
+            );
+        }
+
+        if (blob is not null)
+        {
+            await WriteBlobAsync(snapshot, key, blob.Value);
+            return;
+        }
+
+        if (Utf8.IsValid(entry.Value.Span) && IsInline(entry.Value.Span))
+        {
+            _json.WritePropertyName("json");
+            _json.WriteRawValue(entry.Value.Span, skipInputValidation: true);
+        }
+        else
+        {
+            WriteBytes("text", "base64", entry.Value.Span);
+        }
+
+        await EndAsync();
+    }
+
+    private ValueTask WriteIndexAsync(string app, KvKey key, ReadOnlyMemory<byte> state)
+    {
+        if (
+            !IndexKeys.IsPerPartition(key.Span)
+            || key.ToString() is var text
+                && !text.EndsWith(IndexKeys.State, StringComparison.Ordinal)
+            || !new IndexState(
+                0,
+                Encoding
+                    .UTF8.GetString(state.Span)
+                    .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            ).Indexes.Any()
+            || !_indexes.Add((app, text))
+        )
+        {
+            return default;
+        }
+
+        Begin("index", app);
+        _json.WriteString("entities", text[IndexKeys.Prefix.Length..^(IndexKeys.State.Length + 1)]);
+        return EndAsync();
+    }
+
+    private async Task WriteBlobAsync(ScopeSnapshot snapshot, KvKey key, BlobDescriptor blob)
+    {
+        var (headers, missing) = (
+            await BlobHeaders.ReadAsync(snapshot.Reader, blob, _store.Token),
+            blob.Length
+        );
+        _json.WriteNumber("length", blob.Length);
+        WriteText("contentType", headers.ContentType);
+        WriteText("fileName", headers.FileName);
+        await EndAsync();
+        await foreach (
+            var chunk in snapshot.ScanAsync(
+                BlobKeys.Chunks(blob.Id.Span) with
+                {
+                    To = new(BlobKeys.Headers(blob.Id.Span)),
+                }
+            )
+        )
+        {
+            missing -= chunk.Value.Length;
+            Begin("chunk", null);
+            _json.WriteBase64String("base64", chunk.Value.Span);
+            await EndAsync();
+        }
+
+        if (missing != 0)
+        {
+            throw new StorageException(
+                StorageError.Corrupted,
+                $"The blob '{key}' in {snapshot.Id} lacks {missing} bytes. Write or delete the key."
+            );
+        }
+    }
+
+    private async ValueTask WriteWorkAsync(WorkItem item)
+    {
+        var app = await _store.FindAppAsync(item.Target.Partition.App);
+        _store.CountRecord();
+        Begin("work", app.Name);
+        _json.WriteString("kind", item.Kind);
+        _json.WriteString("layout", app.Signature);
+        _json.WriteBase64String("base64", item.Encode());
+        await EndAsync();
+    }
+
+    private void WriteBytes(string asText, string asBase64, ReadOnlySpan<byte> bytes)
+    {
+        if (Utf8.IsValid(bytes) && !bytes.Contains((byte)0))
+        {
+            _json.WriteString(asText, bytes);
+        }
+        else
+        {
+            _json.WriteBase64String(asBase64, bytes);
+        }
+    }
+
+    private void WriteText(string name, string? text)
+    {
+        if (text is not null)
+        {
+            _json.WriteString(name, text);
+        }
+    }
+
+    private void Begin(string type, string? app)
+    {
+        _json.Reset();
+        _json.WriteStartObject();
+        _json.WriteString("type", type);
+        WriteText("app", app);
+    }
+
+    private ValueTask EndAsync()
+    {
+        _json.WriteEndObject();
+        _json.Flush();
+        _buffer.Write("\n"u8);
+        return _buffer.WrittenCount >= FlushBytes ? FlushAsync() : default;
+    }
+
+    private async ValueTask FlushAsync()
+    {
+        await _destination.WriteAsync(_buffer.WrittenMemory, _store.Token);
+        _buffer.ResetWrittenCount();
+        _store.Report();
+        if (TimeProvider.System.GetElapsedTime(_touched) > KeepAliveInterval)
+        {
+            _touched = TimeProvider.System.GetTimestamp();
+            foreach (var snapshot in _snapshots)
+            {
+                await snapshot.Reader.ScanAsync(
+                    KvRange.Prefix("layout/", 1),
+                    KeyArea.System,
+                    _store.Token
+                );
+            }
+        }
+    }
+}

@@ -1,0 +1,126 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Exports;
+using Waverless.Flow;
+using Waverless.Kv.Transfer;
+using Waverless.Nodes;
+using Waverless.Tenancy;
+
+namespace Waverless.Hosting.Exports;
+
+/// <inheritdoc/>
+internal sealed class HostTenants(Node node, IServiceProvider services) : ITenants
+{
+    public Task<IReadOnlyList<string>> ListAsync(CancellationToken ct = default) =>
+        node.Tenants.ListAsync(ct);
+
+    public Task<IReadOnlyList<TenantStorageUsage>> GetUsageAsync(
+        string tenant,
+        CancellationToken ct = default
+    ) => node.Tenants.GetUsageAsync(tenant, ct);
+
+    public async Task<DataProgress> ExportAsync(
+        string tenant,
+        Stream destination,
+        IProgress<DataProgress>? progress = null,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        return await Exporter.RunAsync(
+            new(services, Select(tenant, isRead: true), progress, ct),
+            destination
+        );
+    }
+
+    public async Task<DataProgress> ImportAsync(
+        string tenant,
+        Stream source,
+        ImportOptions? options = null,
+        IProgress<DataProgress>? progress = null,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        return await Importer.RunAsync(
+            new(services, Select(tenant, isRead: false), progress, ct),
+            source,
+            options ?? new()
+        );
+    }
+
+    public async Task<DataProgress> EraseAsync(
+        string tenant,
+        IProgress<DataProgress>? progress = null,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        var retention = services
+            .GetRequiredService<IOptions<WaverlessOptions>>()
+            .Value.HistoryRetention;
+        return await ScopeEraser.EraseTenantAsync(
+            new(services, Select(tenant, isRead: false), progress, ct),
+            retention
+        );
+    }
+
+    private DataScope Select(string tenant, bool isRead)
+    {
+        var key = node.Tenants.Respell(TenantIds.Encode(tenant));
+        if (!isRead || node.Tenants.Respell(AmbientTenant.Current.Key) != key)
+        {
+            NodeTenants.RequireAcross(
+                $"The {(isRead ? "export" : "import or erasure")} of the tenant '{tenant}'"
+            );
+        }
+
+        return new(null, key);
+    }
+}
+
+/// <inheritdoc/>
+internal sealed class AppExports(IServiceProvider services) : IAppExports
+{
+    public async Task<DataProgress> ExportAsync(
+        string app,
+        Stream destination,
+        IProgress<DataProgress>? progress = null,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        return await Exporter.RunAsync(new(services, Select(app), progress, ct), destination);
+    }
+
+    public async Task<DataProgress> ImportAsync(
+        string app,
+        Stream source,
+        ImportOptions? options = null,
+        IProgress<DataProgress>? progress = null,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        return await Importer.RunAsync(
+            new(services, Select(app), progress, ct),
+            source,
+            options ?? new()
+        );
+    }
+
+    private DataScope Select(string app)
+    {
+        ArgumentNullException.ThrowIfNull(app);
+        if (services.GetService<TenantSettings>() is not null)
+        {
+            NodeTenants.RequireAcross($"The export or import of the app '{app}'");
+        }
+
+        return NameRules.RefuseApp(app) is { } error
+            ? throw new ArgumentException(error, nameof(app))
+            : new(app, null);
+    }
+}

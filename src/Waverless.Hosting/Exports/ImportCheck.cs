@@ -1,0 +1,388 @@
+using System.Text;
+using Waverless.Apps;
+using Waverless.Entities.Maintenance;
+using Waverless.Entities.Storing;
+using Waverless.Events;
+using Waverless.Exports;
+using Waverless.Invocations.Idempotency;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Transfer;
+using Waverless.Repartitioning;
+using Waverless.Timers;
+
+namespace Waverless.Hosting.Exports;
+
+/// <summary>Checks all lines of an import, and decides their places, before any data changes.</summary>
+internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptions options)
+{
+    private const string UseDataOnly =
+        "Import only the keys and blobs, with DataOnly or --data-only.";
+
+    private readonly Dictionary<
+        (PartitionId Partition, string Tenant),
+        (long Keys, long Bytes)
+    > _usage = [];
+    private readonly Dictionary<PartitionId, List<IndexArea>> _unknownIndexes = [];
+
+    // The records that decide the owner of others. The line that needs one, or 0 if the file has it.
+    private readonly Dictionary<(PartitionId, KvKey), long> _deciders = [];
+    private string? _source;
+    private bool _isGenerated;
+
+    /// <summary>Reads the header, which can narrow the import of a tenant to one app.</summary>
+    public void ReadHeader()
+    {
+        var (header, scope) = (file.TryRead(), store.Scope);
+        if (header is not { Type: "waverless" })
+        {
+            throw ImportLine.Error(
+                header?.Number ?? 1,
+                """The header is missing; expected {"type":"waverless","version":1}."""
+            );
+        }
+
+        var source = new DataScope(
+            header.Text("app"),
+            header.Text("tenant") is { Length: > 0 } id ? PartitionKeyText.Encode(id) : null
+        );
+        if (source != default && source.Closed != scope.Closed && !options.DataOnly)
+        {
+            throw header.Error(
+                $"The file is an export of the {source}, not of the {scope}. {UseDataOnly}"
+            );
+        }
+
+        (_source, _isGenerated) = (source.App ?? scope.App, header.Text("created") is not null);
+        store.Scope = scope with { App = scope.App ?? source.App };
+    }
+
+    public async Task RunAsync()
+    {
+        ReadHeader();
+        while (file.Read() is { Type: not "end" } line)
+        {
+            store.Token.ThrowIfCancellationRequested();
+            await (
+                line.Type switch
+                {
+                    "key" or "blob" => CheckKeyAsync(line),
+                    "index" => CheckIndexAsync(line),
+                    "work" => options.DataOnly ? default : CheckWorkAsync(line),
+                    _ => throw line.Error(
+                        "The line is out of place. A file has one header, and chunks follow their blob."
+                    ),
+                }
+            );
+        }
+
+        if (file.TryRead() is { } extra)
+        {
+            throw extra.Error("The line follows the end. Import each export separately.");
+        }
+
+        if (file.FindDuplicate(store.Token) is var (first, second))
+        {
+            throw ImportLine.Error(
+                second,
+                $"Line {first} has the same key, or the same value in a unique index. Change one line."
+            );
+        }
+
+        if (_deciders.Values.FirstOrDefault(number => number > 0) is > 0 and var orphan)
+        {
+            throw Foreign(orphan);
+        }
+    }
+
+    public async ValueTask<StoredApp> AppOfAsync(ImportLine line)
+    {
+        var named =
+            line.Text("app")
+            ?? _source
+            ?? throw line.Error("'app' is missing. Name the app in each line.");
+        var (name, node) = (store.Scope.App ?? named, store.Node);
+        if (named != (_source ?? named))
+        {
+            throw line.Error($"'app' is '{named}'; expected '{_source}'.");
+        }
+
+        // Host code can have keys under a name without functions, which only an export can vouch for.
+        var isKnown =
+            node.Catalog.Current.Apps.ContainsKey(name)
+            || (
+                NameRules.RefuseApp(name) is null
+                && !node.Commits.IsRemoved(name)
+                && ((_isGenerated && name == named) || node.Parts.Entities.Find(name) is not null)
+            );
+        return isKnown
+            ? await store.FindAppAsync(name)
+            : throw line.Error($"App '{name}' is not deployed. Deploy the app first.");
+    }
+
+    /// <summary>Returns the work of a line with its partition in the target.</summary>
+    public async ValueTask<WorkItem> PlaceAsync(ImportLine line)
+    {
+        var app = await AppOfAsync(line);
+        var item = WorkItem.Decode(app.Name, line.Value);
+        var (layout, number) = (line.Text("layout") ?? "", item.Target.Partition.Number);
+        if (layout != app.Signature)
+        {
+            number =
+                (layout.EndsWith('t') && app.Rules is not null ? Relocate(app, item) : null)
+                ?? throw line.Error(
+                    $"This work cannot move to the other partitions of app '{app.Name}'. {UseDataOnly}"
+                );
+        }
+
+        // Dead letters and ended jobs stay in the partitions that an app has lost.
+        return item with
+        {
+            Target = item.Target with { Partition = app.IdOf(number % app.Layout.Count) },
+        };
+    }
+
+    /// <summary>Returns the partition of a tenant's work in another layout. Null if unknown.</summary>
+    private int? Relocate(StoredApp app, WorkItem item)
+    {
+        if (store.Scope.Tenant is not { } tenant)
+        {
+            return null;
+        }
+
+        var owner = new RecordOwner(tenant, app.Rules);
+        var isAtHome = item.Event is { } record
+            ? record.PartitionKey == tenant
+                || (WorkflowInput.Of(record) is not null && owner.TenantsIn(record).Any())
+            // Without its value, a record is owned only if its key names the tenant. Reads search for jobs.
+            : item.Kind == "job"
+                || (
+                    item.Kind != "tenant"
+                    && owner.Of(item.Records[0] with { Value = default }).IsOwned
+                );
+        return isAtHome ? app.Layout.IdOfValue(tenant).Number : null;
+    }
+
+    private InvalidDataException Foreign(long line) =>
+        ImportLine.Error(
+            line,
+            $"The work does not belong to the {store.Scope}, or other work has its id. {UseDataOnly}"
+        );
+
+    private static InvalidDataException UnknownType(ImportLine line, string app, string entities) =>
+        line.Error(
+            $"The entities '{entities}' have indexes, but this node has no type or several types for them. "
+                + $"Register the type with BuildIndexes<T>(\"{app}\"), or remove the line."
+        );
+
+    private async ValueTask CheckIndexAsync(ImportLine line)
+    {
+        var (app, entities) = ((await AppOfAsync(line)).Name, line.Text("entities") ?? "");
+        _ =
+            store.Node.Parts.Entities.Find(app)?.Find($"{IndexKeys.Prefix}{entities}/")
+            ?? throw UnknownType(line, app, entities);
+    }
+
+    private async ValueTask CheckKeyAsync(ImportLine line)
+    {
+        var app = await AppOfAsync(line);
+        var key = ImportedKey.Of(store, app, line);
+        var bytes = line.Type == "blob" ? CheckBlob(line) : 0;
+        file.AddName(line, app.Name, key.Entry.Key.Span);
+        foreach (var values in key.Kind?.UniqueValuesIn(key.Indexes) ?? [])
+        {
+            var within = key.Kind!.Rule is null ? default : app.Layout.ValueIn(key.Entry.Key.Span);
+            file.AddName(
+                line,
+                $"{app.Name}/{Encoding.UTF8.GetString(within)}",
+                key.Prefixed(values).Span
+            );
+        }
+
+        if (
+            store.Scope.Tenant is not null
+            && key is { Kind: null, Prefix.Utf8.IsEmpty: true }
+            && (await FindUnknownIndexesAsync(app, key.Partition)).Find(one =>
+                one.Pattern.Matches(key.Entry.Key.Span)
+            )
+                is { } area
+        )
+        {
+            throw UnknownType(line, app.Name, area.Pattern.Text);
+        }
+
+        var (catalog, quiet) = (store.Node.Catalog.Current, store.Node.Commits.Quiet);
+        var tenant = app.Rules is null
+            ? ""
+            : Encoding.UTF8.GetString(app.Rules.ValueIn(key.Entry.Key.Span));
+        if (
+            (
+                app.Rules is not null && catalog.Apps.TryGetValue(app.Name, out var deployed)
+                    ? quiet.Tenants!.Of(deployed, tenant)
+                    : quiet.QuotaOf(catalog, app.Name)
+            ) is
+            { } quota
+        )
+        {
+            var used = _usage.GetValueOrDefault((key.Partition, tenant));
+            _usage[(key.Partition, tenant)] = used = (
+                used.Keys + 1 + key.Indexes.Length,
+                used.Bytes
+                    + bytes
+                    + key.Entries.Sum(one => (long)one.Key.Span.Length + one.Value.Length)
+            );
+            if (used.Keys > quota.Keys || used.Bytes > quota.Bytes)
+            {
+                throw line.Error(
+                    $"{used.Keys} keys with {used.Bytes} bytes exceed the quota in app '{app.Name}'. "
+                        + "Raise the quota."
+                );
+            }
+        }
+    }
+
+    /// <summary>Returns the indexes that tenants share in a partition, and whose type is missing.</summary>
+    private async ValueTask<List<IndexArea>> FindUnknownIndexesAsync(
+        StoredApp app,
+        PartitionId partition
+    )
+    {
+        if (!_unknownIndexes.TryGetValue(partition, out var areas))
+        {
+            var entities = new HostEntityStore(store.Node.StoredKeys(app.Name), store.Token).Open(
+                app.Layout,
+                partition.Number
+            );
+            areas = _unknownIndexes[partition] = await IndexArea.FindAsync(
+                entities,
+                KvRange.Prefix(IndexKeys.Prefix)
+            );
+            areas.RemoveAll(area =>
+                store.Node.Parts.Entities.Find(app.Name)?.Find(area.Prefix) is not null
+            );
+        }
+
+        return areas;
+    }
+
+    private long CheckBlob(ImportLine line)
+    {
+        var (length, max) = (
+            file.ReadChunks().Sum(chunk => (long)chunk.Length),
+            store.Node.Commits.Limits.BlobBytesMax
+        );
+        try
+        {
+            Array.ForEach(
+                ["contentType", "fileName"],
+                name => BlobHeaders.Check(line.Text(name), name)
+            );
+        }
+        catch (ArgumentException invalid)
+        {
+            throw line.Error(invalid.Message);
+        }
+
+        return length > max
+                ? throw line.Error(KvRejection.ValueLength(line.Key.Span, length, max).Reason!)
+            : (line.Integer("length") ?? length) != length
+                ? throw line.Error(
+                    $"The chunks have {length} bytes; expected {line.Integer("length")}."
+                )
+            : length;
+    }
+
+    private async ValueTask CheckWorkAsync(ImportLine line)
+    {
+        try
+        {
+            var item = await PlaceAsync(line);
+            if (!await IsOwnedAsync(line, item))
+            {
+                throw Foreign(line.Number);
+            }
+
+            file.AddName(
+                line,
+                $"{item.Target.Partition}",
+                item.Event is null ? item.Records[0].Key.Span
+                    : item.Order.Revision == ulong.MaxValue ? BitConverter.GetBytes(line.Number)
+                    : line.Value
+            );
+        }
+        catch (Exception invalid)
+            when (invalid
+                    is FormatException
+                        or EndOfStreamException
+                        or ArgumentException
+                        or IndexOutOfRangeException
+            )
+        {
+            throw line.Error($"The work is damaged, or needs a later release. {UseDataOnly}");
+        }
+    }
+
+    private async ValueTask<bool> IsOwnedAsync(ImportLine line, WorkItem item)
+    {
+        var (partition, tenant) = (item.Target.Partition, store.Scope.Tenant);
+        var owner = await store.OwnerInAsync(partition.App);
+        if (item.Event is { } record)
+        {
+            return item.Target.State
+                    is EventState.Ready
+                        or EventState.Due
+                        or EventState.Delayed
+                        or EventState.Dead
+                && (item.Target.Once is not { } once || IdempotencyScope.IsRecordKey(once.Key.Span))
+                && (tenant is null || owner.TenantsIn(record).All(named => named == tenant))
+                && Accepts(owner.Of(item.Target.Function, record))
+                && (
+                    JobTag.Of(record) is not { Caller: null } job
+                    || await IsFreeAsync(JobRecords.StoreKeyOf(job.Key))
+                );
+        }
+
+        var entry = item.Records[0];
+        var (claim, byName) = (owner.Of(entry), owner.Of(entry with { Value = default }));
+        if (
+            tenant is not null
+            && claim.IsOwned
+            && (byName.DecidedBy is not null || item.Kind == "tenant")
+        )
+        {
+            _deciders[(partition, entry.Key)] = 0;
+        }
+
+        if (
+            item.Kind == "timer"
+            && (TimerRecord.Decode(entry.Value.Span) ?? throw new FormatException()).PartitionKey
+                is { } key
+            && TimerKeys.ScopeOf(entry.Key.Span) is { } scope
+            && key != scope
+        )
+        {
+            return false;
+        }
+
+        return WorkItem.IsExported(entry.Key)
+            && Accepts(claim)
+            && (byName.IsOwned || !claim.IsOwned || await IsFreeAsync(entry.Key.Utf8));
+
+        bool Accepts(RecordClaim one)
+        {
+            _ =
+                one.DecidedBy is { } other
+                && _deciders.TryAdd((partition, new(other)), line.Number);
+            return one.IsOwned || one.DecidedBy is not null;
+        }
+
+        async ValueTask<bool> IsFreeAsync(ReadOnlyMemory<byte> name) =>
+            tenant is null
+            || await new RecordReader(store.Node.Engine, partition).ReadEntryAsync(
+                name,
+                store.Token
+            )
+                is not { } stored
+            || owner.Of(stored).IsOwned;
+    }
+}

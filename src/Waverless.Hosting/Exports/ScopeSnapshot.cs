@@ -1,0 +1,179 @@
+using System.Buffers;
+using Waverless.Events;
+using Waverless.Invocations.Idempotency;
+using Waverless.Kv;
+using Waverless.Repartitioning;
+using Waverless.Storage.Engine;
+using Waverless.Tenancy;
+
+namespace Waverless.Hosting.Exports;
+
+/// <summary>A stored event, and the place in which it runs. These differ for an event in an outbox.</summary>
+internal sealed record ScopeEvent(PendingEvent Stored, OutboxTarget Target)
+{
+    /// <summary>Returns the prefix of the calls that the runs of an event have recorded.</summary>
+    public static string CallsOf(string function, EventId id) => $"call/{function}/{id}/";
+
+    public string Calls => CallsOf(Target.Function, Stored.Id);
+}
+
+/// <summary>Enumerates everything that a scope has in one snapshot of a partition.</summary>
+internal sealed class ScopeSnapshot(ScopeStore store, PartitionId id, IReadSnapshot snapshot)
+    : IDisposable
+{
+    private (KvKey Key, bool IsOwned) _decided;
+    private bool? _hasMarks;
+
+    public PartitionId Id => id;
+
+    public IReadSnapshot Reader => snapshot;
+
+    public static async Task<ScopeSnapshot> OpenAsync(ScopeStore store, PartitionId id) =>
+        new(store, id, await store.Node.Engine.SnapshotAsync(id, default, store.Token));
+
+    public void Dispose() => snapshot.Dispose();
+
+    /// <summary>Returns the stored keys, including those of indexes.</summary>
+    public async IAsyncEnumerable<KvEntry> KeysAsync()
+    {
+        var entries =
+            store.Scope.Tenant is not { } tenant ? ScanAsync(KvRange.Prefix(default), KeyArea.Data)
+            : (await store.FindAppAsync(id.App)).Rules is { } rules
+                ? TenantDirectory.ReadAsync(
+                    rules,
+                    tenant,
+                    range => snapshot.ScanAsync(range, KeyArea.Data, store.Token)
+                )
+            : AsyncEnumerable.Empty<KvEntry>();
+        await foreach (var entry in entries)
+        {
+            yield return entry;
+        }
+    }
+
+    /// <summary>Returns the system records in the order of their keys.</summary>
+    public async IAsyncEnumerable<KvEntry> RecordsAsync()
+    {
+        var (owner, chunks) = (
+            await store.OwnerInAsync(id.App),
+            KvRange.Prefix(new(BlobKeys.ChunkPrefix.ToArray()))
+        );
+        await foreach (
+            var entry in ScanAsync(new(default, chunks.From, int.MaxValue))
+                .Concat(ScanAsync(new(chunks.To, default, int.MaxValue)))
+        )
+        {
+            if (await IsOwnedAsync(owner, owner.Of(entry)))
+            {
+                yield return entry;
+            }
+        }
+    }
+
+    /// <summary>Returns the events in all states.</summary>
+    /// <param name="skipped">Receives the events of other scopes.</param>
+    /// <param name="state">The only state to read. Null for all.</param>
+    public async IAsyncEnumerable<ScopeEvent> EventsAsync(
+        Action<ScopeEvent>? skipped = null,
+        EventState? state = null
+    )
+    {
+        var all = KvRange.Prefix(new(SnapshotEvents.Prefix.ToArray()));
+        await foreach (
+            var entry in ScanAsync(
+                all.ContinueAt(new((byte[])[.. all.From.Span, (byte)(state ?? 0)]))
+            )
+        )
+        {
+            var (lane, stored) = SnapshotEvents.Read(entry);
+            if (lane.State > state)
+            {
+                yield break;
+            }
+
+            var record =
+                EventRecord.Decode(stored.Record.Span)
+                ?? throw new StorageException(
+                    StorageError.NewerFormat,
+                    $"An event of '{lane.Function}' in {id} is damaged, or needs a later release."
+                );
+            var target =
+                stored.Target
+                ?? new(
+                    id,
+                    lane.Function,
+                    lane.State,
+                    stored.Position.DueMs,
+                    stored.Position.Priority
+                );
+            var (found, app) = (
+                new ScopeEvent(new(id, stored.Position, lane.State, record), target),
+                target.Partition.App
+            );
+            if (
+                app == (store.Scope.App ?? app)
+                && await store.OwnerInAsync(app) is var owner
+                && owner.Of(target.Function, record) is var claim
+                && (app == id.App ? await IsOwnedAsync(owner, claim) : claim.IsOwned)
+            )
+            {
+                yield return found;
+            }
+            else
+            {
+                skipped?.Invoke(found);
+            }
+        }
+    }
+
+    /// <summary>Returns the keys of all recorded calls by their <see cref="ScopeEvent.Calls"/>.</summary>
+    public async Task<Dictionary<string, List<KvKey>>> ReadCallsAsync() =>
+        await ScanAsync(KvRange.Prefix("call/"))
+            .Select(entry => entry.Key.ToString())
+            .GroupBy(key => key[..(key.LastIndexOf('/') + 1)], key => (KvKey)key)
+            .ToDictionaryAsync(calls => calls.Key, calls => calls.ToList());
+
+    public async IAsyncEnumerable<KvEntry> ScanAsync(KvRange range, KeyArea area = KeyArea.System)
+    {
+        for (KvKey? next = range.From; next is { } from; )
+        {
+            store.Token.ThrowIfCancellationRequested();
+            var page = await snapshot.ScanAsync(range.ContinueAt(from), area, store.Token);
+            foreach (var entry in page.Entries)
+            {
+                yield return entry;
+            }
+
+            next = page.Next;
+        }
+    }
+
+    private async ValueTask<bool> IsOwnedAsync(RecordOwner owner, RecordClaim claim)
+    {
+        if (claim.DecidedBy is not { } key)
+        {
+            return claim.IsOwned;
+        }
+
+        var marks = IdempotencyScope.MarkOf(store.Scope.Tenant!, []);
+        if (
+            key.StartsWith(marks)
+            && !(_hasMarks ??= await ScanAsync(KvRange.Prefix(new(marks), 1)).AnyAsync())
+        )
+        {
+            return false;
+        }
+
+        if (_decided.Key != new KvKey(key))
+        {
+            var value = new ArrayBufferWriter<byte>();
+            var read = await snapshot.GetAsync(new(key), KeyArea.System, value, store.Token);
+            _decided = (
+                new(key),
+                read.Found && owner.Of(new(new(key), value.WrittenMemory, 0)).IsOwned
+            );
+        }
+
+        return _decided.IsOwned;
+    }
+}

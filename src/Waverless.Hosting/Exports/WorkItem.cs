@@ -1,0 +1,124 @@
+using System.Security.Cryptography;
+using Waverless.Binary;
+using Waverless.Events;
+using Waverless.Kv;
+using Waverless.Repartitioning;
+
+namespace Waverless.Hosting.Exports;
+
+/// <summary>A system record or an event in an export. The encoding is part of the export format.</summary>
+/// <param name="Target">The partition. For an event, also its function, state and due time.</param>
+/// <param name="Order">Place of the item among the commits of its partition.</param>
+/// <param name="Event">The event. Null for a record.</param>
+/// <param name="Records">The record, or the calls of the event without their prefix.</param>
+internal sealed record WorkItem(
+    OutboxTarget Target,
+    (ulong Revision, int Ordinal) Order,
+    EventRecord? Event,
+    IReadOnlyList<KvEntry> Records
+)
+{
+    private const byte Version = 1;
+
+    /// <summary>The kinds of records that are exported. Others concern only the source's runs.</summary>
+    private static readonly string[] Kinds =
+    [
+        "attempt",
+        "ended",
+        "idempotency",
+        "job",
+        "job-of",
+        "json",
+        "tenant",
+        "timer",
+        "workflow",
+        "workflow-history",
+        "workflow-pointer",
+        "workflow-set",
+        "workflow-start",
+        "workflow-started",
+    ];
+
+    public string Kind => Event is null ? RecordOwner.KindOf(Records[0].Key.Span) : "event";
+
+    /// <summary>Whether runs compare the item's revision with those of other items.</summary>
+    public bool IsOrdered => Kind is "event" or "workflow" or "workflow-start" or "ended";
+
+    public static bool IsExported(KvKey record) => Kinds.Contains(RecordOwner.KindOf(record.Span));
+
+    /// <exception cref="FormatException">The bytes are damaged, or have a later version.</exception>
+    public static WorkItem Decode(string app, byte[] bytes) =>
+        bytes is [Version, .., _, _, _, _] && bytes.EndsWith(ChecksumOf(bytes.AsSpan(..^4)))
+            ? BinaryFields.Read(
+                bytes.AsMemory(1),
+                reader => new WorkItem(
+                    new(
+                        new(app, reader.ReadByte()),
+                        reader.ReadString(),
+                        (EventState)reader.ReadByte(),
+                        reader.ReadInt64(),
+                        reader.ReadByte()
+                    )
+                    {
+                        Once = reader.ReadBoolean()
+                            ? new EventOnce(Read(reader), reader.ReadInt64(), Read(reader))
+                            : null,
+                    },
+                    (reader.ReadUInt64(), reader.ReadInt32()),
+                    Read(reader) is [_, ..] record
+                        ? EventRecord.Decode(record) ?? throw new FormatException()
+                        : null,
+                    reader.ReadList(() =>
+                        new KvEntry(new(Read(reader)), Read(reader), 0, reader.ReadInt64())
+                    )
+                )
+            )
+            : throw new FormatException();
+
+    public byte[] Encode()
+    {
+        var bytes = BinaryFields.Write(writer =>
+        {
+            writer.Write(Version);
+            writer.Write((byte)Target.Partition.Number);
+            writer.Write(Target.Function);
+            writer.Write((byte)Target.State);
+            writer.Write(Target.DueMs);
+            writer.Write(Target.Priority);
+            writer.Write(Target.Once is not null);
+            if (Target.Once is var (key, lifetimeMs, fingerprint))
+            {
+                Write(writer, key.Span);
+                writer.Write(lifetimeMs);
+                Write(writer, fingerprint.Span);
+            }
+
+            writer.Write(Order.Revision);
+            writer.Write(Order.Ordinal);
+            Write(writer, Event?.ToBytes());
+            writer.WriteList(
+                Records,
+                entry =>
+                {
+                    Write(writer, entry.Key.Span);
+                    Write(writer, entry.Value.Span);
+                    writer.Write(entry.DeadlineMs);
+                }
+            );
+        });
+        return [.. bytes, .. ChecksumOf(bytes)];
+    }
+
+    private static byte[] ChecksumOf(ReadOnlySpan<byte> bytes) => SHA256.HashData(bytes)[..4];
+
+    private static byte[] Read(BinaryReader reader) =>
+        reader.Read7BitEncodedInt() is var length && length <= reader.BaseStream.Length
+            ? reader.ReadBytes(length)
+            : throw new FormatException();
+
+    private static void Write(BinaryWriter writer, ReadOnlySpan<byte> bytes)
+    {
+        writer.Write7BitEncodedInt(bytes.Length);
+        writer.Write(bytes);
+    }
+}
