@@ -4,6 +4,7 @@ using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
 using Waverless.Entities.Maintenance;
+using Waverless.Entities.Storing;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Hosting;
@@ -58,8 +59,7 @@ internal sealed class NodeAccess(IServiceProvider services)
 
     /// <summary>Returns whether the tenant of the calling code may see a job.</summary>
     public bool IsVisible(Job job) =>
-        services.GetService<TenantSettings>() is not { } tenants
-        || job.IsVisibleTo(AmbientTenant.As(tenants.IdType), Catalog);
+        Tenants is not { } tenants || job.IsVisibleTo(AmbientTenant.As(tenants.IdType), Catalog);
 
     /// <summary>The jobs of all nodes, for the management API.</summary>
     public JobResponses JobResponses => services.GetRequiredService<JobResponses>();
@@ -102,6 +102,13 @@ internal sealed class NodeAccess(IServiceProvider services)
 
     /// <summary>Returns the key-value store of an app.</summary>
     public IKvStore Store(string app) => TenantStore.Over(StoredKeys(app), TenantStore.Across);
+
+    /// <summary>Returns the keys of an app as the tenant of the request sees them.</summary>
+    public IIndexingStore VisibleStore(string app) =>
+        TenantStore.Over(StoredKeys(app), AmbientTenant.Current);
+
+    /// <summary>Null if the host has no tenants.</summary>
+    public TenantSettings? Tenants => services.GetService<TenantSettings>();
 
     public long NowMs => services.GetRequiredService<Node>().Commits.Jobs.NowMs;
 

@@ -6,6 +6,7 @@ using Waverless.Apps.Reading;
 using Waverless.Cluster.Views;
 using Waverless.Flow;
 using Waverless.Hosting.Api;
+using Waverless.Hosting.Views;
 
 namespace Waverless.AspNetCore.Management;
 
@@ -63,7 +64,10 @@ internal sealed class FlowRoutes(NodeAccess node)
             // Without this check, a misspelled or empty 'key' would pause a whole app.
             foreach (var (name, values) in context.Request.Query)
             {
-                if (!names.Contains(name) || values is not [{ Length: > 0 }])
+                if (
+                    !(names.Contains(name) || TenantParameter.IsApplied(name))
+                    || values is not [{ Length: > 0 }]
+                )
                 {
                     throw new ArgumentException(
                         names.Contains(name)
@@ -93,7 +97,15 @@ internal sealed class FlowRoutes(NodeAccess node)
             (app, function) = (first, second);
         }
 
-        return new FlowTarget(app, function, query["timer"], query["key"]) switch
+        var key = TenantRows.IdOf(TenantRows.Selected) ?? query["key"];
+        if ((query["key"] ?? key) != key)
+        {
+            throw new ArgumentException(
+                $"The tenant '{key}' is also the fairness key. Omit 'key'."
+            );
+        }
+
+        return new FlowTarget(app, function, query["timer"], key) switch
         {
             { Function: not null, Timer: not null } => throw new ArgumentException(
                 "Name a function or a timer, but not both."

@@ -30,7 +30,7 @@ internal static class ManagementRoutes
         var guard = new ManagementGuard(options, logger, time)
         {
             Audit = new AuditRecorder(() => node.Audit),
-            HasTenants = routes.ServiceProvider.GetService<TenantSettings>() is not null,
+            Tenants = node.Tenants,
             SignIn = SignIn.ForManagement(routes.ServiceProvider, options),
         };
         // Not disposed: the endpoint lives as long as the routes, which live as long as the host.
@@ -83,6 +83,7 @@ internal static class ManagementRoutes
         past.Map(routes, guard);
         new KeyRoutes(node, past).Map(routes, guard);
         new KeyListRoute(node).Map(routes, guard);
+        new EntityRoutes(node).Map(routes, guard);
         new KeyWatchRoute(node, streams).Map(routes, guard);
     }
 

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Routing;
 using Waverless.Apps;
 using Waverless.AspNetCore.Management.Keys;
 using Waverless.Cluster.Views;
+using Waverless.Hosting.Views;
 
 namespace Waverless.AspNetCore.Management;
 
@@ -42,8 +43,11 @@ internal sealed class TimerRoutes(NodeAccess node)
                 ? CommitResponse.WriteAsync(context, result)
                 : RejectAsync(
                     ViewResponse.NotFound,
-                    name is null
-                        ? $"'{app}/{function}' declares no timer. For a timer that code has set, add 'name'."
+                    TenantRows.Selected is { } tenant
+                            ? $"The tenant has no such timer of '{app}/{function}'; expected '{tenant}/NAME'."
+                        : name is null
+                            ? $"'{app}/{function}' declares no timer. For a timer that "
+                                + "code has set, add 'name'."
                         : $"'{app}/{function}' has no timer '{name}' in partition {partition}."
                 )
         );

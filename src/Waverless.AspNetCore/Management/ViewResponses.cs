@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
 using Waverless.Cluster.Views;
+using Waverless.Hosting.Views;
 
 namespace Waverless.AspNetCore.Management;
 
@@ -14,14 +15,19 @@ internal static class ViewResponses
     /// Returns the query of a request. Values of a repeated parameter are joined.
     /// </summary>
     public static ViewQuery QueryOf(HttpContext context) =>
-        new(context.Request.Query.Select(item => KeyValuePair.Create(item.Key, $"{item.Value}")));
+        new(
+            context
+                .Request.Query.Where(item => !TenantParameter.IsApplied(item.Key))
+                .Select(item => KeyValuePair.Create(item.Key, $"{item.Value}"))
+        );
 
     /// <summary>
     /// Returns whether the query has at least one filter with a value. A script with an empty
     /// variable sends <c>app=</c>, which must not select everything.
     /// </summary>
     public static bool HasFilter(ViewQuery query) =>
-        query.Arguments.Any(item =>
+        TenantRows.Selected is not null
+        || query.Arguments.Any(item =>
             item.Value.Length > 0 && item.Key is not ("limit" or "after" or NodeViews.NodeArgument)
         );
 

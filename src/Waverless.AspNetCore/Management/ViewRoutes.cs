@@ -15,6 +15,10 @@ internal sealed class ViewRoutes(NodeAccess node)
     private const string Detail = "/detail";
     private static readonly string[] Get = [HttpMethods.Get];
 
+    /// <summary>Returns the path below the API. Null if the request has its own route.</summary>
+    public static string? PathOf(HttpContext context) =>
+        context.Request.RouteValues[View] as string;
+
     public void Map(IEndpointRouteBuilder routes, ManagementGuard guard)
     {
         const string all = $"{ApiPath.Root}{{**{View}}}";
@@ -48,7 +52,7 @@ internal sealed class ViewRoutes(NodeAccess node)
     /// </summary>
     private (string? Name, string? Id) Find(HttpContext context)
     {
-        var path = context.Request.RouteValues[View] as string ?? "";
+        var path = PathOf(context) ?? "";
         if (node.Views.Has(path))
         {
             return (path, null);

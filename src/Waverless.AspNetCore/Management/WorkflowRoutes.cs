@@ -66,7 +66,7 @@ internal sealed class WorkflowRoutes(NodeAccess node)
         );
     }
 
-    private static async Task WriteAsync(
+    private async Task WriteAsync(
         HttpContext context,
         Func<HttpContext, CancellationToken, ValueTask<ViewResponse>> response
     )
@@ -81,6 +81,13 @@ internal sealed class WorkflowRoutes(NodeAccess node)
         catch (KvWriteException rejected)
         {
             await CommitResponse.WriteAsync(context, rejected.Result);
+        }
+        catch (InvalidOperationException refused)
+            when (node.Tenants is not null && refused.GetType() == typeof(InvalidOperationException)
+            )
+        {
+            var hint = TenantRows.Selected is null ? TenantParameter.Hint : "";
+            await ProblemWriter.WriteAsync(context, StatusTable.BadRequest, refused.Message + hint);
         }
         catch (ArgumentException invalid)
         {

@@ -28,7 +28,8 @@ internal sealed class CommandRun : IDisposable
     /// request is sent.
     /// </summary>
     /// <exception cref="ToolException">The address is invalid.</exception>
-    public NodeClient Node => _node ??= new NodeClient(Url, Key);
+    public NodeClient Node =>
+        _node ??= new NodeClient(Url, Key) { Tenant = Get(ScopeOptions.Tenant) };
 
     /// <summary>Address of the node.</summary>
     public Uri Url =>

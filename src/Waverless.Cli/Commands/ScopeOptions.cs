@@ -11,6 +11,10 @@ internal static class ScopeOptions
     public static Option<string?> Function { get; } =
         new("--function") { Description = "Only this function of the app", HelpName = "NAME" };
 
+    /// <summary>The node's client adds this option to every request.</summary>
+    public static Option<string?> Tenant { get; } =
+        new("--tenant") { Description = "Runs the command as this tenant", HelpName = "ID" };
+
     public static Option<string?> Text { get; } =
         new("--text") { Description = "Only items that contain this text", HelpName = "TEXT" };
 
@@ -20,4 +24,17 @@ internal static class ScopeOptions
             Description = "Only data from this node. Default: all nodes of the cluster",
             HelpName = "ID",
         };
+
+    /// <summary>Adds <see cref="Tenant"/> to a command, or else to its subcommands.</summary>
+    public static Command WithTenant(this Command command, params string[] except)
+    {
+        foreach (
+            var one in command.Subcommands.DefaultIfEmpty(command).ExceptBy(except, one => one.Name)
+        )
+        {
+            one.Add(Tenant);
+        }
+
+        return command;
+    }
 }

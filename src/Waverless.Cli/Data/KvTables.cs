@@ -33,7 +33,8 @@ internal static class KvTables
         };
         foreach (var entry in response.Entries)
         {
-            table.Add(
+            table.AddFor(
+                entry.Tenant,
                 new(KeyText.Of(entry.Key, entry.KeyBase64), Tone.Strong),
                 Units.Bytes(entry.Bytes),
                 $"{entry.Revision}",
@@ -55,7 +56,8 @@ internal static class KvTables
         };
         foreach (var change in response.Changes)
         {
-            table.Add(
+            table.AddFor(
+                change.Tenant,
                 $"{change.Revision}",
                 Units.Time(change.Time),
                 change.Op,

@@ -29,7 +29,8 @@ internal static class LocksCommand
         };
         foreach (var held in response.Locks)
         {
-            table.Add(
+            table.AddFor(
+                held.Tenant,
                 held.App,
                 new(KeyText.Of(held.Key, held.KeyBase64), Tone.Strong),
                 held.Mode,

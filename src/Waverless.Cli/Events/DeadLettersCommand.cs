@@ -139,7 +139,8 @@ internal static class DeadLettersCommand
         };
         foreach (var letter in response.DeadLetters)
         {
-            table.Add(
+            table.AddFor(
+                letter.Tenant,
                 letter.Id,
                 letter.Function,
                 KeyText.Of(letter.Key, letter.KeyBase64),
@@ -158,6 +159,7 @@ internal static class DeadLettersCommand
         output.Members(
             ("id", letter.Id),
             ("function", letter.Function),
+            ("tenant", letter.Tenant),
             ("event", letter.Event),
             ("kind", letter.Kind),
             ("key", letter.Key),

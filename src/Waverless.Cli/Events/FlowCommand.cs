@@ -278,7 +278,8 @@ internal static class FlowCommand
         {
             foreach (var one in queue.Keys.Where(key => key.Key is not null).Prepend(queue.Total))
             {
-                table.Add(
+                table.AddFor(
+                    one.Tenant,
                     new(queue.Function, one.Key is null ? Tone.Strong : Tone.Quiet),
                     one.Key ?? "(all)",
                     Units.Count(one.Waiting) + (queue.Complete ? "" : "+"),
@@ -302,7 +303,8 @@ internal static class FlowCommand
         };
         foreach (var one in list.Events)
         {
-            table.Add(
+            table.AddFor(
+                one.Tenant,
                 one.Job ?? one.Id,
                 one.Job is null ? one.Kind : "job",
                 one.Key,
@@ -324,7 +326,8 @@ internal static class FlowCommand
         };
         foreach (var rule in list.Rules)
         {
-            table.Add(
+            table.AddFor(
+                rule.Tenant,
                 rule.Target,
                 new(rule.Paused ? "paused" : "", Tone.Warning),
                 FormattableString.Invariant($"{rule.Weight}"),

@@ -63,6 +63,7 @@ internal static class JobsCommand
                 run.Output.Members(
                     ("id", job.Id),
                     ("function", job.Function),
+                    ("tenant", job.Tenant),
                     ("state", job.State),
                     ("waits for", job.WaitsFor?.Text),
                     ("cancelling", job.Cancelling),
@@ -132,7 +133,8 @@ internal static class JobsCommand
         foreach (var job in response.Jobs)
         {
             var state = job.State;
-            table.Add(
+            table.AddFor(
+                job.Tenant,
                 job.Id,
                 new(job.Function, Tone.Strong),
                 new(state, ToneOf(state)),

@@ -33,7 +33,8 @@ internal static class TimersCommand
         };
         foreach (var timer in response.Timers)
         {
-            table.Add(
+            table.AddFor(
+                timer.Tenant,
                 timer.Paused == true ? "paused" : Units.Time(timer.Next),
                 new(timer.Function, Tone.Strong),
                 timer.Kind,

@@ -54,6 +54,7 @@ internal static class HistoryCommand
         run.Output.Members(
             ("id", entry.Id),
             ("function", entry.Function),
+            ("tenant", entry.Tenant),
             ("version", entry.Version),
             ("node", entry.Node),
             ("trigger", entry.Trigger),
@@ -102,7 +103,8 @@ internal static class HistoryCommand
         };
         foreach (var entry in response.Invocations)
         {
-            table.Add(
+            table.AddFor(
+                entry.Tenant,
                 entry.Id,
                 Units.Time(entry.Started),
                 new(entry.Function, Tone.Strong),

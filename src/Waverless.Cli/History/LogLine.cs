@@ -21,7 +21,8 @@ internal static class LogLine
             output,
             line.Time,
             line.Level,
-            line.Function ?? line.App ?? line.Category,
+            (line.Function ?? line.App ?? line.Category)
+                + (line.Tenant is { } tenant ? $" [{tenant}]" : ""),
             line.Text,
             line.Exception
         );

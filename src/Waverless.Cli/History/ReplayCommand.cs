@@ -67,7 +67,7 @@ internal static class ReplayCommand
     private static async Task<ExitCode> ReplayAllAsync(CommandRun run, CancellationToken ct)
     {
         var filters = HistoryFilter.Read(run);
-        if (filters.ToString().Length == 0)
+        if (filters.ToString().Length == 0 && run.Get(ScopeOptions.Tenant) is null)
         {
             throw ToolException.Usage("No invocations are selected. Specify an id or a filter.");
         }

@@ -76,7 +76,8 @@ internal static class TraceCommand
         foreach (var span in spans)
         {
             var indent = new string(' ', 2 * DepthOf(span.ParentId, parents));
-            table.Add(
+            table.AddFor(
+                span.Tenant,
                 new(indent + span.Function, Tone.Strong),
                 span.Trigger,
                 Units.Duration(span.StartMs),

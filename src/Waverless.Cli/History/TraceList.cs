@@ -19,7 +19,8 @@ internal static class TraceList
         foreach (var trace in traces)
         {
             var first = trace.MinBy(entry => entry.Started.Time)!;
-            table.Add(
+            table.AddFor(
+                first.Tenant,
                 trace.Key,
                 Units.Time(first.Started),
                 new(first.Function, Tone.Strong),

@@ -27,7 +27,8 @@ internal static class AuditCommand
         };
         foreach (var entry in response.Entries)
         {
-            table.Add(
+            table.AddFor(
+                entry.Tenant,
                 Units.Time(entry.Time),
                 new(entry.Who, Tone.Strong),
                 entry.From,

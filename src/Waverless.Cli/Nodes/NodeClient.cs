@@ -1,5 +1,6 @@
 using System.Net.Http.Headers;
 using System.Text.Json;
+using Waverless.Hosting.Api;
 
 namespace Waverless.Cli.Nodes;
 
@@ -14,6 +15,7 @@ internal sealed class NodeClient : IDisposable
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
     private readonly HttpClient _http;
+    private bool _hasTenants;
 
     /// <summary>Creates a client without connecting to the node.</summary>
     /// <exception cref="ToolException">
@@ -54,6 +56,9 @@ internal sealed class NodeClient : IDisposable
     }
 
     public Uri Url { get; }
+
+    /// <summary>The tenant as which requests run. Null for all tenants.</summary>
+    public string? Tenant { get; init; }
 
     /// <summary>Reads a JSON object from the management API.</summary>
     /// <param name="path">Path relative to the API, such as <c>apps</c>.</param>
@@ -115,6 +120,18 @@ internal sealed class NodeClient : IDisposable
         CancellationToken ct
     )
     {
+        if (Tenant is not null && path != Api + "session")
+        {
+            // A host without tenants ignores the parameter in many routes, also in those that delete.
+            _hasTenants =
+                _hasTenants
+                || (await GetAsync<SessionInfo>("session", QueryText.None, ct)).Value.Tenancy
+                    is not null;
+            query = _hasTenants
+                ? query.With("tenant", Tenant)
+                : throw ToolException.Usage("The host has no tenants. Omit --tenant.");
+        }
+
         using var request = new HttpRequestMessage(method, path + query) { Content = body };
         HttpResponseMessage response;
         try

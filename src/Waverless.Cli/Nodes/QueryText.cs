@@ -38,6 +38,9 @@ internal sealed class QueryText
         return new QueryText(text.ToString());
     }
 
+    public QueryText With(string name, string value) =>
+        new($"{_text}{(_text.Length == 0 ? '?' : '&')}{name}={Uri.EscapeDataString(value)}");
+
     /// <summary>
     /// Returns the query string with its question mark. Empty if there are no parameters.
     /// </summary>

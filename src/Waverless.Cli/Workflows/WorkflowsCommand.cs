@@ -89,6 +89,7 @@ internal static class WorkflowsCommand
                 run.Output.Members(
                     ("id", workflow.Id),
                     ("function", workflow.Function),
+                    ("tenant", workflow.Tenant),
                     ("partition key", workflow.PartitionKey),
                     ("state", workflow.State),
                     ("waits for", workflow.WaitsFor),
@@ -295,7 +296,8 @@ internal static class WorkflowsCommand
         foreach (var workflow in response.Workflows)
         {
             var state = workflow.State;
-            table.Add(
+            table.AddFor(
+                workflow.Tenant,
                 new(workflow.Function, Tone.Strong),
                 workflow.Id,
                 new(state, ToneOf(state)),

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Waverless.Cluster.Membership;
 using Waverless.Cluster.Messages;
 using Waverless.Cluster.Messages.Wire;
+using Waverless.Flow;
 using Waverless.Kv;
 
 namespace Waverless.Cluster.Views;
@@ -118,6 +119,11 @@ internal sealed class NodeViews
         ViewResponse response;
         try
         {
+            if (request.Tenant != (AmbientTenant.Current.Key ?? ""))
+            {
+                AmbientContext.BeginUnchecked(new(request.Tenant is "" ? null : request.Tenant));
+            }
+
             response = await view.ReadAsync(new ViewQuery(request.Arguments), ct);
         }
         catch (StorageException failure) when (failure.Error == StorageError.Unavailable)
@@ -179,7 +185,11 @@ internal sealed class NodeViews
             return await view.ReadAsync(query, ct);
         }
 
-        var request = new ViewRequest { Name = view.Name };
+        var request = new ViewRequest
+        {
+            Name = view.Name,
+            Tenant = AmbientTenant.Current.Key ?? "",
+        };
         foreach (var (name, value) in query.Arguments)
         {
             request.Arguments.Add(name, value);

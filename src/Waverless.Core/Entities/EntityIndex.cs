@@ -51,6 +51,9 @@ public sealed class EntityIndex<T>
     /// <summary>Hash of the defaults, JSON names and formulas of the properties. Null for none.</summary>
     public string? Code { get; init; }
 
+    /// <summary>Types of the properties. Empty if an earlier generator has created the index.</summary>
+    internal IReadOnlyList<Type> Types => _types;
+
     internal int PrefixLength => PrefixBytes.Length;
 
     internal IndexEncoding Encoding => field ??= IndexEncoding.Of(Name, _types, Code);

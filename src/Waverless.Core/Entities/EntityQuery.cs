@@ -23,7 +23,7 @@ public sealed class EntityQuery<T>
     internal EntityQuery(IEntitySource source)
         : this(source, new([], [])) { }
 
-    private EntityQuery(IEntitySource source, QueryDefinition<T> query) =>
+    internal EntityQuery(IEntitySource source, QueryDefinition<T> query) =>
         (_source, _query) = (source, query);
 
     /// <summary>Selects the entities of all partition keys, merged in the order of the query.</summary>

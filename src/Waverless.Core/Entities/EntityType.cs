@@ -191,7 +191,9 @@ public sealed class EntityType<T>
     }
 
     /// <summary>Returns the JSON that this program would write for an entry, without the version.</summary>
-    internal byte[] ToCurrentJson(KvEntry entry) => Codec.Write(Decode(entry), LossPolicy.Ignore);
+    internal byte[] ToCurrentJson(KvEntry entry) => ToJson(Decode(entry));
+
+    internal byte[] ToJson(T entity) => Codec.Write(entity, LossPolicy.Ignore);
 
     /// <summary>Reads an entity, and converts it if an earlier version of the program wrote it.</summary>
     /// <exception cref="JsonException">

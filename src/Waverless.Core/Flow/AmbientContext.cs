@@ -47,6 +47,10 @@ internal sealed class AmbientContext
                 : new(_root._context.Baggage.TenantKey, _root._context.Access)
         );
 
+    /// <summary>Like <see cref="Tenant"/>, but reads no request and calls no code of the host.</summary>
+    public string? KnownTenant =>
+        _selected is { } scope ? scope.Key : _root._context.Baggage.TenantKey;
+
     public bool HasTenantScope => _selected is not null;
 
     public AmbientSender? Sender => _root._sender;
@@ -67,10 +71,14 @@ internal sealed class AmbientContext
                 $"The function runs for the tenant '{FairnessKeys.Of(own)}', and cannot leave that tenant. "
                     + "Send a message to a function with [AcrossTenants]."
             )
-            : Running.Value = new(Current?._key, Current) { _selected = tenant };
+            : BeginUnchecked(tenant);
+
+    /// <summary>Selects a tenant for the node's own code, whichever function has called it.</summary>
+    public static AmbientContext BeginUnchecked(AmbientTenant tenant) =>
+        Running.Value = new(Current?._key, Current) { _selected = tenant };
 
     public static AmbientContext BeginWithoutTenant() =>
-        Running.Value = new(Current?._key, Current) { _selected = new(null, TenantAccess.Denied) };
+        BeginUnchecked(new(null, TenantAccess.Denied));
 
     /// <summary>Applies to the calling asynchronous method, and to the code that it calls.</summary>
     public static void Enter(in WorkContext context, AmbientSender? sender = null) =>

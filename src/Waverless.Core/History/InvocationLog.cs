@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Diagnostics;
+using Waverless.Flow;
 using Waverless.Invocations;
 
 namespace Waverless.History;
@@ -150,6 +151,19 @@ internal sealed class InvocationLog(
 
     [SuppressMessage("Performance", "CA1873", Justification = "The message is already formatted.")]
     [SuppressMessage("Usage", "CA2254", Justification = "The message is the function's own text.")]
-    private void WriteToHost(LogLevel level, string text) =>
-        Invocations.Log.Function(logger, level, call.Id, text);
+    private void WriteToHost(LogLevel level, string text)
+    {
+        // The lines of a guest arrive on a thread without the invocation's tenant.
+        var scope = call.TenantKey is { } tenant
+            ? AmbientContext.BeginUnchecked(new(tenant))
+            : null;
+        try
+        {
+            Invocations.Log.Function(logger, level, call.Id, text);
+        }
+        finally
+        {
+            scope?.EndKey();
+        }
+    }
 }

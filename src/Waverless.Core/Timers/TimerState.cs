@@ -22,4 +22,7 @@ public sealed record TimerState(NamedTimer Timer, DateTimeOffset Next, bool IsDe
 
     /// <inheritdoc cref="TimerRecord.FairnessKey"/>
     internal string? FairnessKey { get; init; }
+
+    /// <summary>Tenant of the code that set the timer, in normal form. Null if it had none.</summary>
+    internal string? SenderTenant { get; init; }
 }

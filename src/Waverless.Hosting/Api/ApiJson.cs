@@ -124,6 +124,8 @@ internal static class ApiJsonWarmup
 [JsonSerializable(typeof(DeadLetterEvent))]
 [JsonSerializable(typeof(DeadLetterList))]
 [JsonSerializable(typeof(DroppedCount))]
+[JsonSerializable(typeof(EntityList))]
+[JsonSerializable(typeof(EntityTypeList))]
 [JsonSerializable(typeof(ErrorEvent))]
 [JsonSerializable(typeof(FlowChangeResult))]
 [JsonSerializable(typeof(FlowRuleList))]

@@ -12,6 +12,7 @@ internal abstract record DeadLetterFields
 {
     public string Id { get; init; } = "";
     public string Function { get; init; } = "";
+    public string? Tenant { get; init; }
     public string Event { get; init; } = "";
     public string Kind { get; init; } = "";
     public string? Key { get; init; }
@@ -69,7 +70,8 @@ internal sealed record TimerInfo(
     [property: AllowedValues("manifest", "code", "message", "workflow")] string Kind,
     FiringInfo? Last,
     string? Key,
-    bool? Paused
+    bool? Paused,
+    string? Tenant = null
 );
 
 internal sealed record FiringInfo(string Invocation, Timestamp Started, string Outcome);

@@ -53,7 +53,8 @@ internal sealed record BacklogInfo(
     int Running,
     long OldestMs,
     WaitInfo? WaitsFor,
-    bool Paused
+    bool Paused,
+    string? Tenant = null
 );
 
 internal sealed record WaitingList(WaitingInfo[] Events, string? Next) : MergedResponse, IPage;
@@ -70,7 +71,8 @@ internal sealed record WaitingInfo(
     string? Job,
     Timestamp CreatedAt,
     int Attempts,
-    WaitInfo WaitsFor
+    WaitInfo WaitsFor,
+    string? Tenant = null
 );
 
 internal sealed record FlowRuleList(FlowRuleInfo[] Rules, string? Next) : IPage;
@@ -86,7 +88,8 @@ internal sealed record FlowRuleInfo(
     string? Key,
     bool Paused,
     double? Weight,
-    long? BacklogMax
+    long? BacklogMax,
+    string? Tenant = null
 );
 
 internal sealed record LimitList(LimitInfo[] Limits) : MergedResponse;

@@ -15,6 +15,7 @@ internal abstract record InvocationFields
     /// <summary>Text by which lists are sorted.</summary>
     public string Cursor { get; init; } = "";
     public string Function { get; init; } = "";
+    public string? Tenant { get; init; }
     public string Version { get; init; } = "";
     public string Trigger { get; init; } = "";
     public CauseInfo Cause { get; init; } = null!;

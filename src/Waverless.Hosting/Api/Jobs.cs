@@ -9,6 +9,7 @@ internal abstract record JobFields
 {
     public string Id { get; init; } = "";
     public string Function { get; init; } = "";
+    public string? Tenant { get; init; }
 
     [AllowedValues("waiting", "running", "retrying", "succeeded", "failed", "cancelled")]
     public string State { get; init; } = "";

@@ -21,7 +21,8 @@ internal sealed record KvEntryInfo(
     string? Preview,
     bool? Blob,
     string? ContentType,
-    string? FileName
+    string? FileName,
+    string? Tenant = null
 );
 
 /// <summary>Event of the stream <c>kv/{app}/watch</c>: a key has changed.</summary>
@@ -32,7 +33,8 @@ internal sealed record KvEvent(
     int Partition,
     ulong Revision,
     long? Bytes,
-    string? Preview
+    string? Preview,
+    string? Tenant = null
 );
 
 /// <param name="Oldest">First revision from which the change log is complete.</param>
@@ -47,8 +49,27 @@ internal sealed record KvChangeInfo(
     [property: AllowedValues("set", "delete", "expire")] string Op,
     long? Bytes,
     WriterInfo? By,
-    string[] SetOff
+    string[] SetOff,
+    string? Tenant = null
 );
+
+internal sealed record EntityTypeList(EntityTypeInfo[] Types);
+
+/// <summary>An entity type that the node's code declares or has used.</summary>
+/// <param name="Pattern">Pattern of the keys.</param>
+/// <param name="Indexes">The properties of each index without sensitive values, joined by commas.</param>
+/// <param name="PartitionBy">The property that is the partition key.</param>
+internal sealed record EntityTypeInfo(
+    string Name,
+    string Pattern,
+    string[] Indexes,
+    string? PartitionBy
+);
+
+internal sealed record EntityList(EntityInfo[] Entities, string? Next) : IPage;
+
+/// <param name="Value">The entity in the current version of its type, without sensitive values.</param>
+internal sealed record EntityInfo(string Key, UserData Value, string? Tenant);
 
 internal sealed record WriterInfo(string Function, string Invocation);
 
@@ -75,5 +96,6 @@ internal sealed record LockInfo(
     [property: AllowedValues("read", "write")] string Mode,
     int Holders,
     int Waiting,
-    Timestamp? Expires
+    Timestamp? Expires,
+    string? Tenant = null
 );

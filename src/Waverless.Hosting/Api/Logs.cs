@@ -18,7 +18,8 @@ internal sealed record LogLineInfo(
     string? Trace,
     string Category,
     string Text,
-    string? Exception
+    string? Exception,
+    string? Tenant = null
 );
 
 internal sealed record AuditList(AuditEntryInfo[] Entries, string? Next) : MergedResponse, IPage;
@@ -33,5 +34,6 @@ internal sealed record AuditEntryInfo(
     string From,
     string Action,
     string Target,
-    int Status
+    int Status,
+    string? Tenant = null
 );

@@ -5,14 +5,19 @@ namespace Waverless.Hosting.Api;
 
 /// <summary>The caller, and the node that responds.</summary>
 /// <param name="ScriptLanguages">Languages of scripts on the node. Missing if it runs no scripts.</param>
+/// <param name="Tenancy">Missing if the host has no tenants.</param>
 internal sealed record SessionInfo(
     string Name,
     [property: AllowedValues("view", "operate", "deploy")] string Role,
     uint Node,
     string Version,
     bool Clustered,
-    string[]? ScriptLanguages = null
+    string[]? ScriptLanguages = null,
+    TenancyInfo? Tenancy = null
 );
+
+/// <param name="Except">The apps without tenants.</param>
+internal sealed record TenancyInfo(string[] Except);
 
 internal sealed record NodesInfo(NodeInfo[] Nodes) : MergedResponse;
 

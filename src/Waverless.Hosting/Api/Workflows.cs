@@ -9,6 +9,7 @@ internal abstract record WorkflowFields
 {
     public string Id { get; init; } = "";
     public string Function { get; init; } = "";
+    public string? Tenant { get; init; }
 
     [AllowedValues("running", "needsAttention", "succeeded", "failed", "cancelled", "terminated")]
     public string State { get; init; } = "";

@@ -6,10 +6,12 @@ namespace Waverless.Hosting.Audit;
 /// <param name="Action">HTTP method and route.</param>
 /// <param name="Target">Resource that the request addressed.</param>
 /// <param name="Status">HTTP status code of the response.</param>
+/// <param name="Tenant">Id of the tenant that the request has named. Null if there is none.</param>
 internal sealed record AuditEntry(
     string Actor,
     string ClientAddress,
     string Action,
     string Target,
-    int Status
+    int Status,
+    string? Tenant = null
 );

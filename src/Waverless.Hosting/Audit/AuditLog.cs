@@ -109,7 +109,8 @@ internal sealed class AuditLog(NodeFolders folders, TimeProvider time, ILogger<A
             entry.ClientAddress,
             entry.Action,
             target[..Math.Min(target.Length, TargetCharsMax)],
-            entry.Status
+            entry.Status,
+            entry.Tenant
         );
         return [.. ApiJson.Write(line).Span, (byte)'\n'];
     }

@@ -19,6 +19,9 @@ internal sealed record LogLine(
     /// <summary>Number of the invocation that wrote the entry. Null if no invocation did.</summary>
     public ulong? Invocation { get; init; }
 
+    /// <summary>Tenant of the code that wrote the entry, in normal form. Null if it had none.</summary>
+    public string? Tenant { get; init; }
+
     public string? Trace { get; init; }
 
     public string? Exception { get; init; }

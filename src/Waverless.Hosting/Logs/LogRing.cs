@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Waverless.Flow;
 
 namespace Waverless.Hosting.Logs;
 
@@ -65,6 +66,7 @@ internal sealed class LogRing(TimeProvider time) : ILogTarget
         var line = new LogLine(0, time.GetUtcNow(), level, category, Truncate(text))
         {
             Invocation = call,
+            Tenant = AmbientContext.Current?.KnownTenant,
             Trace = Activity.Current is { IdFormat: ActivityIdFormat.W3C } activity
                 ? activity.TraceId.ToHexString()
                 : null,

@@ -12,7 +12,12 @@ namespace Waverless.Hosting.Tenancy;
 /// <summary>Confines <see cref="IDeadLetters"/> to the tenant of the calling code.</summary>
 internal sealed class TenantDeadLetters(Node node, TenantSettings tenants) : IDeadLetters
 {
-    private IDeadLetters All => node.DeadLetters;
+    /// <summary>The dead letters of all tenants, by default on all nodes.</summary>
+    public IDeadLetters All
+    {
+        get => field ?? node.DeadLetters;
+        init;
+    }
 
     public async ValueTask<DeadLetterPage> ListAsync(
         DeadLetterQuery query,

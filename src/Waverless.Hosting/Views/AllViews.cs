@@ -27,7 +27,7 @@ internal static class AllViews
             .GetServices<IFunctionRuntime>()
             .OfType<WasmFunctionRuntime>()
             .FirstOrDefault();
-        var shared = node.History?.Shared;
+        var (shared, tenants) = (node.History?.Shared, node.Parts.Contexts.Tenants);
         return
         [
             new NodesView(node, Get<NodeDetails>(), Get<Cluster.ClusterSetup>()),
@@ -49,25 +49,28 @@ internal static class AllViews
             new QueuesView(node, time),
             new WaitingView(node),
             new LimitsView(node),
-            new RulesView(node.RuleStore.Rules),
+            new RulesView(node.RuleStore.Rules, tenants),
             new TriggersView(node),
             new TriggerChange(node, time),
             new CountsView(workflows.Counter),
             new CountsView(new StateCounter(StatusKind.Jobs, node, time, stopping)),
             .. DeadLetterView.Names.Select(name => new DeadLetterView(node, name)),
-            new HistoryView(node.History)
+            new HistoryView(node.History, tenants)
             {
-                Shared = shared is null ? null : new HistoryView(shared),
+                Shared = shared is null ? null : new HistoryView(shared, tenants),
             },
-            new HistoryEntryView(node.History)
+            new HistoryEntryView(node.History, tenants)
             {
-                Shared = shared is null ? null : new HistoryEntryView(shared),
+                Shared = shared is null ? null : new HistoryEntryView(shared, tenants),
             },
             new HistoryRecordView(node.History)
             {
                 Shared = shared is null ? null : new HistoryRecordView(shared),
             },
-            new TraceView(node.History) { Shared = shared is null ? null : new TraceView(shared) },
+            new TraceView(node.History, tenants)
+            {
+                Shared = shared is null ? null : new TraceView(shared, tenants),
+            },
             new HistoryErasure(node),
             new ScopeView(services),
             new LogsView(node, Get<LogRing>()),

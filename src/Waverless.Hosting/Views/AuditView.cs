@@ -16,7 +16,9 @@ internal sealed class AuditView(AuditLog log)
         CancellationToken ct
     )
     {
-        var (page, next) = ViewPage.Of(query).Take(log.Read(), one => one.Id, isDescending: true);
+        var tenant = TenantRows.IdOf(TenantRows.Selected);
+        var entries = log.Read().Where(one => tenant is null || one.Tenant == tenant);
+        var (page, next) = ViewPage.Of(query).Take(entries, one => one.Id, isDescending: true);
         return new(new AuditList(page, next));
     }
 

@@ -3,6 +3,7 @@ using Waverless.Hosting.Api;
 using Waverless.Kv;
 using Waverless.Locks;
 using Waverless.Nodes;
+using Waverless.Tenancy;
 
 namespace Waverless.Hosting.Views;
 
@@ -17,7 +18,11 @@ internal sealed class LocksView(Node node) : MergedView<LockList, LockList>("loc
     )
     {
         var app = query["app"];
-        var locks = node.Locks.States().Where(one => app is null || one.Name.Partition.App == app);
+        var locks = node
+            .Locks.States()
+            .Where(one =>
+                (app is null || one.Name.Partition.App == app) && TenantRows.Includes(TenantOf(one))
+            );
         var (page, next) = ViewPage.Of(query).Take(locks, IdOf);
         return new(new LockList([.. page.Select(Describe)], next));
     }
@@ -31,17 +36,27 @@ internal sealed class LocksView(Node node) : MergedView<LockList, LockList>("loc
 
     private static string IdOf(LockState one) => $"{one.Name.Partition}/{one.Name.Key}";
 
-    private static LockInfo Describe(LockState one) =>
+    private static ReadOnlySpan<byte> KeyOf(LockState one) =>
+        TenantKeys.Local(one.Name.Key.Utf8, TenantRows.Selected).Span;
+
+    private string? TenantOf(LockState one) =>
+        TenantRows.OfKey(
+            node.Catalog.Current.Apps.GetValueOrDefault(one.Name.Partition.App),
+            one.Name.Key
+        );
+
+    private LockInfo Describe(LockState one) =>
         new(
             Node: 0,
             IdOf(one),
             one.Name.Partition.App,
             one.Name.Partition.Number,
-            UserData.TextOf(one.Name.Key.Span),
-            UserData.Base64Of(one.Name.Key.Span),
+            UserData.TextOf(KeyOf(one)),
+            UserData.Base64Of(KeyOf(one)),
             one.Mode == LockMode.Read ? "read" : "write",
             one.Holders,
             one.Waiting,
-            Timestamp.OfDeadline(one.DeadlineMs)
+            Timestamp.OfDeadline(one.DeadlineMs),
+            TenantRows.IdOf(TenantOf(one))
         );
 }

@@ -28,7 +28,9 @@ internal sealed class LogsView(Node node, LogRing ring)
 
         var since = LogPosition.OfNode(query["since"], node.Id.Value);
         var last = ring.Last;
-        var lines = ring.After(since ?? 0).Where(filter.Matches).ToList();
+        var lines = ring.After(since ?? 0)
+            .Where(line => filter.Matches(line) && TenantRows.Includes(line.Tenant))
+            .ToList();
         if (since is not null && lines.Count > page.Limit)
         {
             lines = lines[..page.Limit];
@@ -69,7 +71,8 @@ internal sealed class LogsView(Node node, LogRing ring)
             line.Trace,
             line.Category,
             line.Text,
-            line.Exception
+            line.Exception,
+            TenantRows.IdOf(line.Tenant)
         );
     }
 }

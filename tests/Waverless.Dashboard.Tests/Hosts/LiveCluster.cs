@@ -28,7 +28,9 @@ internal sealed class LiveCluster : IAsyncDisposable
                 .Addresses.First()
         );
 
-    public IKvStore Store => _hosts[0].Services.GetRequiredKeyedService<IKvStore>("shop");
+    public IServiceProvider Services => _hosts[0].Services;
+
+    public IKvStore Store => Services.GetRequiredKeyedService<IKvStore>("shop");
 
     /// <param name="nodes">Number of nodes. With 1, there is no cluster.</param>
     /// <param name="http">Changes the HTTP options.</param>

@@ -10,6 +10,7 @@ namespace Waverless.AspNetCore.Management;
 internal sealed class AuditRecorder(Func<AuditLog> log)
 {
     private static readonly object Target = new();
+    private static readonly object Tenant = new();
 
     /// <summary>
     /// Sets the target of a request for the audit log. By default, the target is the request's
@@ -17,6 +18,15 @@ internal sealed class AuditRecorder(Func<AuditLog> log)
     /// </summary>
     public static void SetTarget(HttpContext context, string target) =>
         context.Items[Target] = target;
+
+    public static void SetTenant(HttpContext context, string? tenant) =>
+        context.Items[Tenant] = tenant;
+
+    /// <summary>Returns the pattern of a request's route below the API.</summary>
+    public static string RouteOf(HttpContext context) =>
+        TrimApiRoot(
+            (context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText ?? context.Request.Path
+        );
 
     public async Task RunAsync(HttpContext context, RequestDelegate endpoint, Caller caller)
     {
@@ -29,16 +39,16 @@ internal sealed class AuditRecorder(Func<AuditLog> log)
         finally
         {
             var request = context.Request;
-            var route = (context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText;
             log()
                 .Add(
                     new AuditEntry(
                         caller.Name,
                         context.Connection.RemoteIpAddress?.ToString() ?? "",
-                        $"{request.Method} {TrimApiRoot(route ?? request.Path)}",
+                        $"{request.Method} {RouteOf(context)}",
                         context.Items[Target] as string
                             ?? TrimApiRoot(request.Path) + request.QueryString.Value,
-                        status
+                        status,
+                        context.Items[Tenant] as string
                     )
                 );
         }

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
+using Waverless.Apps;
 using Waverless.AspNetCore.Problems;
 using Waverless.Hosting.Api;
 using Waverless.Tenancy;
@@ -31,8 +32,8 @@ internal sealed class ManagementGuard(
     /// </summary>
     public SignIn? SignIn { get; init; }
 
-    /// <summary>Whether the host has tenants, across which the endpoints then run.</summary>
-    public bool HasTenants { get; init; }
+    /// <summary>Null if the host has no tenants. Otherwise, endpoints run across them by default.</summary>
+    public TenantSettings? Tenants { get; init; }
 
     private readonly Caller _loopback = new(Caller.Loopback, options.LoopbackRole);
 
@@ -55,9 +56,10 @@ internal sealed class ManagementGuard(
                 }
 
                 context.Features.Set(caller);
+                var scoped = Tenants is null ? endpoint : TenantParameter.Apply(Tenants, endpoint);
                 return Audit is { } audit && !IsReadMethod(context.Request.Method)
-                    ? audit.RunAsync(context, endpoint, caller)
-                    : endpoint(context);
+                    ? audit.RunAsync(context, scoped, caller)
+                    : scoped(context);
             }
         );
 
@@ -72,7 +74,7 @@ internal sealed class ManagementGuard(
         context =>
         {
             ApiJsonWarmup.Start();
-            using var across = HasTenants ? TenantScope.BeginAcross() : null;
+            using var across = Tenants is null ? null : TenantScope.BeginAcross();
             if (SignIn is not null && (!HasKey(context) || MayHaveToken(context.Request)))
             {
                 return SignInAsync(context, SignIn, endpoint);

@@ -25,7 +25,8 @@ internal sealed class SessionRoute(NodeAccess node)
             node.Id.Value,
             NodeDetails.Version,
             Clustered: node.Cluster is not null,
-            node.Scripts?.Languages
+            node.Scripts?.Languages,
+            node.Tenants is { } tenants ? new([.. tenants.Excluded]) : null
         );
         return ManagementResponse.WriteAsync(context, session);
     }

@@ -49,30 +49,30 @@ internal sealed class KeyListRoute(NodeAccess node)
 
         last = query["partition"] is null ? last : at.Partition;
         var range = KvRange.Prefix(query["prefix"] ?? "", page.Limit);
-        await HandleAsync(context, app.Manifest.Name, range, at, last);
+        await HandleAsync(context, app, range, at, last);
     }
 
     private async Task HandleAsync(
         HttpContext context,
-        string app,
+        DeployedApp app,
         KvRange range,
         (int Partition, string? Token) at,
         int last
     )
     {
+        var store = node.VisibleStore(app.Manifest.Name);
         KvScanPage found;
         while (true)
         {
-            found = await node.Store(app)
-                .ScanAsync(
-                    new KvScan
-                    {
-                        Range = range,
-                        Partition = at.Partition,
-                        Continuation = at.Token,
-                    },
-                    context.RequestAborted
-                );
+            found = await store.ScanAsync(
+                new KvScan
+                {
+                    Range = range,
+                    Partition = at.Partition,
+                    Continuation = at.Token,
+                },
+                context.RequestAborted
+            );
             if (found.Entries.Count > 0 || at.Partition >= last)
             {
                 break;
@@ -84,7 +84,13 @@ internal sealed class KeyListRoute(NodeAccess node)
         var entries = new List<KvEntryInfo>();
         foreach (var entry in found.Entries)
         {
-            entries.Add(await DescribeAsync(new(app, at.Partition), entry, context.RequestAborted));
+            var row = await DescribeAsync(
+                new(store.App, at.Partition),
+                entry,
+                context.RequestAborted
+            );
+            var tenant = TenantRows.OfKey(app, store.Tenant?.ToStored(entry.Key) ?? entry.Key);
+            entries.Add(row with { Tenant = TenantRows.IdOf(tenant) });
         }
 
         var next =

@@ -6,6 +6,7 @@ using System.Text.Unicode;
 using Microsoft.AspNetCore.Http;
 using Waverless.Apps;
 using Waverless.AspNetCore.Problems;
+using Waverless.Hosting.Views;
 using Waverless.Kv;
 
 namespace Waverless.AspNetCore.Management.Keys;
@@ -15,7 +16,7 @@ namespace Waverless.AspNetCore.Management.Keys;
 /// (bytes).
 /// </summary>
 /// <param name="Partition">Partition that holds the key.</param>
-/// <param name="Key">The key.</param>
+/// <param name="Key">The key as it is stored.</param>
 internal readonly record struct KeyLocation(PartitionId Partition, KvKey Key)
 {
     private const string Expected =
@@ -27,26 +28,16 @@ internal readonly record struct KeyLocation(PartitionId Partition, KvKey Key)
     /// </summary>
     public bool IsMisplaced { get; private init; }
 
+    /// <summary>Id of the key's tenant. Null if there is none.</summary>
+    public string? Tenant { get; private init; }
+
     /// <summary>
     /// Wraps an endpoint in a handler that reads the app and the key from the request.
     /// </summary>
     public static RequestDelegate ForRead(
         NodeAccess node,
         Func<HttpContext, KeyLocation, Task> endpoint
-    ) =>
-        AppData.For(
-            node,
-            (context, app) =>
-                KeyOf(context.Request) is not { Length: > 0 } key
-                    ? ProblemWriter.WriteAsync(context, StatusTable.BadRequest, Expected)
-                : Of(context.Request.Query, app, key) is { } place ? endpoint(context, place)
-                : ProblemWriter.WriteAsync(
-                    context,
-                    StatusTable.BadRequest,
-                    $"'partition' is '{context.Request.Query["partition"]}'; expected 0 to "
-                        + $"{app.Partitions.Count - 1}. Omit it to use the key's own partition."
-                )
-        );
+    ) => For(node, isWrite: false, endpoint);
 
     /// <summary>
     /// Wraps an endpoint that changes a key. Works like <see cref="ForRead"/>, but also rejects the
@@ -56,8 +47,9 @@ internal readonly record struct KeyLocation(PartitionId Partition, KvKey Key)
         NodeAccess node,
         Func<HttpContext, KeyLocation, Task> endpoint
     ) =>
-        ForRead(
+        For(
             node,
+            isWrite: true,
             (context, place) =>
                 place.IsMisplaced
                     ? ProblemWriter.WriteAsync(
@@ -69,20 +61,65 @@ internal readonly record struct KeyLocation(PartitionId Partition, KvKey Key)
                     : endpoint(context, place)
         );
 
+    private static RequestDelegate For(
+        NodeAccess node,
+        bool isWrite,
+        Func<HttpContext, KeyLocation, Task> endpoint
+    ) =>
+        AppData.For(
+            node,
+            (context, app) =>
+            {
+                Task RejectAsync(string reason) =>
+                    ProblemWriter.WriteAsync(context, StatusTable.BadRequest, reason);
+
+                if (KeyOf(context.Request) is not { Length: > 0 } bytes)
+                {
+                    return RejectAsync(Expected);
+                }
+
+                var key = new KvKey(bytes);
+                try
+                {
+                    // Across tenants, an operator can also delete a key that no tenant reaches.
+                    key = node.VisibleStore(app.Manifest.Name).Tenant
+                        is { Caller.IsAcross: false } view
+                        ? view.ToStored(key, isWrite)
+                        : key;
+                }
+                catch (InvalidOperationException refused)
+                {
+                    return RejectAsync(refused.Message);
+                }
+
+                if (Of(context.Request.Query, app, key) is not { } place)
+                {
+                    return RejectAsync(
+                        $"'partition' is '{context.Request.Query["partition"]}'; expected 0 to "
+                            + $"{app.Partitions.Count - 1}. Omit it to use the key's own partition."
+                    );
+                }
+
+                AuditRecorder.SetTenant(context, place.Tenant);
+                return endpoint(context, place);
+            }
+        );
+
     /// <summary>
     /// Returns the key together with its partition. Null if the app has no partition with the
     /// requested number.
     /// </summary>
-    private static KeyLocation? Of(IQueryCollection query, DeployedApp app, byte[] key)
+    private static KeyLocation? Of(IQueryCollection query, DeployedApp app, KvKey key)
     {
-        var own = app.Partitions.PartitionOf(key);
+        var own = app.Partitions.PartitionOf(key.Span);
         var text = query["partition"].ToString();
         return
             (text.Length == 0 ? own : PartitionOf(text)) is { } partition
             && partition < app.Partitions.Count
-            ? new KeyLocation(new PartitionId(app.Manifest.Name, partition), new KvKey(key))
+            ? new KeyLocation(new PartitionId(app.Manifest.Name, partition), key)
             {
                 IsMisplaced = partition != own,
+                Tenant = TenantRows.IdOf(TenantRows.OfKey(app, key)),
             }
             : null;
     }

@@ -78,16 +78,25 @@ internal sealed class KeyWatchRoute(NodeAccess node, EventStreams streams)
             node.Cluster?.Owners.IsServed(partition) == false
                 ? default
                 : new Revision(node.Engine.Incarnation, partition.Number, seen);
+        var (app, view) = (
+            node.Catalog.Apps.GetValueOrDefault(partition.App),
+            node.VisibleStore(partition.App).Tenant
+        );
         await foreach (var change in node.Engine.WatchAsync(partition, after, ct))
         {
-            if (change.Revision.Number > seen && change.Key.Span.StartsWith(prefix.Span))
+            if (
+                change.Revision.Number > seen
+                && (view is null ? change.Key : view.ToLocal(change.Key)) is { } key
+                && key.Span.StartsWith(prefix.Span)
+            )
             {
-                await events.WriteAsync(ServerEvent.Of(null, Describe(change)), ct);
+                var row = Describe(change with { Key = key }, TenantRows.OfKey(app, change.Key));
+                await events.WriteAsync(ServerEvent.Of(null, row), ct);
             }
         }
     }
 
-    private static KvEvent Describe(KvChange change)
+    private static KvEvent Describe(KvChange change, string? tenant)
     {
         var blob = change.Value is { } stored ? BlobDescriptor.Decode(stored.Span) : null;
         return new(
@@ -97,7 +106,8 @@ internal sealed class KeyWatchRoute(NodeAccess node, EventStreams streams)
             change.Revision.Partition,
             change.Revision.Number,
             blob?.Length ?? change.Value?.Length,
-            blob is null && change.Value is { } value ? ValuePreview.Of(value.Span) : null
+            blob is null && change.Value is { } value ? ValuePreview.Of(value.Span) : null,
+            TenantRows.IdOf(tenant)
         );
     }
 }

@@ -41,6 +41,7 @@ internal static class KeyEffects
             change with
             {
                 SetOff = [.. effects[change.Revision].Distinct()],
+                Tenant = place.Tenant,
             }
         );
         return list with { Changes = [.. changes] };

@@ -196,7 +196,9 @@ internal sealed class ReplayRoutes(NodeAccess node, TimeProvider time)
         }
 
         var record = response.Read<HistoryRecordReport>().Record;
-        return HistoryCodec.Decode(record) is { } entry
+        return
+            HistoryCodec.Decode(record) is { } entry
+            && TenantRows.Includes(entry.TenantIn(node.Tenants))
             ? (entry, default)
             : (null, HistoryEntryView.NotFound(query));
     }

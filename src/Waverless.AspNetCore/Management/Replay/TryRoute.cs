@@ -8,6 +8,7 @@ using Waverless.AspNetCore.Problems;
 using Waverless.Hosting.Api;
 using Waverless.Hosting.Views;
 using Waverless.Invocations;
+using Waverless.Kv.Messages;
 using Waverless.Runtime;
 
 namespace Waverless.AspNetCore.Management;
@@ -28,7 +29,7 @@ internal sealed class TryRoute(NodeAccess node, TimeProvider time)
     {
         var values = context.Request.RouteValues;
         var address = new FunctionAddress((string)values["app"]!, (string)values["function"]!);
-        if (!node.Catalog.TryFind(address.App, address.Function, out _))
+        if (!node.Catalog.TryFind(address.App, address.Function, out var function))
         {
             var detail = $"There is no function '{address}'.";
             await ProblemWriter.WriteAsync(context, StatusTable.NotFound, detail);
@@ -65,7 +66,9 @@ internal sealed class TryRoute(NodeAccess node, TimeProvider time)
         var response = new InvokeResult(
             HistoryNames.Of(result.Status),
             isCompleted ? StatusCodes.Status200OK : StatusTable.Of(result.Status).Status,
-            result.Error,
+            result.Error == TenantRule.Describe(function)
+                ? result.Error + TenantParameter.Hint
+                : result.Error,
             isCompleted ? MediaType.Of(result.ContentType, result.Body.Span) : null,
             isCompleted ? UserData.TextOf(result.Body.Span) : null,
             isCompleted ? UserData.BinaryOf(result.Body.Span) : null,

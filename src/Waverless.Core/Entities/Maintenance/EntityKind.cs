@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Entities.Storing;
@@ -13,6 +14,11 @@ internal abstract class EntityKind
     public abstract string Name { get; }
 
     public abstract KeyPattern Pattern { get; }
+
+    public abstract JsonTypeInfo Contract { get; }
+
+    /// <summary>The properties of each index that the type declares.</summary>
+    public abstract IEnumerable<IReadOnlyList<string>> IndexProperties { get; }
 
     /// <inheritdoc cref="EntityType{T}.Version"/>
     public abstract int Version { get; }
@@ -39,6 +45,9 @@ internal abstract class EntityKind
 
     /// <inheritdoc cref="IndexState.IsKnownTo{T}"/>
     public abstract bool CanMaintain(IndexState state);
+
+    /// <summary>Calls generic code with the type, without reflection.</summary>
+    public abstract TResult Accept<TResult>(IEntityVisitor<TResult> visitor);
 
     /// <summary>Returns the keys of an entity's index entries. Null if the value is invalid.</summary>
     /// <param name="entry">The entity.</param>
@@ -77,6 +86,13 @@ internal abstract class EntityKind
     );
 }
 
+/// <summary>Code that needs the type of an <see cref="EntityKind"/> as a type argument.</summary>
+internal interface IEntityVisitor<out TResult>
+{
+    TResult Visit<T>()
+        where T : class, IEntity<T>;
+}
+
 /// <inheritdoc/>
 internal sealed class EntityKind<T> : EntityKind
     where T : class, IEntity<T>
@@ -86,6 +102,13 @@ internal sealed class EntityKind<T> : EntityKind
     public override string Name => typeof(T).Name;
 
     public override KeyPattern Pattern => T.Entity.Pattern;
+
+    public override JsonTypeInfo Contract => T.Entity.Contract;
+
+    public override IEnumerable<IReadOnlyList<string>> IndexProperties =>
+        T
+            .Entity.Indexes.Where(index => !index.IsImplicit)
+            .Select(index => index.Properties.ToArray());
 
     public override int Version => EntityType<T>.Version;
 
@@ -126,6 +149,8 @@ internal sealed class EntityKind<T> : EntityKind
         let values = new KvKey(pair.Second.Utf8[..^pair.First.EntityKeyOf(pair.Second).Length])
         where !UniqueCheck.HasNull(values.Span[pair.First.PrefixLength..])
         select values;
+
+    public override TResult Accept<TResult>(IEntityVisitor<TResult> visitor) => visitor.Visit<T>();
 
     public override KvKey[]? FindIndexKeys(KvEntry entry, out string? error)
     {

@@ -1,4 +1,5 @@
 using System.Text;
+using Waverless.Apps;
 using Waverless.Invocations;
 
 namespace Waverless.History;
@@ -8,6 +9,12 @@ internal sealed record HistoryFilter
 {
     /// <summary>Name of the app. Null for all apps.</summary>
     public string? App { get; init; }
+
+    /// <summary>Tenant in normal form. Null for all entries.</summary>
+    public string? Tenant { get; init; }
+
+    /// <summary>Settings by which the tenant of an entry is found.</summary>
+    public TenantSettings? Tenants { get; init; }
 
     /// <summary>Node on which the invocation ended. Null for all nodes.</summary>
     public uint? Node { get; init; }
@@ -60,6 +67,8 @@ internal sealed record HistoryFilter
     internal byte[]? AppUtf8 => Utf8(App);
 
     internal byte[]? FunctionUtf8 => Utf8(Function);
+
+    internal byte[]? TenantUtf8 => Utf8(Tenant);
 
     internal byte[]? KeyUtf8 => Utf8(KeyPrefix);
 

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Waverless.Binary;
 using Waverless.Invocations;
+using Waverless.Tenancy;
 
 namespace Waverless.History;
 
@@ -13,6 +14,7 @@ internal sealed class HistoryMatch(HistoryFilter filter)
     private readonly byte[]? _app = filter.AppUtf8;
     private readonly byte[]? _function = filter.FunctionUtf8;
     private readonly byte[]? _key = filter.KeyUtf8;
+    private readonly byte[]? _tenant = filter.TenantUtf8;
     private readonly TextPattern? _text = filter.Text is { } text ? new TextPattern(text) : null;
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
@@ -22,7 +24,8 @@ internal sealed class HistoryMatch(HistoryFilter filter)
         return head.IsSupported
             && Matches(head)
             && MatchesNames(record[HistoryRecordHeader.Bytes..])
-            && _text?.IsIn(record[HistoryRecordHeader.Bytes..]) != false;
+            && _text?.IsIn(record[HistoryRecordHeader.Bytes..]) != false
+            && (_tenant is null || HasTenant(record));
     }
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
@@ -40,6 +43,11 @@ internal sealed class HistoryMatch(HistoryFilter filter)
         && (filter.Trigger is not { } trigger || trigger == head.Trigger)
         && (filter.Trace is not { } trace || trace == (head.Trace.TraceHigh, head.Trace.TraceLow));
 
+    // The search for the bytes avoids decoding most records of other tenants.
+    private bool HasTenant(ReadOnlySpan<byte> record) =>
+        record.IndexOf(_tenant) >= 0
+        && HistoryCodec.Decode(record)?.TenantIn(filter.Tenants) == filter.Tenant;
+
     private bool IsAfterCursor(in HistoryRecordHeader head) =>
         head.EndedMicros < filter.After.EndedMicros
         || (
@@ -55,6 +63,10 @@ internal sealed class HistoryMatch(HistoryFilter filter)
             && Leb128.TryReadBytes(ref rest, out var function)
             && (_function is null || function.SequenceEqual(_function))
             && Leb128.TryReadBytes(ref rest, out var key)
-            && (_key is null || key.StartsWith(_key))
+            && (
+                _key is null
+                || key.StartsWith(_key)
+                || (filter.Tenants is not null && TenantKeys.Local(key).StartsWith(_key))
+            )
         );
 }

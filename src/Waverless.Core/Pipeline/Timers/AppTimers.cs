@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Kv;
 
@@ -233,7 +234,11 @@ internal sealed class AppTimers(
             await commits.Engine.GetAsync(home, new KvKey(key), ReadOptions.System, into, ct);
         }
 
-        if (TimerRecord.Decode(into.WrittenSpan) is not { } timer || timer.Function != function)
+        if (
+            TimerRecord.Decode(into.WrittenSpan) is not { } timer
+            || timer.Function != function
+            || (AmbientTenant.Current.Key is { } tenant && timer.PartitionKey != tenant)
+        )
         {
             return null;
         }
@@ -270,6 +275,7 @@ internal sealed class AppTimers(
                 Scope = TimerKeys.ScopeOf(key),
                 Tenant = TimerNames.IsShared(name) ? null : tenant,
                 FairnessKey = record.FairnessKey,
+                SenderTenant = record.Context.Baggage.TenantKey,
             }
             : null;
 

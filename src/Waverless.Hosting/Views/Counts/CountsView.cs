@@ -37,7 +37,10 @@ internal sealed class CountsView(StateCounter counter)
         var isWanted = ListFilters.FunctionsOf(query) ?? (_ => true);
         return new CountsInfo(
             ByState(state =>
-                counts.Of(state).Where(one => isWanted(one.Function)).Sum(one => one.All)
+                counts
+                    .Of(state, TenantRows.Selected)
+                    .Where(one => isWanted(one.Function))
+                    .Sum(one => one.All)
             ),
             counts.CountedAt,
             counts.IsComplete

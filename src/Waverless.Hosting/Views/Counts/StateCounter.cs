@@ -117,9 +117,9 @@ internal sealed class StateCounter(
             var page = await node.Engine.ScanAsync(partition, range, ReadOptions.System, stopping);
             foreach (var entry in page.Entries)
             {
-                if (kind.Read(partition, entry) is var (function, state, changedAt))
+                if (kind.Read(partition, entry, node.Parts.Contexts.Tenants) is { } one)
                 {
-                    counts.Add(function, state, counts.CountedAt - changedAt < RecentInterval);
+                    counts.Add(one, counts.CountedAt - one.ChangedAt < RecentInterval);
                 }
             }
 
@@ -137,7 +137,10 @@ internal sealed class StateCounter(
 /// <param name="countedAt">Time at which counting began.</param>
 internal sealed class StateCounts(DateTimeOffset countedAt)
 {
-    private readonly Dictionary<(FunctionAddress, string), (long All, long Recent)> _counts = [];
+    private readonly Dictionary<
+        (FunctionAddress, string, string?),
+        (long All, long Recent)
+    > _counts = [];
 
     public DateTimeOffset CountedAt => countedAt;
 
@@ -146,18 +149,23 @@ internal sealed class StateCounts(DateTimeOffset countedAt)
 
     public long Total { get; private set; }
 
-    public void Add(FunctionAddress function, string state, bool isRecent)
+    public void Add(StoredState one, bool isRecent)
     {
-        var (all, recent) = _counts.GetValueOrDefault((function, state));
-        _counts[(function, state)] = (all + 1, recent + (isRecent ? 1 : 0));
+        var key = (one.Function, one.State, one.Tenant);
+        var (all, recent) = _counts.GetValueOrDefault(key);
+        _counts[key] = (all + 1, recent + (isRecent ? 1 : 0));
         Total++;
     }
 
     /// <summary>
     /// Returns the counts of a state by function: all, and those that changed within the last day.
     /// </summary>
-    public IEnumerable<(FunctionAddress Function, long All, long Recent)> Of(string state) =>
+    public IEnumerable<(FunctionAddress Function, long All, long Recent)> Of(
+        string state,
+        string? tenant = null
+    ) =>
         _counts
-            .Where(item => item.Key.Item2 == state)
-            .Select(item => (item.Key.Item1, item.Value.All, item.Value.Recent));
+            .Where(item => item.Key.Item2 == state && (tenant is null || item.Key.Item3 == tenant))
+            .GroupBy(item => item.Key.Item1, item => item.Value)
+            .Select(same => (same.Key, same.Sum(one => one.All), same.Sum(one => one.Recent)));
 }

@@ -15,7 +15,7 @@ internal sealed record StatusKind(
     string Name,
     string Prefix,
     IReadOnlyList<string> States,
-    Func<PartitionId, KvEntry, StoredState?> Read
+    Func<PartitionId, KvEntry, TenantSettings?, StoredState?> Read
 )
 {
     public static StatusKind Workflows { get; } =
@@ -23,9 +23,14 @@ internal sealed record StatusKind(
             "workflows",
             WorkflowKeys.StatusPrefix,
             [.. Enum.GetValues<WorkflowState>().Select(WorkflowDescriptions.NameOf)],
-            (partition, entry) =>
+            (partition, entry, tenants) =>
                 WorkflowScan.Read(partition, entry) is { } found
-                    ? new(found.Function, WorkflowDescriptions.NameOf(found.State), found.ChangedAt)
+                    ? new(
+                        found.Function,
+                        WorkflowDescriptions.NameOf(found.State),
+                        found.ChangedAt,
+                        TenantRows.Of(found, tenants)
+                    )
                     : null
         );
 
@@ -34,12 +39,13 @@ internal sealed record StatusKind(
             "jobs",
             Encoding.UTF8.GetString(JobRecords.Prefix),
             [.. Enum.GetValues<JobState>().Select(JobDescriptions.NameOf)],
-            (partition, entry) =>
+            (partition, entry, _) =>
                 JobScan.Read(partition, entry) is { } job
                     ? new(
                         job.Function,
                         JobDescriptions.NameOf(job.State),
-                        job.EndedAt ?? job.CreatedAt
+                        job.EndedAt ?? job.CreatedAt,
+                        job.Tenant
                     )
                     : null
         );
@@ -49,5 +55,6 @@ internal sealed record StatusKind(
 internal readonly record struct StoredState(
     FunctionAddress Function,
     string State,
-    DateTimeOffset ChangedAt
+    DateTimeOffset ChangedAt,
+    string? Tenant
 );

@@ -3,7 +3,9 @@ using Waverless.Cluster.Letters;
 using Waverless.Cluster.Views;
 using Waverless.Events;
 using Waverless.Hosting.Api;
+using Waverless.Hosting.Tenancy;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 using Waverless.Nodes;
 
 namespace Waverless.Hosting.Views;
@@ -24,6 +26,7 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
                 {
                     var (letters, next) = MergedDeadLetters.Of(pages, wanted.Limit);
                     return PageOf(
+                        node,
                         letters.Select(one => (one.Node.Value, one.Letter)),
                         next,
                         silent
@@ -51,7 +54,10 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
 
     /// <summary>Returns a dead letter with its payload and errors.</summary>
     public ValueTask<ViewResponse> FindAsync(string text, CancellationToken ct) =>
-        RespondAsync(text, async id => Of(node, await node.DeadLetters.FindAsync(id, ct), text));
+        RespondAsync(
+            text,
+            async id => Of(node, await Confine(node.DeadLetters).FindAsync(id, ct), text)
+        );
 
     /// <summary>Replays or drops a dead letter.</summary>
     public ValueTask<ViewResponse> ChangeAsync(string text, bool isReplay, CancellationToken ct) =>
@@ -60,8 +66,8 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
             async id =>
                 await (
                     isReplay
-                        ? node.DeadLetters.ReplayAsync(id, ct)
-                        : node.DeadLetters.DropAsync(id, ct)
+                        ? Confine(node.DeadLetters).ReplayAsync(id, ct)
+                        : Confine(node.DeadLetters).DropAsync(id, ct)
                 )
                     ? Changed(isReplay, 1, silent: null)
                     : Missing(text)
@@ -73,16 +79,19 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
     public static ViewResponse Of(Node node, DeadLetter? letter, string id) =>
         letter is null
             ? Missing(id)
-            : ApiJson.ResponseOf(DetailOf(DeadLetterMask.Apply(node.Catalog.Current, letter)));
+            : ApiJson.ResponseOf(
+                DetailOf(node, DeadLetterMask.Apply(node.Catalog.Current, letter))
+            );
 
     /// <summary>Returns a page of dead letters. The node 0 is omitted.</summary>
     public static ViewResponse PageOf(
+        Node node,
         IEnumerable<(uint Node, DeadLetter Letter)> letters,
         DeadLetterId? next,
         uint[]? silent
     )
     {
-        var page = letters.Select(one => Describe(one.Letter, new DeadLetterInfo(one.Node)));
+        var page = letters.Select(one => Describe(node, one.Letter, new DeadLetterInfo(one.Node)));
         return ApiJson.ResponseOf(
             new DeadLetterList([.. page], next?.ToString()) { Silent = silent }
         );
@@ -100,7 +109,7 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
         return ApiJson.ResponseOf(changed with { Silent = silent });
     }
 
-    private static DeadLetterDetail DetailOf(DeadLetter letter)
+    private static DeadLetterDetail DetailOf(Node node, DeadLetter letter)
     {
         var payload = letter.Record.Payload.Span;
         var errors = letter.Record.Errors.Select(error => new AttemptInfo(
@@ -115,14 +124,17 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
             [.. errors],
             letter.Record.StackTrace
         );
-        return Describe(letter, detail);
+        return Describe(node, letter, detail);
     }
 
-    private static T Describe<T>(DeadLetter letter, T response)
+    private static T Describe<T>(Node node, DeadLetter letter, T response)
         where T : DeadLetterFields =>
         response with
         {
             Id = letter.Id.ToString(),
+            Tenant = TenantRows.IdOf(
+                TenantRule.Of(node.Catalog.Current, letter.Function.App, letter.Record)
+            ),
             Function = letter.Function.ToString(),
             Event = letter.Event.ToString(),
             Kind = letter.Record.Kind.ToString(),
@@ -149,7 +161,12 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
     }
 
     private IDeadLetters LettersOf(NodeId id) =>
-        node.Cluster is { } cluster ? cluster.DeadLetters.Of(id) : node.OwnDeadLetters;
+        Confine(node.Cluster is { } cluster ? cluster.DeadLetters.Of(id) : node.OwnDeadLetters);
+
+    private IDeadLetters Confine(IDeadLetters all) =>
+        TenantRows.Selected is null
+            ? all
+            : new TenantDeadLetters(node, node.Parts.Contexts.Tenants!) { All = all };
 
     /// <summary>
     /// Handles a request for one dead letter. Returns an error if the id is invalid or the node that

@@ -57,7 +57,7 @@ internal sealed class DeadLetterView(Node node, string name) : INodeView
             default:
                 var page = await node.OwnDeadLetters.ListAsync(query, ct);
                 var letters = page.Letters.Select(letter => (Node: 0u, letter));
-                return DeadLetterResponses.PageOf(letters, page.Next, silent: null);
+                return DeadLetterResponses.PageOf(node, letters, page.Next, silent: null);
         }
     }
 

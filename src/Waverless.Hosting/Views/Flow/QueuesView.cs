@@ -34,13 +34,25 @@ internal sealed class QueuesView(Node node, TimeProvider time)
         }
 
         var isWanted = ListFilters.FunctionsOf(query);
+        var tenant = TenantRows.IdOf(TenantRows.Selected);
         var queues =
-            from queue in node.FunctionQueues.Describe(query["app"], KeysMax)
+            from queue in node.FunctionQueues.Describe(
+                query["app"],
+                tenant is null ? KeysMax : int.MaxValue
+            )
             where isWanted?.Invoke(queue.Function) != false
+            from state in tenant is null
+                ? [queue.Total]
+                : queue.Keys.Where(one => one.Key == tenant)
+            let total = Describe(queue.Function, state)
+            where total.Tenant == tenant
             select new QueueInfo(
                 queue.Function.ToString(),
-                Describe(queue.Function, queue.Total),
-                SensitiveFields.HidesKeys(node.Catalog, queue.Function.App)
+                total with
+                {
+                    Key = null,
+                },
+                tenant is not null || SensitiveFields.HidesKeys(node.Catalog, queue.Function.App)
                     ? []
                     : [.. queue.Keys.Select(key => Describe(queue.Function, key))],
                 queue.IsComplete
@@ -77,7 +89,8 @@ internal sealed class QueuesView(Node node, TimeProvider time)
             one.Running + other.Running,
             Math.Max(one.OldestMs, other.OldestMs),
             (other.OldestMs > one.OldestMs ? other : one).WaitsFor ?? other.WaitsFor,
-            one.Paused || other.Paused
+            one.Paused || other.Paused,
+            one.Tenant ?? other.Tenant
         );
 
     private BacklogInfo Describe(FunctionAddress function, KeyState state)
@@ -91,7 +104,8 @@ internal sealed class QueuesView(Node node, TimeProvider time)
                 ? 0
                 : Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds() - state.OldestMs),
             state.Wait?.ToInfo(),
-            node.RuleStore.Rules.Find(new RuleScope(function.App, function.Function, key)).IsPaused
+            node.RuleStore.Rules.Find(new RuleScope(function.App, function.Function, key)).IsPaused,
+            TenantRows.AreKeysOf(function, node.Catalog.Current) ? state.Key : null
         );
     }
 }

@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Cluster.Views;
 using Waverless.Flow;
 using Waverless.Hosting.Api;
@@ -6,7 +7,7 @@ using Waverless.Kv;
 namespace Waverless.Hosting.Views;
 
 /// <summary>View <c>flow/rules</c>: the pauses, then the weights and quotas.</summary>
-internal sealed class RulesView(FlowRules rules) : INodeView
+internal sealed class RulesView(FlowRules rules, TenantSettings? tenants) : INodeView
 {
     public string Name => "flow/rules";
 
@@ -41,7 +42,9 @@ internal sealed class RulesView(FlowRules rules) : INodeView
             return new(error);
         }
 
+        var tenant = TenantRows.IdOf(TenantRows.Selected);
         var wanted = List(rules)
+            .Where(rule => tenant is null || TenantOf(rule.Target) == tenant)
             .Where(rule =>
                 (query["app"] is not { } app || (rule.Target.App ?? app) == app)
                 && (
@@ -53,7 +56,10 @@ internal sealed class RulesView(FlowRules rules) : INodeView
         return new(ApiJson.ResponseOf(new FlowRuleList([.. found.Select(Describe)], next)));
     }
 
-    private static FlowRuleInfo Describe(FlowRule rule) =>
+    private string? TenantOf(FlowTarget target) =>
+        tenants?.Excluded.Contains(target.App ?? "") == false ? target.Key : null;
+
+    private FlowRuleInfo Describe(FlowRule rule) =>
         new(
             $"{rule.Target}",
             rule.Target.App,
@@ -62,6 +68,7 @@ internal sealed class RulesView(FlowRules rules) : INodeView
             rule.Target.Key,
             rule.IsPaused,
             rule.Weight,
-            rule.BacklogMax
+            rule.BacklogMax,
+            TenantOf(rule.Target)
         );
 }

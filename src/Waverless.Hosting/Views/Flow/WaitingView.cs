@@ -7,6 +7,7 @@ using Waverless.Flow;
 using Waverless.Hosting.Api;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 using Waverless.Nodes;
 
 namespace Waverless.Hosting.Views;
@@ -32,6 +33,10 @@ internal sealed class WaitingView(Node node)
         EventState.Due,
         EventState.Delayed,
     ];
+
+    // IFlowControl reads this view too, in a scope that can have another spelling of the tenant.
+    private string? Caller =>
+        node.Parts.Contexts.Tenants is { } tenants ? AmbientTenant.As(tenants.IdType).Key : null;
 
     /// <summary>Returns the value of <c>after</c> that skips all earlier partitions.</summary>
     public static string StartOf(PartitionId partition) =>
@@ -71,7 +76,10 @@ internal sealed class WaitingView(Node node)
             return ViewResponse.Error(ViewResponse.NotFound, unknown);
         }
 
-        var keys = query["key"] is { } text
+        var ownKey = TenantRows.AreKeysOf(function, node.Catalog.Current)
+            ? TenantRows.IdOf(Caller)
+            : null;
+        var keys = (query["key"] ?? ownKey) is { } text
             ? names.SpellingsOf(function.App, declared, text)
             : null;
         Func<string, bool>? isWanted = keys is null
@@ -200,7 +208,8 @@ internal sealed class WaitingView(Node node)
         var reason = HeldEvent.IsHeld(at.State, at.Position)
             ? new HeldEvent(at.Position, record).Wait
             : node.FunctionQueues.Explain(partition, function, pending);
-        return reason is { } wait
+        var tenant = TenantRule.Of(node.Catalog.Current, partition.App, record);
+        return reason is { } wait && (Caller ?? tenant) == tenant
             ? new(
                 pending.Id.ToString(),
                 at.ToString(),
@@ -213,7 +222,8 @@ internal sealed class WaitingView(Node node)
                     : null,
                 DateTimeOffset.FromUnixTimeMilliseconds(record.CreatedMs),
                 record.Attempt,
-                wait.ToInfo()
+                wait.ToInfo(),
+                TenantRows.IdOf(tenant)
             )
             : null;
     }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Unicode;
+using Waverless.Apps;
 using Waverless.History;
 using Waverless.Hosting.Api;
 using Waverless.Invocations;
@@ -10,7 +11,7 @@ namespace Waverless.Hosting.Views;
 /// <summary>Converts history entries to the records of the management API.</summary>
 internal static class HistoryDescriptions
 {
-    public static T Describe<T>(HistoryEntry entry, T response)
+    public static T Describe<T>(HistoryEntry entry, TenantSettings? tenants, T response)
         where T : InvocationFields =>
         response with
         {
@@ -18,6 +19,7 @@ internal static class HistoryDescriptions
             Node = entry.Id.Node,
             Cursor = HistoryCursor.Of(entry).ToString(),
             Function = entry.Function.ToString(),
+            Tenant = TenantRows.IdOf(entry.TenantIn(tenants)),
             Version = entry.Version,
             Trigger = HistoryNames.Of(entry.Trigger),
             Cause = Describe(entry.Cause, entry.Trigger == TriggerKind.Timer),
@@ -37,7 +39,7 @@ internal static class HistoryDescriptions
             LogLines = entry.Lines.Count,
         };
 
-    public static InvocationDetail DetailOf(HistoryEntry entry)
+    public static InvocationDetail DetailOf(HistoryEntry entry, TenantSettings? tenants)
     {
         var lines = entry.Lines.Select(line => new InvocationLineInfo(
             TimeOf(entry.StartedMicros + line.AfterMicros),
@@ -52,7 +54,7 @@ internal static class HistoryDescriptions
             entry.IsRedacted ? null : Describe(entry.Output),
             [.. lines]
         );
-        return Describe(entry, detail);
+        return Describe(entry, tenants, detail);
     }
 
     /// <summary>Describes a payload. Returns null if the payload is empty.</summary>

@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Cluster.Views;
 using Waverless.History;
 using Waverless.Hosting.Api;
@@ -8,7 +9,7 @@ namespace Waverless.Hosting.Views;
 /// <summary>
 /// A view of a single history entry, including its input, output and log lines.
 /// </summary>
-internal sealed class HistoryEntryView(IHistoryReader? history)
+internal sealed class HistoryEntryView(IHistoryReader? history, TenantSettings? tenants)
     : MergedView<InvocationDetail, InvocationDetail>("invocations/detail")
 {
     protected override async ValueTask<ViewResult<InvocationDetail>> ReportAsync(
@@ -20,7 +21,9 @@ internal sealed class HistoryEntryView(IHistoryReader? history)
             history is not null && HistoryId.TryParse(query["id"], out var id)
                 ? await history.FindAsync(id)
                 : null;
-        return entry is null ? NotFound(query) : HistoryDescriptions.DetailOf(entry);
+        return entry is null || !TenantRows.Includes(entry.TenantIn(tenants))
+            ? NotFound(query)
+            : HistoryDescriptions.DetailOf(entry, tenants);
     }
 
     // The database can have a copy of the entry.

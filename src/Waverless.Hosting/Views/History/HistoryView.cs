@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Cluster.Views;
 using Waverless.History;
 using Waverless.Hosting.Api;
@@ -5,7 +6,7 @@ using Waverless.Hosting.Api;
 namespace Waverless.Hosting.Views;
 
 /// <summary>A view of the invocations that have ended on a node, newest first.</summary>
-internal sealed class HistoryView(IHistoryReader? history)
+internal sealed class HistoryView(IHistoryReader? history, TenantSettings? tenants)
     : MergedView<InvocationList, InvocationList>(ViewName)
 {
     public const string ViewName = "invocations";
@@ -22,9 +23,17 @@ internal sealed class HistoryView(IHistoryReader? history)
 
         var page = history is null
             ? new HistoryPage([], IsLast: true)
-            : await history.ListAsync(filter);
+            : await history.ListAsync(
+                filter with
+                {
+                    Tenant = TenantRows.Selected,
+                    Tenants = tenants,
+                }
+            );
         var entries = page
-            .Entries.Select(entry => HistoryDescriptions.Describe(entry, new InvocationInfo()))
+            .Entries.Select(entry =>
+                HistoryDescriptions.Describe(entry, tenants, new InvocationInfo())
+            )
             .ToArray();
         return new InvocationList(entries, page.IsLast ? null : entries[^1].Cursor);
     }

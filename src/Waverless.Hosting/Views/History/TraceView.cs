@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Cluster.Views;
 using Waverless.History;
 using Waverless.Hosting.Api;
@@ -8,7 +9,7 @@ namespace Waverless.Hosting.Views;
 /// A view of all stored invocations of a trace on all nodes, ordered by start time. Each entry
 /// contains the id of the invocation that caused it, if that invocation is stored.
 /// </summary>
-internal sealed class TraceView(IHistoryReader? history)
+internal sealed class TraceView(IHistoryReader? history, TenantSettings? tenants)
     : MergedView<TraceInfo, TraceInfo>("traces/detail")
 {
     protected override async ValueTask<ViewResult<TraceInfo>> ReportAsync(
@@ -28,12 +29,14 @@ internal sealed class TraceView(IHistoryReader? history)
         var filter = new HistoryFilter
         {
             Trace = trace,
+            Tenant = TenantRows.Selected,
+            Tenants = tenants,
             Node = NodeViews.IdOf(query[NodeViews.NodeArgument]),
             Limit = HistoryLimits.PageMax,
         };
         var entries = history is null ? [] : (await history.ListAsync(filter)).Entries;
         var spans = entries.Select(entry =>
-            HistoryDescriptions.Describe(entry, new SpanInfo(0, null))
+            HistoryDescriptions.Describe(entry, tenants, new SpanInfo(0, null))
         );
         return new TraceInfo(text, Link(spans));
     }

@@ -28,6 +28,7 @@ internal static class JobDescriptions
         response with
         {
             Id = job.Id,
+            Tenant = TenantRows.IdOf(job.Tenant),
             Function = job.Function.ToString(),
             State = NameOf(job.State),
             Attempts = job.Attempts,

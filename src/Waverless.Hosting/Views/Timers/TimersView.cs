@@ -59,7 +59,8 @@ internal sealed class TimersView(Node node)
                 state.FairnessKey
             )
                 ? true
-                : null
+                : null,
+            TenantRows.IdOf(one.Tenant)
         );
 
     private FiringInfo? LastFiringOf(PartitionId partition, TimerState state)

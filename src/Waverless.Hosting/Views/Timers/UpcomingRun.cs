@@ -34,6 +34,9 @@ internal sealed record UpcomingRun(
     /// <summary>The timer. Null for a message.</summary>
     public TimerState? Timer { get; init; }
 
+    /// <summary>The tenant in normal form. Null if there is none.</summary>
+    public string? Tenant { get; init; }
+
     public FunctionAddress Address => new(Partition.App, Function);
 
     /// <summary>Unique id. Ids sort by due time.</summary>

@@ -3,6 +3,7 @@ using Waverless.Cluster;
 using Waverless.Cluster.Views;
 using Waverless.Events;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 using Waverless.Nodes;
 using Waverless.Timers;
 
@@ -37,7 +38,7 @@ internal sealed class UpcomingSearch(Node node, ViewQuery query, ViewPage page)
                 var partition = new PartitionId(app.Name, i);
                 if (node.Cluster?.Owners.IsServed(partition) != false)
                 {
-                    await AddTimersAsync(partition, ct);
+                    await AddTimersAsync(app, partition, ct);
                     await AddMessagesAsync(app, partition, ct);
                 }
             }
@@ -46,7 +47,7 @@ internal sealed class UpcomingSearch(Node node, ViewQuery query, ViewPage page)
         return _found;
     }
 
-    private async Task AddTimersAsync(PartitionId partition, CancellationToken ct)
+    private async Task AddTimersAsync(AppManifest app, PartitionId partition, CancellationToken ct)
     {
         // Timers are stored by name, so the next one can be anywhere.
         var timers = node.Timers(partition.App);
@@ -71,6 +72,7 @@ internal sealed class UpcomingSearch(Node node, ViewQuery query, ViewPage page)
                     {
                         Schedule = $"{timer.When}",
                         Timer = state,
+                        Tenant = app.Tenancy is null ? state.SenderTenant : state.Scope,
                     }
                 );
             }
@@ -138,10 +140,21 @@ internal sealed class UpcomingSearch(Node node, ViewQuery query, ViewPage page)
                     return;
                 }
 
-                Add(new(partition, function, due, kind, $"{last.Revision}.{last.Ordinal}"));
+                Add(
+                    new(partition, function, due, kind, $"{last.Revision}.{last.Ordinal}")
+                    {
+                        Tenant = TenantOf(partition.App, message),
+                    }
+                );
             }
         }
     }
+
+    private string? TenantOf(string app, StoredEvent message) =>
+        node.Parts.Contexts.Tenants is not null
+        && EventRecord.Decode(message.Record.Span) is { } record
+            ? TenantRule.Of(node.Catalog.Current, app, record)
+            : null;
 
     private void Add(UpcomingRun run)
     {
@@ -150,6 +163,7 @@ internal sealed class UpcomingSearch(Node node, ViewQuery query, ViewPage page)
             && (_kind is null || _kind == run.Kind)
             && _isWanted?.Invoke(run.Address) != false
             && (_text is null || Contains(run.Function) || Contains(run.Name))
+            && TenantRows.Includes(run.Tenant)
             && _found.Add(run)
             && _found.Count > page.Limit + 1
         )

@@ -29,12 +29,28 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
             return ViewResponse.Error(ViewResponse.BadRequest, problem);
         }
 
-        var page = await workflows.ListAsync(wanted, ct);
+        // A tenant also sees the workflows of apps without tenants, which are not its own.
+        WorkflowPage page;
+        do
+        {
+            page = await workflows.ListAsync(wanted, ct);
+            page = new(
+                [.. page.Workflows.Where(one => TenantRows.Includes(TenantOf(one)))],
+                page.Next
+            );
+            wanted = wanted with { After = page.Next };
+        } while (page is { Workflows: [], Next: not null });
+
         var shown = new List<WorkflowInfo>();
         foreach (var workflow in page.Workflows)
         {
             var masked = await MaskErrorAsync(workflow, ct);
-            shown.Add(WorkflowDescriptions.Describe(masked, new WorkflowInfo()));
+            shown.Add(
+                WorkflowDescriptions.Describe(
+                    masked,
+                    new WorkflowInfo { Tenant = TenantRows.IdOf(TenantOf(workflow)) }
+                )
+            );
         }
 
         return ApiJson.ResponseOf(new WorkflowList([.. shown], page.Next));
@@ -51,7 +67,12 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
         }
 
         var shown = WorkflowMask.Apply(node.Catalog, workflow!, steps);
-        return ApiJson.ResponseOf(WorkflowDescriptions.DetailOf(shown.Workflow, shown.Steps));
+        return ApiJson.ResponseOf(
+            WorkflowDescriptions.DetailOf(shown.Workflow, shown.Steps) with
+            {
+                Tenant = TenantRows.IdOf(TenantOf(workflow!)),
+            }
+        );
     }
 
     /// <summary>Starts a workflow and returns its id.</summary>
@@ -142,6 +163,9 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
             }
             : WorkflowMask.Apply(node.Catalog, workflow, steps).Workflow;
     }
+
+    private string? TenantOf(Workflow workflow) =>
+        TenantRows.Of(workflow, node.Parts.Contexts.Tenants);
 
     private static ViewResponse Missing(string function, string id) =>
         ViewResponse.Error(

@@ -109,6 +109,8 @@ public sealed class ResponseTests
             $"traces/{entry.GetProperty("trace").GetString()}",
             "kv",
             "kv/shop",
+            "entities/shop",
+            "entities/shop/Parcel",
             "kv/shop/history?key=order_a",
             "logs",
             "audit",
@@ -231,7 +233,7 @@ public sealed class ResponseTests
                         await call.SetTextAsync($"order_{what}", what);
                         return what;
                     },
-                    f => f.Post().Writes("order_{}")
+                    f => f.Post().Writes("order_{}").Reads<Parcel>()
                 )
                 .AddFunction(
                     "shop/pack",

@@ -16,6 +16,7 @@ import { TopBar } from './shell/topbar';
 import { Empty, Failure, Loading } from './ui/basics';
 import { Questions } from './ui/dialog';
 import { Notices } from './ui/notices';
+import { tenant } from './ui/tenant';
 import { viewOf, type View } from './views';
 
 const unreachable = signal<Error | null>(null);
@@ -84,7 +85,7 @@ function Shell() {
         <Connection />
         <main id="main">
           {view ? (
-            <Loaded view={view} key={view.path} />
+            <Loaded view={view} key={`${view.path}/${tenant()}`} />
           ) : (
             <Empty title="This page does not exist" />
           )}

@@ -30,9 +30,13 @@ addEventListener('hashchange', () => (route.value = parse(location.hash)));
 
 export type Filters = Record<string, string | undefined>;
 
+/** Returns the URL of a view. The current tenant stays, unless the filters name another. */
 export function href(path: string[], filters: Filters = {}): string {
   const query = new URLSearchParams();
-  for (const [name, value] of Object.entries(filters)) {
+  for (const [name, value] of Object.entries({
+    tenant: route.value.query.get('tenant'),
+    ...filters,
+  })) {
     if (value) {
       query.set(name, value);
     }

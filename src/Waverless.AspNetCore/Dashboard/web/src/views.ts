@@ -8,6 +8,8 @@ export interface View {
   /** Key that opens the view when it is pressed after `g`. */
   key: string;
   group: 'Watch' | 'Run' | 'Measure';
+  /** Whether the lists of the view follow the tenant filter. */
+  hasTenants?: boolean;
   load: () => Promise<{ default: ComponentType }>;
 }
 
@@ -37,6 +39,7 @@ export const views: View[] = [
     icon: 'invocations',
     key: 'i',
     group: 'Watch',
+    hasTenants: true,
     load: () => import('./views/invocations'),
   },
   {
@@ -45,6 +48,7 @@ export const views: View[] = [
     icon: 'traces',
     key: 't',
     group: 'Watch',
+    hasTenants: true,
     load: () => import('./views/traces'),
   },
   {
@@ -53,6 +57,7 @@ export const views: View[] = [
     icon: 'logs',
     key: 'l',
     group: 'Watch',
+    hasTenants: true,
     load: () => import('./views/logs'),
   },
   {
@@ -69,6 +74,7 @@ export const views: View[] = [
     icon: 'data',
     key: 'd',
     group: 'Run',
+    hasTenants: true,
     load: () => import('./views/data'),
   },
   {
@@ -77,6 +83,7 @@ export const views: View[] = [
     icon: 'queues',
     key: 'q',
     group: 'Run',
+    hasTenants: true,
     load: () => import('./views/queues'),
   },
   {
@@ -85,6 +92,7 @@ export const views: View[] = [
     icon: 'jobs',
     key: 'j',
     group: 'Run',
+    hasTenants: true,
     load: () => import('./views/jobs'),
   },
   {
@@ -93,6 +101,7 @@ export const views: View[] = [
     icon: 'workflows',
     key: 'w',
     group: 'Run',
+    hasTenants: true,
     load: () => import('./views/workflows'),
   },
   {
@@ -101,6 +110,7 @@ export const views: View[] = [
     icon: 'deadletters',
     key: 'x',
     group: 'Run',
+    hasTenants: true,
     load: () => import('./views/deadletters'),
   },
   {
@@ -109,6 +119,7 @@ export const views: View[] = [
     icon: 'timers',
     key: 'm',
     group: 'Run',
+    hasTenants: true,
     load: () => import('./views/timers'),
   },
   {
@@ -117,6 +128,7 @@ export const views: View[] = [
     icon: 'cluster',
     key: 'c',
     group: 'Run',
+    hasTenants: true,
     load: () => import('./views/cluster'),
   },
   {

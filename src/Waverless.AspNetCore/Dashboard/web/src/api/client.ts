@@ -25,7 +25,7 @@ export class ApiError extends Error {
 /** The reason why requests without an API key are rejected. Null if they are accepted. */
 export const locked = signal<Problem | null>(null);
 
-export type Query = Record<string, string | number | boolean | undefined | null>;
+export type Query = Record<string, string | string[] | number | boolean | undefined | null>;
 
 export interface Call {
   method?: 'GET' | 'POST' | 'PUT' | 'DELETE';
@@ -53,7 +53,9 @@ export const hasKey = (): boolean => sessionStorage.getItem(keyName) !== null;
 function address(path: string, query: Query = {}): URL {
   const url = new URL(path, root);
   for (const [name, value] of Object.entries(query)) {
-    if (value !== undefined && value !== null && value !== '') {
+    if (Array.isArray(value)) {
+      value.forEach((one) => url.searchParams.append(name, one));
+    } else if (value !== undefined && value !== null && value !== '') {
       url.searchParams.set(name, String(value));
     }
   }

@@ -9,7 +9,11 @@ export interface Session {
   clustered: boolean;
   /** Languages of scripts on the node. Missing if it runs no scripts. */
   scriptLanguages?: string[];
+  /** Missing if the host has no tenants. */
+  tenancy?: Tenancy;
 }
+
+export interface Tenancy { /** The apps without tenants. */ except: string[] }
 
 /** The state of the whole cluster. */
 export interface Overview {
@@ -439,6 +443,7 @@ export interface Timer {
   key?: string;
   /** True if the timer, its function, its app or its key is paused. */
   paused?: boolean;
+  tenant?: string;
 }
 
 export interface Firing { invocation: string; started: string; outcome: string }
@@ -465,6 +470,7 @@ export interface Lock {
   holders: number;
   waiting: number;
   expires?: string;
+  tenant?: string;
 }
 
 export interface InvocationList {
@@ -482,6 +488,7 @@ export interface Invocation {
   /** Text by which lists are sorted. */
   cursor: string;
   function: string;
+  tenant?: string;
   version: string;
   trigger: string;
   cause: Cause;
@@ -519,6 +526,7 @@ export interface InvocationDetail {
   /** Text by which lists are sorted. */
   cursor: string;
   function: string;
+  tenant?: string;
   version: string;
   trigger: string;
   cause: Cause;
@@ -578,6 +586,7 @@ export interface Span {
   /** Text by which lists are sorted. */
   cursor: string;
   function: string;
+  tenant?: string;
   version: string;
   trigger: string;
   cause: Cause;
@@ -628,6 +637,7 @@ export interface KvEntry {
   blob?: boolean;
   contentType?: string;
   fileName?: string;
+  tenant?: string;
 }
 
 export interface KvChangeList {
@@ -648,9 +658,36 @@ export interface KvChange {
   by?: Writer;
   /** Functions that the change has triggered. */
   setOff: string[];
+  tenant?: string;
 }
 
 export interface Writer { function: string; invocation: string }
+
+export interface EntityTypeList { types: EntityType[] }
+
+/** An entity type that the node's code declares or has used. */
+export interface EntityType {
+  name: string;
+  /** Pattern of the keys. */
+  pattern: string;
+  /** The properties of each index without sensitive values, joined by commas. */
+  indexes: string[];
+  /** The property that is the partition key. */
+  partitionBy?: string;
+}
+
+export interface EntityList {
+  entities: Entity[];
+  /** Value of the parameter `after` for the next page. Absent on the last page. */
+  next?: string;
+}
+
+export interface Entity {
+  key: string;
+  /** The entity in the current version of its type, without sensitive values. */
+  value: unknown;
+  tenant?: string;
+}
 
 export interface LogLineList {
   lines: LogLine[];
@@ -671,6 +708,7 @@ export interface LogLine {
   category: string;
   text: string;
   exception?: string;
+  tenant?: string;
 }
 
 export interface AuditList {
@@ -691,6 +729,7 @@ export interface AuditEntry {
   action: string;
   target: string;
   status: number;
+  tenant?: string;
 }
 
 export interface CheckList {
@@ -732,6 +771,7 @@ export interface JobList {
 export interface Job {
   id: string;
   function: string;
+  tenant?: string;
   state: 'waiting' | 'running' | 'retrying' | 'succeeded' | 'failed' | 'cancelled';
   attempts: number;
   createdAt: string;
@@ -749,6 +789,7 @@ export interface Job {
 export interface JobDetail {
   id: string;
   function: string;
+  tenant?: string;
   state: 'waiting' | 'running' | 'retrying' | 'succeeded' | 'failed' | 'cancelled';
   attempts: number;
   createdAt: string;
@@ -793,6 +834,7 @@ export interface WorkflowList {
 export interface Workflow {
   id: string;
   function: string;
+  tenant?: string;
   state: 'running' | 'needsAttention' | 'succeeded' | 'failed' | 'cancelled' | 'terminated';
   partitionKey?: string;
   waitsFor?: string[];
@@ -810,6 +852,7 @@ export interface WorkflowStartResult { id: string }
 export interface WorkflowDetail {
   id: string;
   function: string;
+  tenant?: string;
   state: 'running' | 'needsAttention' | 'succeeded' | 'failed' | 'cancelled' | 'terminated';
   partitionKey?: string;
   waitsFor?: string[];
@@ -857,6 +900,7 @@ export interface DeadLetter {
   node: number;
   id: string;
   function: string;
+  tenant?: string;
   event: string;
   kind: string;
   key?: string;
@@ -874,6 +918,7 @@ export interface DeadLetter {
 export interface DeadLetterDetail {
   id: string;
   function: string;
+  tenant?: string;
   event: string;
   kind: string;
   key?: string;
@@ -942,6 +987,7 @@ export interface Backlog {
   waitsFor?: Wait;
   /** Whether exactly this function, or this key of the function, is paused. */
   paused: boolean;
+  tenant?: string;
 }
 
 export interface WaitingList {
@@ -965,6 +1011,7 @@ export interface Waiting {
   createdAt: string;
   attempts: number;
   waitsFor: Wait;
+  tenant?: string;
 }
 
 export interface FlowRuleList {
@@ -985,6 +1032,7 @@ export interface FlowRule {
   paused: boolean;
   weight?: number;
   backlogMax?: number;
+  tenant?: string;
 }
 
 export interface LimitList {
@@ -1172,6 +1220,7 @@ export interface KvEvent {
   revision: number;
   bytes?: number;
   preview?: string;
+  tenant?: string;
 }
 
 /** Event `member`: a node was added, or its state has changed. */

@@ -1,11 +1,13 @@
 import type { Ref } from 'preact';
 import { hasKey, signOut } from '../api/client';
 import { freshness } from '../api/live';
-import { href, route } from '../router';
+import { filter, href, route } from '../router';
 import { Button } from '../ui/basics';
 import { theme, turnTheme } from '../ui/colors';
+import { SearchField } from '../ui/fields';
 import { Icon } from '../ui/icon';
 import type { View } from '../views';
+import { hasTenants, tenant } from '../ui/tenant';
 import { menuOpen } from './menu';
 import { openPalette } from './palette';
 import { RightsButton } from './rights';
@@ -35,6 +37,14 @@ export function TopBar(props: { view: View | undefined; heading: Ref<HTMLHeading
           </span>
         ))}
       </h1>
+      {hasTenants() && props.view?.hasTenants && (
+        <SearchField
+          label="Tenant"
+          hint="All tenants"
+          value={tenant()}
+          onChange={(value) => filter({ tenant: value, id: undefined, key: undefined })}
+        />
+      )}
       <RightsButton />
       <Freshness />
       <button type="button" class="find" aria-keyshortcuts="Control+K Meta+K" onClick={openPalette}>

@@ -4,6 +4,7 @@ import { count } from '../format';
 import { useLoad } from '../load';
 import { filter, query } from '../router';
 import { Choice } from './fields';
+import { tenant } from './tenant';
 
 /** Number of overview events between two loads (4 s). */
 const beatsPerReading = 2;
@@ -13,7 +14,11 @@ export function StateChoice(props: {
   of: 'workflows' | 'jobs';
   states: [state: string, text: string][];
 }) {
-  const scope = { app: query('app') || undefined, function: query('function') || undefined };
+  const scope = {
+    app: query('app') || undefined,
+    function: query('function') || undefined,
+    tenant: tenant(),
+  };
   const { data } = useLoad(
     (signal) => get<Counts>(`counts/${props.of}`, scope, signal),
     [scope.app, scope.function],

@@ -84,8 +84,8 @@ export function Table<T>(props: Props<T>) {
         <caption class="unseen">{props.caption}</caption>
         <thead>
           <tr aria-rowindex={1}>
-            {columns.map((column) => (
-              <Head key={column.head} column={column} {...props} />
+            {columns.map((column, at) => (
+              <Head key={at} column={column} {...props} />
             ))}
           </tr>
         </thead>
@@ -135,8 +135,8 @@ function Row<T>(props: Props<T> & { row: T; index: number }) {
       class={`${isSelected ? 'selected' : ''} ${onPick ? 'pickable' : ''} ${props.tone?.(row) ?? ''}`}
       onClick={pick}
     >
-      {props.columns.map((column) => (
-        <td key={column.head} class={classOf(column)}>
+      {props.columns.map((column, at) => (
+        <td key={at} class={classOf(column)}>
           {column.cell(row)}
         </td>
       ))}

@@ -1,10 +1,12 @@
-import { get } from '../api/client';
-import type { KvApp, KvAppList } from '../api/types';
+import { get, part } from '../api/client';
+import type { EntityTypeList, KvApp, KvAppList } from '../api/types';
 import { bytes, count } from '../format';
-import { usePages } from '../load';
+import { useLoad, usePages } from '../load';
 import { href, route } from '../router';
-import { Empty, Failure, Panel } from '../ui/basics';
+import { Empty, Failure, Missing, Panel } from '../ui/basics';
 import { Table, type Column } from '../ui/table';
+import { tenant } from '../ui/tenant';
+import { Entities } from './entities';
 import { Keys } from './keys';
 import { Locks } from './locks';
 
@@ -16,7 +18,47 @@ export default function DataView() {
       <Locks />
     </>
   ) : (
-    <Keys app={app} key={app} />
+    <AppData app={app} key={app} />
+  );
+}
+
+function AppData({ app }: { app: string }) {
+  const name = route.value.path[2];
+  const { data, error, reload } = useLoad(
+    (signal) => get<EntityTypeList>(`entities/${part(app)}`, {}, signal),
+    [app],
+  );
+  const types = data?.types ?? [];
+  const type = types.find((one) => one.name === name);
+  return (
+    <>
+      {types.length > 0 && (
+        <nav class="row types" aria-label="Entity types">
+          <a class="button" href={href(['data', app])} aria-current={name === undefined}>
+            All keys
+          </a>
+          {types.map((one) => (
+            <a
+              key={one.name}
+              class="button"
+              href={href(['data', app, one.name])}
+              aria-current={one === type}
+            >
+              {one.name}
+            </a>
+          ))}
+        </nav>
+      )}
+      {name === undefined ? (
+        <Keys app={app} />
+      ) : type ? (
+        <Entities app={app} type={type} key={name} />
+      ) : data ? (
+        <Empty title={`${app} has no entity type ${name}`} />
+      ) : (
+        <Missing error={error} retry={reload} />
+      )}
+    </>
   );
 }
 
@@ -39,7 +81,7 @@ function Apps() {
     return { items: page.apps, next: page.next };
   }, []);
   return (
-    <Panel title="App data">
+    <Panel title={tenant() ? 'App data of all tenants' : 'App data'}>
       {pages.error && <Failure error={pages.error} retry={pages.reload} />}
       {pages.rows.length > 0 ? (
         <Table

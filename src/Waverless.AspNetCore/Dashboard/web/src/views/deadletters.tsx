@@ -16,6 +16,7 @@ import { attempt } from '../ui/notices';
 import { usePointed } from '../ui/pointed';
 import { StackTrace } from '../ui/stack';
 import { Table, type Column } from '../ui/table';
+import { filtersOf, withTenant } from '../ui/tenant';
 
 const names = ['app', 'function', 'key', 'error', 'parked'] as const;
 
@@ -74,9 +75,7 @@ const beatsPerReading = 2;
 export default function DeadLettersView() {
   const [asked, setAsked] = useState(0);
   const { isPointed, handlers } = usePointed();
-  const filters = Object.fromEntries(
-    names.map((name) => [name, query(name)]).filter(([, value]) => value),
-  ) as Record<string, string>;
+  const filters = filtersOf(names.map((name) => [name, query(name)]));
   const id = query('id');
   const pages = usePages(
     async (after, signal) => {
@@ -132,7 +131,7 @@ export default function DeadLettersView() {
           <div {...handlers}>
             <Table
               caption="Dead letters"
-              columns={columns}
+              columns={withTenant(columns)}
               rows={pages.rows}
               rowKey={(letter) => letter.id}
               selected={id}
@@ -196,7 +195,9 @@ function Letter({ id, onDone }: { id: string; onDone: () => void }) {
   const path = `dead-letters/${part(id)}`;
   const { data, error } = useLoad((signal) => get<DeadLetterDetail>(path, {}, signal), [id]);
   const replay = async () => {
-    if (await attempt('The event runs again.', () => post(`${path}/replay`))) {
+    if (
+      await attempt('The event runs again.', () => post(`${path}/replay`, { tenant: data?.tenant }))
+    ) {
       onDone();
     }
   };
@@ -209,7 +210,9 @@ function Letter({ id, onDone }: { id: string; onDone: () => void }) {
     });
     if (
       sure &&
-      (await attempt('The dead letter was dropped.', () => send(path, { method: 'DELETE' })))
+      (await attempt('The dead letter was dropped.', () =>
+        send(path, { method: 'DELETE', query: { tenant: data?.tenant } }),
+      ))
     ) {
       onDone();
     }
@@ -222,6 +225,7 @@ function Letter({ id, onDone }: { id: string; onDone: () => void }) {
           <Facts
             items={[
               ['Function', <a href={functionHref(data.function)}>{data.function}</a>],
+              ['Tenant', data.tenant],
               ['Key', data.key && <Code>{data.key}</Code>],
               ['Triggered by', data.kind],
               ['Tries', data.attempts],

@@ -31,6 +31,7 @@ export function InvocationPage({ id }: { id: string }) {
       <StackTrace text={data.stackTrace} />
       <Facts
         items={[
+          ['Tenant', data.tenant],
           ['Started', exact(data.started)],
           ['Duration', duration(data.durationMs)],
           ['Started by', `${data.trigger} ${causeText(data.cause)}`],

@@ -9,6 +9,7 @@ import { Choice, PauseButton, SearchField } from '../ui/fields';
 import { AppField, FunctionField } from '../ui/names';
 import { attempt } from '../ui/notices';
 import { usePointed } from '../ui/pointed';
+import { filtersOf } from '../ui/tenant';
 import { InvocationPage } from './invocation';
 import { InvocationPages } from './invocationtable';
 
@@ -44,9 +45,7 @@ function History() {
   const [asked, setAsked] = useState(0);
   const [paused, setPaused] = useState(false);
   const { isPointed, handlers } = usePointed();
-  const filters = Object.fromEntries(
-    names.map((name) => [name, query(name)]).filter(([, value]) => value),
-  ) as Record<string, string>;
+  const filters = filtersOf(names.map((name) => [name, query(name)]));
   const text = (name: (typeof names)[number], label: string) => (
     <SearchField
       label={label}

@@ -6,6 +6,7 @@ import { functionHref, href } from '../router';
 import { Badge, Code, Empty, Failure, Missing } from '../ui/basics';
 import { Outcome } from '../ui/outcome';
 import { Table, type Column } from '../ui/table';
+import { withTenant } from '../ui/tenant';
 import { keyOf } from './newest';
 
 export interface InvocationPage {
@@ -98,9 +99,9 @@ export function InvocationTable(props: { filters: Record<string, string>; beats:
   ) : (
     <Table
       caption="Invocations"
-      columns={
-        props.filters['function'] ? columns.filter(({ head }) => head !== 'Function') : columns
-      }
+      columns={withTenant(
+        props.filters['function'] ? columns.filter(({ head }) => head !== 'Function') : columns,
+      )}
       rows={data.invocations}
       rowKey={keyOf}
     />
@@ -127,7 +128,7 @@ export function InvocationPages(props: {
       {pages.rows.length > 0 ? (
         <Table
           caption="Invocations"
-          columns={columns}
+          columns={withTenant(columns)}
           rows={pages.rows}
           rowKey={keyOf}
           onEnd={pages.loadMore}

@@ -27,6 +27,7 @@ import { usePointed } from '../ui/pointed';
 import { StackTrace } from '../ui/stack';
 import { StateChoice } from '../ui/states';
 import { Table, type Column } from '../ui/table';
+import { filtersOf, withTenant } from '../ui/tenant';
 
 const names = ['app', 'function', 'state'] as const;
 
@@ -75,9 +76,7 @@ const beatsPerReading = 1;
 
 export default function JobsView() {
   const { isPointed, handlers } = usePointed();
-  const filters = Object.fromEntries(
-    names.map((name) => [name, query(name)]).filter(([, value]) => value),
-  ) as Record<string, string>;
+  const filters = filtersOf(names.map((name) => [name, query(name)]));
   const id = query('id');
   const pages = usePages(
     async (after, signal) => {
@@ -110,7 +109,7 @@ export default function JobsView() {
           <div {...handlers}>
             <Table
               caption="Jobs"
-              columns={columns}
+              columns={withTenant(columns)}
               rows={pages.rows}
               rowKey={(job) => job.id}
               selected={id}
@@ -142,7 +141,12 @@ function JobDetail({ id, onDone }: { id: string; onDone: () => void }) {
       action: 'Cancel the job',
       danger: true,
     });
-    if (sure && (await attempt('The job was cancelled.', () => send(path, { method: 'DELETE' })))) {
+    if (
+      sure &&
+      (await attempt('The job was cancelled.', () =>
+        send(path, { method: 'DELETE', query: { tenant: data?.tenant } }),
+      ))
+    ) {
       reload();
       onDone();
     }
@@ -155,6 +159,7 @@ function JobDetail({ id, onDone }: { id: string; onDone: () => void }) {
           <Facts
             items={[
               ['Function', <a href={functionHref(data.function)}>{data.function}</a>],
+              ['Tenant', data.tenant],
               ['State', <State job={data} />],
               ['Waits for', data.waitsFor?.text],
               ['Progress', data.progressText],

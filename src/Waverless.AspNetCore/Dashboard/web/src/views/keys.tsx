@@ -9,6 +9,7 @@ import { filter, query } from '../router';
 import { Badge, Button, Code, Empty, Failure, Panel, When } from '../ui/basics';
 import { SearchField } from '../ui/fields';
 import { Table, type Column } from '../ui/table';
+import { tenant, withTenant } from '../ui/tenant';
 import { Locks } from './locks';
 import { ValuePane } from './value';
 
@@ -29,7 +30,7 @@ export function Keys({ app }: { app: string }) {
   const pages = usePages(
     async (after, signal) => {
       const path = `kv/${part(app)}`;
-      const filters = { prefix, partition, after, limit: 200 };
+      const filters = { prefix, partition, after, limit: 200, tenant: tenant() };
       const page = await get<KvEntryList>(path, filters, signal);
       return { items: page.entries, next: page.next };
     },
@@ -94,7 +95,7 @@ export function Keys({ app }: { app: string }) {
           {pages.rows.length > 0 ? (
             <Table
               caption={`Keys of ${app}`}
-              columns={columns}
+              columns={withTenant(columns)}
               rows={pages.rows}
               rowKey={keyText}
               selected={key}
@@ -112,7 +113,7 @@ export function Keys({ app }: { app: string }) {
           <ValuePane
             app={app}
             name={key}
-            which={whichKey(key)}
+            which={{ ...whichKey(key), tenant: tenant() }}
             partition={partition}
             key={key}
             onChange={() => setChanged((times) => times + 1)}
@@ -134,7 +135,7 @@ function Changes({ app, prefix }: { app: string; prefix: string }) {
     const stop = new AbortController();
     void follow(
       `kv/${part(app)}/watch`,
-      { prefix },
+      { prefix, tenant: tenant() },
       stop.signal,
       (event) => {
         const change = {

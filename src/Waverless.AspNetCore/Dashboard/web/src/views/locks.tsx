@@ -4,6 +4,7 @@ import { count, none } from '../format';
 import { useLoad } from '../load';
 import { Badge, Code, Failure, Panel, When } from '../ui/basics';
 import { Table, type Column } from '../ui/table';
+import { tenant, withTenant } from '../ui/tenant';
 
 const lockColumns: Column<Lock>[] = [
   { head: 'Key', cell: ({ app, key }) => <Code>{`${app}: ${key}`}</Code> },
@@ -19,7 +20,7 @@ const lockColumns: Column<Lock>[] = [
 
 export function Locks({ app }: { app?: string }) {
   const { data, error, reload } = useLoad(
-    (signal) => get<LockList>('locks', { app }, signal),
+    (signal) => get<LockList>('locks', { app, tenant: tenant() }, signal),
     [app],
     2,
   );
@@ -29,7 +30,7 @@ export function Locks({ app }: { app?: string }) {
       {data && data.locks.length > 0 && (
         <Table
           caption="Locks"
-          columns={lockColumns}
+          columns={withTenant(lockColumns)}
           rows={data.locks}
           rowKey={(lock) => `${lock.app}/${lock.partition}/${lock.key}/${lock.mode}`}
         />

@@ -5,7 +5,7 @@ import { follow } from '../api/events';
 import type { LogLine, LogLineList } from '../api/types';
 import { clock, exact } from '../format';
 import { functionHref, href } from '../router';
-import { Empty, Failure, Panel } from '../ui/basics';
+import { Badge, Empty, Failure, Panel } from '../ui/basics';
 import { Choice, PauseButton, SearchField } from '../ui/fields';
 
 const keptMax = 2_000;
@@ -72,6 +72,7 @@ function Line({ line }: { line: LogLine }) {
       </time>
       <span class="level">{line.level}</span>
       {line.function && <a href={functionHref(line.function)}>{line.function}</a>}
+      {line.tenant && <Badge>{line.tenant}</Badge>}
       <span class="text">
         {line.text}
         {line.exception && <Thrown text={line.exception} />}

@@ -15,7 +15,12 @@ export const endOf = (entry: Invocation): number =>
 export const keyOf = (entry: Invocation): string => `${entry.node ?? 0}-${entry.id}`;
 
 /** Loads the latest invocations. Later requests load only the invocations that have ended since. */
-export function useNewest(app: string, limit: number, beats: number): Loaded<Invocation[]> {
+export function useNewest(
+  app: string,
+  limit: number,
+  beats: number,
+  tenant?: string,
+): Loaded<Invocation[]> {
   const held = useRef<{ app: string; entries: Invocation[] }>({ app, entries: [] });
   return useLoad(
     async (signal) => {
@@ -24,7 +29,7 @@ export function useNewest(app: string, limit: number, beats: number): Loaded<Inv
       const since = last > 0 ? new Date(last - lateMs).toISOString() : undefined;
       const { invocations } = await get<InvocationList>(
         'invocations',
-        { app, limit, since },
+        { app, limit, since, tenant },
         signal,
       );
       const known = new Set(invocations.map(keyOf));

@@ -7,6 +7,7 @@ import { Badge, Button, Empty, Failure, Panel } from '../ui/basics';
 import { ask } from '../ui/dialog';
 import { attempt } from '../ui/notices';
 import { Table, type Column } from '../ui/table';
+import { tenant, withTenant } from '../ui/tenant';
 
 /** Pauses and resumes the triggers of the cluster, for example during a repair. */
 export function TriggerSwitch() {
@@ -18,7 +19,7 @@ export function TriggerSwitch() {
     const sure =
       data.paused ||
       (await ask({
-        title: 'Pause triggers?',
+        title: tenant() ? 'Pause the triggers of all tenants?' : 'Pause triggers?',
         text: 'Events wait, in order, until you resume triggers. HTTP and RPC calls are still served.',
         action: 'Pause',
       }));
@@ -53,7 +54,7 @@ const columns: Column<AuditEntry>[] = [
 /** Lists the changes made through the management API, with their authors. */
 export function AuditPanel() {
   const pages = usePages(async (after, signal) => {
-    const page = await get<AuditList>('audit', { after }, signal);
+    const page = await get<AuditList>('audit', { after, tenant: tenant() }, signal);
     return { items: page.entries, next: page.next };
   }, []);
   return (
@@ -62,7 +63,7 @@ export function AuditPanel() {
       {pages.rows.length > 0 ? (
         <Table
           caption="Audit log"
-          columns={columns}
+          columns={withTenant(columns)}
           rows={pages.rows}
           rowKey={(entry) => `${entry.time}${entry.action}${entry.target}`}
           onEnd={pages.loadMore}

@@ -19,6 +19,7 @@ import { Badge, Button, Code, Empty, Failure, Panel, When } from '../ui/basics';
 import { AppField } from '../ui/names';
 import { usePointed } from '../ui/pointed';
 import { Table, type Column } from '../ui/table';
+import { tenant, withTenant } from '../ui/tenant';
 import { Action, ChangeDialog, PauseAction, type Change } from './flowchange';
 
 interface Props {
@@ -72,7 +73,7 @@ function Queues({ changes, onDone }: Props) {
   const app = query('app');
   const { isPointed, handlers } = usePointed();
   const { data, error, reload } = useLoad(
-    (signal) => get<QueueList>('flow/queues', { app }, signal),
+    (signal) => get<QueueList>('flow/queues', { app, tenant: tenant() }, signal),
     [app],
     isPointed ? 0 : 1,
     changes,
@@ -91,10 +92,10 @@ function Queues({ changes, onDone }: Props) {
         {rows.length > 0 ? (
           <Table
             caption="Functions and keys"
-            columns={withActions(queueColumns, (row) => (
+            columns={withActions(withTenant(queueColumns), (row) => (
               <PauseAction
                 paused={row.paused}
-                query={{ function: row.function, key: row.key }}
+                query={{ function: row.function, key: row.key, tenant: row.tenant }}
                 onDone={onDone}
               />
             ))}
@@ -134,7 +135,7 @@ function Events({ changes }: Props) {
     async (after, signal) => {
       const page = await get<WaitingList>(
         'flow/waiting',
-        { function: address, key, after },
+        { function: address, key, after, tenant: tenant() },
         signal,
       );
       return { items: page.events, next: page.next };
@@ -160,7 +161,7 @@ function Events({ changes }: Props) {
       {pages.rows.length > 0 ? (
         <Table
           caption="Waiting events"
-          columns={eventColumns}
+          columns={withTenant(eventColumns)}
           rows={pages.rows}
           rowKey={(one) => one.position}
         />
@@ -288,6 +289,7 @@ const targetOf = (rule: FlowRule) => ({
   function: rule.function,
   timer: rule.timer,
   key: rule.key,
+  tenant: tenant(),
 });
 
 const newPause: Change = {
@@ -303,7 +305,7 @@ const keyChange = (rule?: FlowRule): Change => ({
   text: 'A key with the weight 2 gets twice the run time of other keys.',
   action: 'Save',
   route: 'set-key',
-  fixed: rule && targetOf(rule),
+  fixed: rule ? targetOf(rule) : { tenant: tenant() },
   fields: [
     ...(rule ? [] : targetFields),
     ['weight', 'Weight', rule?.weight],
@@ -315,13 +317,13 @@ function Rules({ changes, onDone, edit }: Props) {
   const app = query('app');
   const pages = usePages(
     async (after, signal) => {
-      const page = await get<FlowRuleList>('flow/rules', { app, after }, signal);
+      const page = await get<FlowRuleList>('flow/rules', { app, after, tenant: tenant() }, signal);
       return { items: page.rules, next: page.next };
     },
     [app, changes],
     5,
   );
-  const columns = withActions(ruleColumns, (one) => (
+  const columns = withActions(withTenant(ruleColumns), (one) => (
     <span class="row">
       <PauseAction paused={one.paused} query={targetOf(one)} onDone={onDone} />
       {one.key && !one.timer && (
@@ -337,7 +339,7 @@ function Rules({ changes, onDone, edit }: Props) {
       actions={
         can('operate') && (
           <div class="row">
-            <Button icon="pause" onClick={() => edit(newPause)}>
+            <Button icon="pause" onClick={() => edit({ ...newPause, fixed: { tenant: tenant() } })}>
               Pause events
             </Button>
             <Button onClick={() => edit(keyChange())}>Set weight or quota</Button>

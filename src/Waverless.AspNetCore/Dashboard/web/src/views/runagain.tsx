@@ -25,7 +25,10 @@ export function RunAgain({ entry }: { entry: InvocationDetail }) {
       const edited = canEdit && input !== kept ? input : undefined;
       const path = `invocations/${part(entry.id)}/replay`;
       const type = edited === undefined ? undefined : (entry.input?.contentType ?? 'text/plain');
-      setResult({ dry, replay: await post<Replay>(path, { dryRun: dry }, edited, type) });
+      setResult({
+        dry,
+        replay: await post<Replay>(path, { dryRun: dry, tenant: entry.tenant }, edited, type),
+      });
     } catch (failure) {
       setError(failure as Error);
     }

@@ -12,6 +12,7 @@ import { attempt } from '../ui/notices';
 import { Outcome } from '../ui/outcome';
 import { usePointed } from '../ui/pointed';
 import { Table, type Column } from '../ui/table';
+import { hasTenants, tenant, withTenant } from '../ui/tenant';
 import { PauseAction } from './flowchange';
 
 /**
@@ -31,6 +32,9 @@ const kinds: [string, string][] = [
   ['workflow', 'Waits of workflows'],
 ];
 
+/** In an app without tenants, the name of a timer contains the tenant that has set it. */
+const ownerOf = (timer: Timer) => (hasTenants(timer.app) ? timer.tenant : undefined);
+
 async function runNow(timer: Timer): Promise<void> {
   const address = addressOf(timer);
   const sure = await ask({
@@ -41,7 +45,7 @@ async function runNow(timer: Timer): Promise<void> {
   if (sure) {
     const path = `timers/${address.split('/').map(part).join('/')}/run`;
     await attempt('The timer has fired.', () =>
-      post(path, { name: timer.name, partition: timer.partition }),
+      post(path, { name: timer.name, partition: timer.partition, tenant: ownerOf(timer) }),
     );
   }
 }
@@ -52,6 +56,7 @@ const targetOf = (timer: Timer) => ({
     timer.name?.slice(timer.key ? timer.name.indexOf('/') + 1 : 0) ??
     addressOf(timer).split('/')[1],
   key: timer.key,
+  tenant: ownerOf(timer),
 });
 
 const actions = (onDone: () => void): Column<Timer> => ({
@@ -113,7 +118,11 @@ export default function TimersView() {
   const { isPointed, handlers } = usePointed();
   const pages = usePages(
     async (after, signal) => {
-      const page = await get<TimerList>('timers', { app, kind, text, after }, signal);
+      const page = await get<TimerList>(
+        'timers',
+        { app, kind, text, after, tenant: tenant() },
+        signal,
+      );
       return { items: page.timers, next: page.next };
     },
     [app, kind, text],
@@ -140,7 +149,7 @@ export default function TimersView() {
         <div {...handlers}>
           <Table
             caption="Timers"
-            columns={can('operate') ? [...columns, actions(pages.reload)] : columns}
+            columns={withTenant(can('operate') ? [...columns, actions(pages.reload)] : columns)}
             rows={pages.rows}
             rowKey={(timer) =>
               `${addressOf(timer)}|${timer.partition}|${timer.name}|${timer.next}|${timer.kind}`

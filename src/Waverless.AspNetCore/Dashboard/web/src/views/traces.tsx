@@ -8,6 +8,7 @@ import { AppField } from '../ui/names';
 import { Failures, toneOf } from '../ui/outcome';
 import { usePointed } from '../ui/pointed';
 import { Table, type Column } from '../ui/table';
+import { tenant, withTenant } from '../ui/tenant';
 import { shortCauseOf } from './invocationtable';
 import { endOf, useNewest } from './newest';
 import { TracePage } from './trace';
@@ -21,6 +22,7 @@ export default function TracesView() {
 export interface Cascade {
   trace: string;
   first: Invocation;
+  tenant?: string;
   invocations: number;
   failures: number;
   nodes: Set<number>;
@@ -47,6 +49,7 @@ export function cascadesOf(entries: Invocation[]): Cascade[] {
     return {
       trace,
       first,
+      tenant: first.tenant,
       invocations: parts.length,
       failures: parts.filter((entry) => toneOf(entry.outcome) === 'error').length,
       nodes: new Set(parts.flatMap((entry) => entry.node ?? [])),
@@ -115,7 +118,7 @@ function TraceList() {
   const [paused, setPaused] = useState(false);
   const { isPointed, handlers } = usePointed();
   const beats = paused || isPointed ? 0 : beatsPerReading;
-  const { data, error, reload } = useNewest(text, read, beats);
+  const { data, error, reload } = useNewest(text, read, beats, tenant());
   const rows = useMemo(() => cascadesOf(data ?? []).filter(({ isWhole }) => isWhole), [data]);
   return (
     <Panel
@@ -132,7 +135,7 @@ function TraceList() {
         {rows.length > 0 ? (
           <Table
             caption="Traces"
-            columns={columns}
+            columns={withTenant(columns)}
             rows={rows}
             rowKey={({ trace }) => trace}
             order={query('order')}

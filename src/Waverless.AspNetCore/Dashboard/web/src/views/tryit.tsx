@@ -7,6 +7,7 @@ import { Button, Failure, Panel } from '../ui/basics';
 import { bytesOf, Content } from '../ui/content';
 import { Choice } from '../ui/fields';
 import { Outcome } from '../ui/outcome';
+import { hasTenants, tenant } from '../ui/tenant';
 
 const types: [string, string][] = [
   ['application/json', 'JSON'],
@@ -17,12 +18,14 @@ const types: [string, string][] = [
 /** Form that calls a function with a payload. */
 export function TryIt({ of }: { of: FunctionInfo }) {
   const [payload, setPayload] = useState('');
-  const [partition, setPartition] = useState('');
   const [type, setType] = useState(types[0]![0]);
   const [answer, setAnswer] = useState<InvokeResult | null>(null);
   const [error, setError] = useState<Error | null>(null);
   const [busy, setBusy] = useState(false);
   const [app = '', name = ''] = of.function.split('/');
+  const isTenant = hasTenants(app);
+  const label = isTenant ? 'Tenant' : 'Partition key';
+  const [partition, setPartition] = useState(isTenant ? tenant() : '');
   const call = async () => {
     setBusy(true);
     setError(null);
@@ -30,7 +33,7 @@ export function TryIt({ of }: { of: FunctionInfo }) {
       setAnswer(
         await post<InvokeResult>(
           `functions/${part(app)}/${part(name)}/invoke`,
-          partition ? { partition } : {},
+          isTenant ? { tenant: partition } : { partition },
           payload,
           type,
         ),
@@ -67,8 +70,8 @@ export function TryIt({ of }: { of: FunctionInfo }) {
           <Choice label="Payload type" value={type} options={types} onChange={setType} />
           <input
             class="field"
-            aria-label="Partition key"
-            placeholder="Partition key"
+            aria-label={label}
+            placeholder={label}
             spellcheck={false}
             value={partition}
             onInput={(event) => setPartition(event.currentTarget.value)}

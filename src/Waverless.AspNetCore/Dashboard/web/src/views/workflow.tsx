@@ -33,17 +33,26 @@ const beatsPerReading = 1;
 const mask = '"***"';
 
 /** History of a workflow, with the actions that change it. */
-export function WorkflowDetail({ of, id, onDone }: { of: string; id: string; onDone: () => void }) {
+export function WorkflowDetail(props: {
+  of: string;
+  id: string;
+  tenant: string;
+  onDone: () => void;
+}) {
+  const { of, id, tenant, onDone } = props;
   const path = `workflows/${of.split('/').map(part).join('/')}/${part(id)}`;
   const { data, error, reload } = useLoad(
-    (signal) => get<WorkflowDetail>(path, {}, signal),
+    (signal) => get<WorkflowDetail>(path, { tenant }, signal),
     [path],
     beatsPerReading,
   );
   const [picked, setPicked] = useState<number | null>(null);
   const change = async (done: string, action: string, query = {}, body?: string) => {
     const send = async () => {
-      if (!(await post<WorkflowChangeResult>(`${path}/${action}`, query, body)).accepted) {
+      if (
+        !(await post<WorkflowChangeResult>(`${path}/${action}`, { ...query, tenant }, body))
+          .accepted
+      ) {
         throw new Error('Nothing has changed, because the workflow had already ended.');
       }
     };
@@ -61,7 +70,10 @@ export function WorkflowDetail({ of, id, onDone }: { of: string; id: string; onD
   const steps = data?.history ?? [];
   const step = picked === null ? undefined : steps[picked];
   return (
-    <Detail title="Workflow" onClose={() => filter({ id: undefined, of: undefined })}>
+    <Detail
+      title="Workflow"
+      onClose={() => filter({ id: undefined, of: undefined, owner: undefined })}
+    >
       {error && <Failure error={error} />}
       {data && (
         <>
@@ -69,7 +81,7 @@ export function WorkflowDetail({ of, id, onDone }: { of: string; id: string; onD
             items={[
               ['Function', <a href={functionHref(data.function)}>{data.function}</a>],
               ['Id', <Code>{data.id}</Code>],
-              ['Partition key', data.partitionKey],
+              [data.tenant ? 'Tenant' : 'Partition key', data.partitionKey],
               ['State', <State workflow={data} />],
               ['Waits for', data.waitsFor?.join(', ')],
               ['Created', <When time={data.createdAt} />],

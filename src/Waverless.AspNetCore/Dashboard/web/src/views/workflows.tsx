@@ -9,11 +9,13 @@ import { AppField, FunctionField } from '../ui/names';
 import { usePointed } from '../ui/pointed';
 import { StateChoice } from '../ui/states';
 import { Table, type Column } from '../ui/table';
+import { filtersOf, tenant, withTenant } from '../ui/tenant';
 import { State, states, WorkflowDetail } from './workflow';
 
 const names = ['app', 'function', 'state', 'find'] as const;
 
-const open = (workflow: Workflow) => filter({ of: workflow.function, id: workflow.id });
+const open = (workflow: Workflow) =>
+  filter({ of: workflow.function, id: workflow.id, owner: workflow.tenant });
 
 const columns: Column<Workflow>[] = [
   {
@@ -41,10 +43,8 @@ const beatsPerReading = 1;
 
 export default function WorkflowsView() {
   const { isPointed, handlers } = usePointed();
-  const filters = Object.fromEntries(
-    names.map((name) => [name === 'find' ? 'id' : name, query(name)]).filter(([, value]) => value),
-  ) as Record<string, string>;
-  const [id, of] = [query('id'), query('of')];
+  const filters = filtersOf(names.map((name) => [name === 'find' ? 'id' : name, query(name)]));
+  const [id, of, owner] = [query('id'), query('of'), query('owner') || tenant()];
   const pages = usePages(
     async (after, signal) => {
       const page = await get<WorkflowList>('workflows', { ...filters, after }, signal);
@@ -53,7 +53,8 @@ export default function WorkflowsView() {
     [JSON.stringify(filters)],
     isPointed ? 0 : beatsPerReading,
   );
-  const keyOf = (workflow: Workflow) => `${workflow.function}/${workflow.id}`;
+  const keyOf = (workflow: Workflow) =>
+    `${workflow.function}/${workflow.id}/${workflow.tenant ?? ''}`;
   return (
     <div class={id && of ? 'split' : ''}>
       <Panel title="Workflows">
@@ -80,10 +81,10 @@ export default function WorkflowsView() {
           <div {...handlers}>
             <Table
               caption="Workflows"
-              columns={columns}
+              columns={withTenant(columns)}
               rows={pages.rows}
               rowKey={keyOf}
-              selected={`${of}/${id}`}
+              selected={`${of}/${id}/${owner}`}
               onPick={open}
               onEnd={pages.loadMore}
             />
@@ -99,7 +100,15 @@ export default function WorkflowsView() {
           )
         )}
       </Panel>
-      {id && of && <WorkflowDetail of={of} id={id} key={`${of}/${id}`} onDone={pages.reload} />}
+      {id && of && (
+        <WorkflowDetail
+          of={of}
+          id={id}
+          tenant={owner}
+          key={`${of}/${id}/${owner}`}
+          onDone={pages.reload}
+        />
+      )}
     </div>
   );
 }
