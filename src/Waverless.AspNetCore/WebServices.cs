@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Functions;
+using Waverless.AspNetCore.Tenancy;
 using Waverless.AspNetCore.Users;
 using Waverless.Compatibility;
 using Waverless.Hosting;
@@ -28,6 +29,7 @@ internal static class WebServices
         services.AddSingleton<IStartupFilter, RequestSenders>();
         FunctionExceptions.Register(services);
         AccessResponse.Register(services);
+        TenantCachePolicy.Register(services);
         services.AddSingleton(provider => new MappedRules(provider));
         services.AddSingleton<IUserAuthorization>(provider =>
             provider.GetRequiredService<MappedRules>()

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Net.Http.Headers;
 using Waverless.AspNetCore.Tenancy;
 using Waverless.AspNetCore.Users;
 using Waverless.Compatibility;
@@ -50,6 +51,11 @@ internal sealed class RequestSenders : IStartupFilter
         ExecutionContext? isolation
     )
     {
+        if (rules.Tenants?.Source?.Header is { } header)
+        {
+            http.Response.Headers.Append(HeaderNames.Vary, header);
+        }
+
         AmbientContext.Enter(
             default,
             new(() => http.RequestServices, () => CallerIdentity.UserOf(http), isolation)

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Net.Http.Headers;
 using Waverless.AspNetCore.Problems;
+using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Nodes;
 using Waverless.Tenancy;
@@ -40,6 +41,8 @@ internal static class BlobResponse
             context.Response.Headers.Append(HeaderNames.ContentSecurityPolicy, "sandbox");
         }
 
+        // Tenants use the same URL, and their partitions use the same revisions.
+        var tenant = AmbientTenant.Current.Key is { } key ? $"-{key}" : null;
         FunctionResponder.AddHeaders(context);
         await using var content = reader.AsStream();
         await TypedResults
@@ -47,7 +50,7 @@ internal static class BlobResponse
                 content,
                 type,
                 blob.FileName ?? reader.FileName,
-                entityTag: new EntityTagHeaderValue($"\"{reader.Number:x}\""),
+                entityTag: new EntityTagHeaderValue($"\"{reader.Number:x}{tenant}\""),
                 enableRangeProcessing: true
             )
             .ExecuteAsync(context);
