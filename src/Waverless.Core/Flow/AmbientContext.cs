@@ -99,6 +99,18 @@ internal sealed class AmbientContext
     /// <summary>Makes this context the current one again.</summary>
     public void Restore() => Running.Value = this;
 
+    /// <summary>Ends this scope, also if a scope inside it is still open.</summary>
+    public void EndWithInner()
+    {
+        for (var open = Current; open is not null; open = open._outer)
+        {
+            if (open == this)
+            {
+                Running.Value = _outer;
+            }
+        }
+    }
+
     public void EndKey()
     {
         if (Running.Value == this)

@@ -1,7 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Tenancy;
+using Waverless.Workflows;
 
 namespace Waverless.Testing.Tenancy;
 
@@ -38,5 +40,49 @@ public sealed class TenantScopeTests
 
         Assert.True(result.IsCompleted, result.Error);
         Assert.Equal($"{tenant} {tenant}", seen);
+    }
+
+    [Fact]
+    public async Task A_scope_also_ends_before_a_scope_inside_it()
+    {
+        await using var crm = await Crm.StartAsync(1);
+        var tenant = crm.Host.Services.GetRequiredService<ICurrentTenant>();
+        var (outer, inner) = (TenantScope.Begin("a"), FairnessScope.Begin("a"));
+
+        outer.Dispose();
+        Assert.False(tenant.HasTenant);
+        inner.Dispose();
+        Assert.False(tenant.HasTenant);
+
+        using var later = TenantScope.Begin("b");
+        outer.Dispose();
+        Assert.Equal("b", tenant.Id);
+    }
+
+    [Fact]
+    public async Task A_tenant_lists_only_its_own_workflows_of_an_app_without_tenants()
+    {
+        await using var crm = await Crm.StartAsync(
+            1,
+            add: w =>
+                w.AddWorkflow(
+                    "plain/flow",
+                    (WorkflowContext _, string input) => Task.FromResult(input)
+                )
+        );
+        var workflows = crm.Host.Services.GetRequiredService<IWorkflows>();
+
+        await Crm.ForBothAsync(async tenant =>
+        {
+            await workflows.StartAsync("plain/flow", tenant);
+            await crm.Host.RunUntilIdleAsync();
+            Assert.Equal(
+                $"\"{tenant}\"",
+                Assert.Single((await workflows.ListAsync()).Workflows).Result?.Text
+            );
+        });
+
+        using var across = TenantScope.BeginAcross();
+        Assert.Equal(2, (await workflows.ListAsync()).Workflows.Count);
     }
 }

@@ -22,6 +22,6 @@ public sealed class TenantScope : IDisposable
     /// <exception cref="InvalidOperationException">The caller is a function of a tenant.</exception>
     public static TenantScope BeginAcross() => new(new(null, TenantAccess.Across));
 
-    /// <summary>Restores the previous tenant.</summary>
-    public void Dispose() => _ambient.EndKey();
+    /// <summary>Restores the previous tenant, and ends the scopes inside this scope.</summary>
+    public void Dispose() => _ambient.EndWithInner();
 }

@@ -84,8 +84,13 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query, A
                 var key = Encoding.UTF8.GetString(entry.Key.Span);
                 // The page must not end at the key of another tenant, because the token shows that key.
                 if (
-                    tenant is not null
-                    && (WorkflowIds.TenantOf(IdIn(key)) ?? Read(partition, entry)?.Key) != tenant
+                    caller.Key is not null
+                    && caller.Key
+                        != (
+                            hasTenants
+                                ? WorkflowIds.TenantOf(IdIn(key)) ?? Read(partition, entry)?.Key
+                                : Read(partition, entry)?.Context.Baggage.TenantKey
+                        )
                 )
                 {
                     continue;
