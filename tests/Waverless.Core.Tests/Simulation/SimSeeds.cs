@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using System.Runtime.CompilerServices;
 
 namespace Waverless.Simulation;
@@ -11,8 +10,6 @@ namespace Waverless.Simulation;
 /// </summary>
 internal static class SimSeeds
 {
-    private const string Count = "WAVERLESS_SIM_SEEDS";
-
     /// <summary>
     /// Runs each seed. Seeds run in parallel, because simulations share no state.
     /// </summary>
@@ -23,14 +20,10 @@ internal static class SimSeeds
     /// <returns>Number of seeds that ran.</returns>
     public static int Run(int quick, int full, Action<int> run, [CallerMemberName] string test = "")
     {
-        var first = TestSeed.Value;
-        var count = Setting(Count) ?? DeepRun.Choose(quick, full);
+        var seeds = TestSeed.Range(DeepRun.Choose(quick, full));
         // Seeds take very different times, so each worker takes one seed at a time.
         Parallel.ForEach(
-            Partitioner.Create(
-                Enumerable.Range(first, count),
-                EnumerablePartitionerOptions.NoBuffering
-            ),
+            Partitioner.Create(seeds, EnumerablePartitionerOptions.NoBuffering),
             new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount },
             seed =>
             {
@@ -44,7 +37,7 @@ internal static class SimSeeds
                         $"""
                         Seed {seed} failed: {failure.Message}
                         To repeat it: WAVERLESS_TEST_FULL={FullRun.Level} \
-                          {TestSeed.Variable}={seed} {Count}=1 dotnet test \
+                          {TestSeed.Variable}={seed} {TestSeed.CountVariable}=1 dotnet test \
                           --project tests/Waverless.Core.Tests -- --filter-method '*{test}'
                         """,
                         failure
@@ -52,11 +45,6 @@ internal static class SimSeeds
                 }
             }
         );
-        return count;
+        return seeds.Length;
     }
-
-    private static int? Setting(string name) =>
-        Environment.GetEnvironmentVariable(name) is { Length: > 0 } text
-            ? int.Parse(text, CultureInfo.InvariantCulture)
-            : null;
 }
