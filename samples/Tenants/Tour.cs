@@ -1,125 +1,107 @@
-using System.Diagnostics;
-using System.Text;
-using Waverless.Flow;
-using Waverless.Kv;
+using System.Net;
+using Microsoft.AspNetCore.Authentication.BearerToken;
+using Waverless.Tenancy;
+using Waverless.Workflows;
 
 namespace Tenants;
 
-/// <summary>Shows fairness, a limit, a pause and a debounce, and checks their results.</summary>
-internal sealed class Tour(
-    [FromKeyedServices("crm")] IKvStore store,
-    IFlowControl flow,
-    MailService mail,
-    Journal journal
-)
+/// <summary>Uses the application as two companies with the same ids. Throws if a result is wrong.</summary>
+internal sealed class Tour(Uri address, ITenants tenants, IWorkflows workflows)
 {
-    private const int Contacts = 50_000;
-    private static readonly string[] SmallTenants = ["bakery", "florist", "garage"];
+    private static readonly Invoice OfAcme = new("INV-1", "Initech", 100);
+    private static readonly Invoice OfGlobex = new("INV-1", "Initech", 999);
 
-    public async Task<bool> RunAsync() =>
-        await ImportAsync() && await MailAsync() && await PauseAsync() && await DebounceAsync();
-
-    private static async Task UntilAsync(Func<bool> condition)
+    public async Task RunAsync()
     {
+        using var guest = new HttpClient { BaseAddress = address };
+        using var refused = await guest.GetAsync("billing/invoices?customer=Initech&tenant=acme");
+        Expect(refused.StatusCode == HttpStatusCode.Unauthorized, "a guest is refused");
+
+        using var acme = await SignInAsync("ann");
+        using var globex = await SignInAsync("gil");
+        await PostAsync(acme, "billing/invoices", OfAcme);
+        await PostAsync(globex, "billing/invoices", OfGlobex);
+        await ApproveAsync(globex, "globex");
+        Expect(
+            await ListAsync(globex) is [{ Amount: 999, IsPaid: true }],
+            "globex has paid its INV-1"
+        );
+        Expect(
+            await ListAsync(acme) is [{ Amount: 100, IsPaid: false }],
+            "the INV-1 of acme still waits"
+        );
+
+        var restoring = EraseAndRestoreAsync(acme);
+        var written = 0;
+        do
+        {
+            await PostAsync(
+                globex,
+                "billing/invoices",
+                OfGlobex with
+                {
+                    Number = $"NEW-{++written}",
+                }
+            );
+        } while (!restoring.IsCompleted);
+
+        await restoring;
+        Expect(
+            (await ListAsync(globex)).Count == 1 + written,
+            $"globex wrote {written} invoices meanwhile"
+        );
+    }
+
+    private static void Expect(bool holds, string step) =>
+        Console.WriteLine(
+            holds ? $"ok: {step}" : throw new InvalidOperationException($"FAILED: {step}")
+        );
+
+    private static async Task PostAsync(HttpClient user, string path, Invoice? body = null)
+    {
+        using var content = body is null ? null : JsonContent.Create(body);
+        using var response = await user.PostAsync(path, content);
+        response.EnsureSuccessStatusCode();
+    }
+
+    private static async Task<List<Invoice>> ListAsync(HttpClient user) =>
+        (await user.GetFromJsonAsync<List<Invoice>>("billing/invoices?customer=Initech"))!;
+
+    private async Task EraseAndRestoreAsync(HttpClient acme)
+    {
+        using var across = TenantScope.BeginAcross();
+        using var file = new MemoryStream();
+        await tenants.ExportAsync("acme", file);
+        await tenants.EraseAsync("acme");
+        Expect(await ListAsync(acme) is [], "acme is exported and erased");
+
+        file.Position = 0;
+        await tenants.ImportAsync("acme", file);
+        Expect(await ListAsync(acme) is [{ Amount: 100, IsPaid: false }], "acme is restored");
+
+        await ApproveAsync(acme, "acme");
+        Expect(await ListAsync(acme) is [{ IsPaid: true }], "its restored workflow has paid INV-1");
+    }
+
+    private async Task ApproveAsync(HttpClient user, string tenant)
+    {
+        await PostAsync(user, "billing/invoices/INV-1/approve");
+
+        // This code is outside a request, so it selects the tenant itself.
+        using var scope = TenantScope.Begin(tenant);
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (!condition())
-        {
-            await Task.Delay(5, timeout.Token);
-        }
+        await workflows.WaitAsync("billing/approval", "INV-1", timeout.Token);
     }
 
-    private async Task<bool> ImportAsync()
+    private async Task<HttpClient> SignInAsync(string user)
     {
-        await SendAsync("import", "megacorp", Contacts);
-        foreach (var tenant in SmallTenants)
-        {
-            var watch = Stopwatch.StartNew();
-            await SendAsync("import", tenant, 1);
-            await UntilAsync(() => journal.Count($"imported {tenant}") == 1);
-            Console.WriteLine(
-                $"fairness: the contact of {tenant} took {watch.ElapsedMilliseconds} ms"
-            );
-        }
-
-        var large = await BacklogAsync("megacorp");
-        Console.WriteLine($"fairness: {large.Waiting} contacts of megacorp still wait");
-        return large.Waiting > Contacts / 2;
-    }
-
-    private async Task<bool> MailAsync()
-    {
-        var watch = Stopwatch.StartNew();
-        foreach (var tenant in SmallTenants)
-        {
-            await SendAsync("send", tenant, 10);
-        }
-
-        await UntilAsync(() => mail.Accepted >= 30);
-        Console.WriteLine(
-            $"limit: {mail.Accepted} mails in {watch.ElapsedMilliseconds} ms, {mail.Refused} refused"
+        var client = new HttpClient { BaseAddress = address };
+        using var response = await client.PostAsJsonAsync(
+            "sign-in",
+            new Credentials(user, Accounts.Password)
         );
-
-        // Without the limit, 30 requests are refused. With it, only those that a stall has delayed.
-        return mail is { Accepted: 30, Refused: < 15 };
-    }
-
-    private async Task<bool> PauseAsync()
-    {
-        var bakery = FlowTarget.ForKey("bakery");
-        await flow.PauseAsync(bakery);
-        await SendAsync("import", "bakery", 5);
-        await SendAsync("import", "florist", 5);
-        await UntilAsync(() => journal.Count("imported florist") == 6);
-        var paused = await BacklogAsync("bakery");
-        Console.WriteLine(
-            $"pause: {paused.Waiting} contacts of bakery wait, reason: {paused.WaitsFor?.Reason}"
-        );
-
-        await flow.ResumeAsync(bakery);
-        await UntilAsync(() => journal.Count("imported bakery") == 6);
-        Console.WriteLine("pause: all of them ran after the resume");
-        return paused is { Waiting: 5, WaitsFor.Reason: WaitReason.Paused };
-    }
-
-    private async Task<bool> DebounceAsync()
-    {
-        var options = new MessageOptions
-        {
-            FairnessKey = "garage",
-            Debounce = new(
-                "note-7",
-                Quiet: TimeSpan.FromSeconds(2),
-                DelayMax: TimeSpan.FromSeconds(30)
-            ),
-        };
-        for (var edit = 1; edit <= 20; edit++)
-        {
-            await store.EnqueueTextAsync("index", $"edit {edit}", options);
-        }
-
-        await UntilAsync(() => journal.Count("indexed edit 20") > 0);
-        Console.WriteLine($"debounce: 20 edits, {journal.Count("indexed")} update of the index");
-        return journal.Count("indexed") == 1;
-    }
-
-    private async Task<BacklogStatus> BacklogAsync(string tenant) =>
-        (await flow.ListQueuesAsync("crm"))
-            .Single(queue => queue.Function.Function == "import")
-            .Keys.Single(key => key.Key == tenant);
-
-    private async Task SendAsync(string function, string tenant, int count)
-    {
-        foreach (var numbers in Enumerable.Range(1, count).Chunk(1_000))
-        {
-            var batch = new KvBatch { FairnessKey = tenant };
-            Array.ForEach(
-                numbers,
-                number => batch.Enqueue(function, Encoding.UTF8.GetBytes($"{number}"))
-            );
-            if (await store.CommitAsync(batch) is { IsCommitted: false } refused)
-            {
-                throw new InvalidOperationException(refused.Reason);
-            }
-        }
+        var token = await response.Content.ReadFromJsonAsync<AccessTokenResponse>();
+        client.DefaultRequestHeaders.Authorization = new("Bearer", token!.AccessToken);
+        return client;
     }
 }

@@ -86,9 +86,18 @@ public sealed class CheckTests
     }
 
     [FullRunFact]
-    public async Task Tenants_shows_fairness_a_limit_a_pause_and_a_debounce()
+    public async Task Tenants_restores_an_erased_tenant_while_another_works()
     {
         var output = await CheckAsync("Tenants");
+
+        Assert.Contains("ok: its restored workflow has paid INV-1", output);
+        Assert.Contains("invoices meanwhile", output);
+    }
+
+    [FullRunFact]
+    public async Task FlowControl_shows_fairness_a_limit_a_pause_and_a_debounce()
+    {
+        var output = await CheckAsync("FlowControl");
 
         Assert.Contains("limit: 30 mails", output);
         Assert.Contains("5 contacts of bakery wait, reason: Paused", output);

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace Tenants;
+namespace FlowControl;
 
 /// <summary>Records what the functions have done, for the tour. Thread-safe.</summary>
 internal sealed class Journal

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Tenants;
+namespace FlowControl;
 
 /// <summary>An outside service on the loopback interface that refuses requests above its rate.</summary>
 internal sealed class MailService(WebApplication app) : IAsyncDisposable

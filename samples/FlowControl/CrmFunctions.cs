@@ -3,7 +3,7 @@ using Waverless.Flow;
 using Waverless.Functions;
 using Waverless.Runtime;
 
-namespace Tenants;
+namespace FlowControl;
 
 /// <summary>The background work of a contact database that several tenants share.</summary>
 [Functions("crm")]
