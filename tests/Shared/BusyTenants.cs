@@ -9,7 +9,6 @@ using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 using Waverless.Kv.Transfer;
 using Waverless.Nodes;
 using Waverless.Runtime;

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
@@ -19,6 +20,13 @@ internal sealed class ImportLine
         ["work"] = ["app", "kind", "layout", "base64"],
         ["end"] = [],
     };
+
+    private static readonly string[] TimeFormats =
+    [
+        "yyyy-MM-ddTHH:mm:ss.FFFFFFFzzz",
+        "yyyy-MM-ddTHH:mm:ss.FFFFFFFzz",
+        "yyyy-MM-ddTHH:mmzzz",
+    ];
 
     private readonly Dictionary<string, JsonElement> _members = [];
 
@@ -85,8 +93,14 @@ internal sealed class ImportLine
     /// <summary>Expiry time in Unix milliseconds. 0 if the key does not expire.</summary>
     public long DeadlineMs =>
         Text("expires") is not { } text ? 0
-        : _members["expires"].TryGetDateTime(out var time) && time.Kind != DateTimeKind.Unspecified
-            ? Math.Max(1, _members["expires"].GetDateTimeOffset().ToUnixTimeMilliseconds())
+        : DateTimeOffset.TryParseExact(
+            text.Replace(' ', 'T').Replace("Z", "+00:00", StringComparison.Ordinal),
+            TimeFormats,
+            CultureInfo.InvariantCulture,
+            DateTimeStyles.None,
+            out var time
+        )
+            ? Math.Max(1, time.ToUnixTimeMilliseconds())
         : throw Error(
             $"'expires' is '{text}'; expected a time with its zone, such as 2030-01-31T12:00:00Z."
         );

@@ -1,7 +1,6 @@
 using Waverless.Hosting;
 using Waverless.Hosting.Exports;
 using Waverless.Hosting.Tenancy;
-using Waverless.Nodes;
 using Waverless.Tenancy;
 
 namespace Microsoft.Extensions.DependencyInjection;

@@ -4,7 +4,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Entities;
 using Waverless.Exports;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 using Waverless.Runtime;
 using Waverless.Tenancy;
 using Waverless.Testing;
@@ -66,6 +65,19 @@ public sealed class ImportFormatTests
             "kept",
             Assert.Single((await desk.Store.ScanAsync(KvRange.Prefix(""))).Entries).Key.ToString()
         );
+    }
+
+    [Theory]
+    [InlineData("2030-01-02T03:04:00.000Z")]
+    [InlineData("2030-01-02T03:04Z")]
+    [InlineData("2030-01-02 03:04:00+00")]
+    [InlineData("2030-01-02T04:34:00+0130")]
+    public async Task An_expiry_time_is_read_with_its_zone(string time)
+    {
+        await using var host = await WaverlessTestHost.StartAsync(w => BusyTenants.Add(w));
+        var desk = new BusyTenants(host.Services);
+        await desk.ImportAsync("acme", FileOf($"{Key}'key':'a','text':'','expires':'{time}'}}"));
+        Assert.Contains("2030-01-02T03:04:00Z", await desk.ExportAsync("acme"));
     }
 
     [Fact]

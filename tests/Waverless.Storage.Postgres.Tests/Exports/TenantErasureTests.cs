@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 using Waverless.Hosting;
 using Waverless.Jobs;
-using Waverless.Storage.Postgres.Sql;
 using Waverless.Tenancy;
 
 namespace Waverless.Storage.Postgres.Exports;

@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 using Waverless.Kv.Transfer;
 using Waverless.Maintenance;
 using Waverless.Runtime;
@@ -267,6 +266,40 @@ public sealed class TenantTransferTests
                             input + await flow.WaitForEvent<string>("go", TimeSpan.FromDays(1))
                     )
             );
+    }
+
+    [FullRunFact]
+    public async Task A_message_in_the_outbox_of_a_partition_is_exported_and_erased()
+    {
+        await using var host = await StartAsync(1);
+        var desk = new BusyTenants(host.Services);
+        await FenceAsync(FencePhase.Closed);
+        using var scope = TenantScope.Begin("acme");
+        await desk.Store.CommitAsync(new KvBatch().Set("a", []).Enqueue("mail/echo", "acme"u8));
+        var lines = await desk.ExportAsync("acme");
+
+        await Assert.ThrowsAsync<StorageException>(() => desk.EraseAsync("acme"));
+        Assert.Empty(
+            await desk.Node.Engine.ReadEventFunctionsAsync(
+                new("desk", 0),
+                Events.EventState.Outbox,
+                default
+            )
+        );
+        await FenceAsync(FencePhase.Stable);
+        await desk.EraseAsync("acme");
+
+        await using var other = await StartAsync(1);
+        await new BusyTenants(other.Services).ImportAsync("acme", lines);
+        await other.RunUntilIdleAsync();
+        Assert.Single(other.Invocations);
+
+        async Task FenceAsync(FencePhase phase)
+        {
+            var commit = Repartitioning.LayoutStore.NewCommit();
+            new PartitionFence(0, phase).AddTo(commit);
+            await desk.Node.Engine.CommitAsync(new("mail", 0), commit, default);
+        }
     }
 
     [FullRunFact]
