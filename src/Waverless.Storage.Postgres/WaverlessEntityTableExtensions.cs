@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Waverless.Apps;
 using Waverless.Entities;
 using Waverless.Hosting;
 using Waverless.Storage.Postgres.Tables;
@@ -36,6 +37,7 @@ public static class WaverlessEntityTableExtensions
         if (other is null)
         {
             services.AddSingleton(added);
+            services.AddSingleton(new AppReference(nameof(AddEntityTable), app));
         }
         else if (other.App != app || other.Kind != added.Kind)
         {

@@ -97,6 +97,16 @@ internal static class PartitionValue
             )
                 is not { } key
             || !place.ParseOnly([.. form[name].OfType<string>()]).Contradicts(key)
+            || (
+                form[name] is [var only]
+                && declared.Parameters.Any(one =>
+                    one.Part == RequestPart.Form
+                    && place.IsUnset(
+                        only,
+                        one.IsKeyCopy ? one.Type : WebFramework.TypeOfMember(one.Type, name)
+                    )
+                )
+            )
         )
         {
             return null;

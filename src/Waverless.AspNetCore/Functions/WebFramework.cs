@@ -128,10 +128,31 @@ internal sealed class WebFramework : IWebFramework
                     context,
                     typeof(System.Collections.IEnumerable).IsAssignableFrom(typeof(T))
                         ? form
-                        : FormBody.ToCollection(KeyCopies.FillForm(context))
+                        : FormBody.ToCollection(
+                            KeyCopies.FillForm(
+                                context,
+                                static member => TypeOfMember(typeof(T), member)
+                            )
+                        )
                 )
             : throw new NotSupportedException(Reflection);
     }
+
+    /// <summary>Returns the type of a form model's property. Null if there is none.</summary>
+    [UnconditionalSuppressMessage(
+        "Trimming",
+        "IL2070",
+        Justification = "Native hosts do not start with a model."
+    )]
+    public static Type? TypeOfMember(Type model, string name) =>
+        IsModel(model)
+            ? Array
+                .Find(
+                    model.GetProperties(),
+                    one => one.Name.Equals(name, StringComparison.OrdinalIgnoreCase)
+                )
+                ?.PropertyType
+            : null;
 
     private static ResponseHead HeadOf(HttpResponse response)
     {

@@ -169,6 +169,12 @@ internal sealed record WorkKind(string Name, string Title, string Impact)
             "The app stays in its former partitions, or is paused."
         );
 
+    public static WorkKind KeySurvey { get; } =
+        new("key_survey", "Checking the keys of app", "Code does not find some stored keys.")
+        {
+            IsUrgent = true,
+        };
+
     public static WorkKind Removal { get; } =
         new(
             "removal",

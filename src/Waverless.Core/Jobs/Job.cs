@@ -86,14 +86,24 @@ public sealed record Job
     internal bool IsVisibleTo(AmbientTenant caller, CatalogSnapshot catalog) =>
         caller.IsAcross
         || (
-            Tenant == caller.Key
-            && (
-                Tenant is not null
-                // The job of a tenant from before UseTenants has no recorded tenant.
-                || (
-                    catalog.TryFind(Function.App, Function.Function, out var found)
-                    && !found.NeedsTenant()
-                )
-            )
+            Tenant is not null
+                ? Tenant == caller.Key
+                : catalog.TryFind(Function.App, Function.Function, out var found)
+                    && (
+                        found.NeedsTenant()
+                            ? caller.Key is { } tenant && MayBelongTo(tenant, found.App.Partitions)
+                            : caller.Key is null
+                    )
+        );
+
+    // A status from before UseTenants has no tenant. As before, its unpredictable id grants access.
+    private bool MayBelongTo(string tenant, KeyPartitioner layout) =>
+        JobId.TryParse(Id, out var id)
+        && (
+            WorkKeys.PredatesKeys(layout, id.CreatedMs)
+            || layout
+                .Former.Select(former => former.Partitions)
+                .Append(layout)
+                .Any(one => one.IsKeyed && one.PartitionOfValue(tenant) == id.Home.Number)
         );
 }

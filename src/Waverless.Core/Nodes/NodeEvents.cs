@@ -72,6 +72,9 @@ internal sealed class NodeEvents
             AddJobStatus = Jobs.EnqueuedOnce,
             Logger = logger,
             Remote = node.Connection?.RemoteFunctions,
+            HasOtherVersions = name =>
+                node.Catalog.Current.Apps.TryGetValue(name, out var app)
+                && node.Connection?.OtherVersionsOf(app).Any() == true,
             ShardMeter = node.Connection?.ShardMeter,
             Awaited = new AwaitedFunctions(settings.MissingFunctionTimeout, parts.Time, logger),
             IsLocal = node.IsLocal,

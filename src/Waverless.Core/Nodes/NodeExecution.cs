@@ -61,7 +61,10 @@ internal sealed class NodeExecution
             threads,
             router,
             node.BootId
-        );
+        )
+        {
+            IsStrict = parts.Settings.Behaviors.StrictCalls,
+        };
         Replays = new ReplayCalls(attempts, starter, time, Finder, node.Readiness);
         var admission = new CallAdmission(
             attempts,

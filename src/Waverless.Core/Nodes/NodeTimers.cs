@@ -25,6 +25,7 @@ internal sealed class NodeTimers
             Sweeps = writes.Sweeps,
             Records = events.Parts.Records,
             Remote = events.Parts.Remote,
+            HasOtherVersions = events.Parts.HasOtherVersions,
             Tasks = node.Tasks,
             Time = parts.Time,
             AlarmTime = parts.AlarmTime ?? parts.Time,

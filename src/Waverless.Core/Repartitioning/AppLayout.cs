@@ -167,6 +167,11 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
         {
             // A changed plan can be the work of another node, so it is checked again.
             var amended = await new LayoutSurvey(store).AmendAsync(plan, app.Manifest);
+            if (amended.Revision != plan.Revision)
+            {
+                new LateKeys(parts, store).WatchRules(plan.Layout, amended.Layout);
+            }
+
             (_amended, plan) = (amended.Revision == plan.Revision ? app : null, amended);
         }
 
@@ -184,12 +189,13 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
                     TenantSurvey.IsNeeded(app.Manifest, plan?.Layout)
                     || TenantSurvey.IsNeeded(app.Manifest, plan?.Other)
                 )
+                && await new TenantSurvey(store, app.Manifest)
+                {
+                    IsServed = parts.IsServed,
+                }.CheckAsync(parts.Known.Find(store.App), isDeployed: true)
             )
             {
-                await new TenantSurvey(store, app.Manifest).CheckAsync(
-                    parts.Known.Find(store.App),
-                    isDeployed: true
-                );
+                new LateKeys(parts, store).WatchTenants();
             }
 
             _applied = _surveyed.Refusal is null ? _applied : null;

@@ -46,7 +46,9 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
         foreach (var function in names)
         {
             var query = new EventQuery(function, EventState.Ready) { BytesMax = 1024 * 1024 };
-            await foreach (var stored in PagesAsync(query).SelectMany(page => page))
+            await foreach (
+                var stored in store.EventsAsync(at, PageMax, query).SelectMany(page => page)
+            )
             {
                 if (
                     stored.Position.Revision >= fence
@@ -86,7 +88,7 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
         )
         {
             var query = new EventQuery(function, state) { BytesMax = 1024 * 1024 };
-            await foreach (var page in PagesAsync(query, fromMs))
+            await foreach (var page in store.EventsAsync(at, PageMax, query, fromMs))
             {
                 var commit = LayoutStore.NewCommit();
                 LayoutStore.Require(commit, PartitionFence.Key, fence);
@@ -121,7 +123,8 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
     /// <summary>Returns whether the outbox has events for other partitions of the app.</summary>
     /// <param name="state">State that the events get in their target. Null for any.</param>
     public async Task<bool> IsSendingAsync(EventState? state = null) =>
-        await PagesAsync(new EventQuery("", EventState.Outbox))
+        await store
+            .EventsAsync(at, PageMax, new EventQuery("", EventState.Outbox))
             .AnyAsync(page =>
                 page.Any(stored =>
                     stored.Target is { } target
@@ -262,22 +265,6 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
             await store.CommitAsync(partition, copy);
             LayoutStore.Require(forward, key.Span, entry.Number);
             forward.Delete(key.Span, KeyArea.System);
-        }
-    }
-
-    private async IAsyncEnumerable<IReadOnlyList<StoredEvent>> PagesAsync(
-        EventQuery query,
-        long fromMs = 0
-    )
-    {
-        var after = new EventPosition(fromMs, 0, 0, 0);
-        while (
-            await store.Engine.ReadEventsAsync(store.IdOf(at), query, after, PageMax, default)
-                is [.., var last] page
-        )
-        {
-            yield return page;
-            after = last.Position;
         }
     }
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using Waverless.Binary;
 using Waverless.Concurrency;
+using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 
@@ -104,6 +105,24 @@ internal sealed class LayoutStore(
             }
 
             next = page.Next;
+        }
+    }
+
+    public async IAsyncEnumerable<IReadOnlyList<StoredEvent>> EventsAsync(
+        int partition,
+        int pageMax,
+        EventQuery query,
+        long fromMs = 0
+    )
+    {
+        var after = new EventPosition(fromMs, 0, 0, 0);
+        while (
+            await engine.ReadEventsAsync(IdOf(partition), query, after, pageMax, default)
+                is [.., var last] page
+        )
+        {
+            yield return page;
+            after = last.Position;
         }
     }
 

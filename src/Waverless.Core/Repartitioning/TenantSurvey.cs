@@ -13,6 +13,9 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
 
     private readonly KeyClasses? _classes = KeyClasses.Of(version);
 
+    /// <summary>Returns whether this node owns a partition, and can therefore read its events.</summary>
+    public Func<PartitionId, bool> IsServed { get; init; } = static _ => true;
+
     /// <summary>Returns whether a version or the layout of the data has tenants.</summary>
     public static bool IsNeeded(AppManifest version, PartitionLayout? stored) =>
         version.Tenancy is not null || stored?.Rules.Contains(AppTenancy.Rule) == true;
@@ -20,7 +23,8 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
     /// <param name="known">Layout of the data, for a store without a plan. Null if it is unknown.</param>
     /// <param name="isDeployed">Whether to record the patterns, because the version will write.</param>
     /// <exception cref="AppRejectedException">The message names a key.</exception>
-    public async Task CheckAsync(PartitionLayout? known, bool isDeployed)
+    /// <returns>Whether the patterns have changed.</returns>
+    public async Task<bool> CheckAsync(PartitionLayout? known, bool isDeployed)
     {
         var record = await store.GetAsync(0, KeyArea.System, Key);
         var before = record is { } found
@@ -32,7 +36,7 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
             .ToHashSet();
         if (after?.SetEquals(before ?? []) ?? before is null)
         {
-            return;
+            return false;
         }
 
         var layout = (await store.ReadPlanAsync())?.Layout ?? known;
@@ -40,10 +44,19 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
         for (var number = 0; number < count; number++)
         {
             if (
-                await FindErrorAsync(
-                    number,
-                    layout,
-                    isOnlyAdded: before is not null && after?.IsSupersetOf(before) == true
+                (
+                    await FindErrorAsync(
+                        number,
+                        isOnlyAdded: before is not null && after?.IsSupersetOf(before) == true
+                    )
+                    ?? (
+                        before is null || after is null
+                            ? await new TenantWorkSurvey(store, version, number).FindErrorAsync(
+                                layout?.IsKeyed == true,
+                                IsServed(store.IdOf(number))
+                            )
+                            : null
+                    )
                 ) is
                 { } error
             )
@@ -60,6 +73,16 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
         {
             await SaveAsync(after);
         }
+
+        return true;
+    }
+
+    /// <summary>Returns a key that has no tenant and is not shared, or null.</summary>
+    public async Task<string?> FindOrphanAsync(int number)
+    {
+        var ofTenants = KvRange.Prefix(TenantKeys.Prefix);
+        return await FindAsync(number, new(default, ofTenants.From, int.MaxValue))
+            ?? await FindAsync(number, new(ofTenants.To, default, int.MaxValue));
     }
 
     private async Task SaveAsync(HashSet<string>? patterns)
@@ -81,38 +104,24 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
         await store.CommitAsync(0, commit);
     }
 
-    private async Task<string?> FindErrorAsync(
-        int number,
-        PartitionLayout? layout,
-        bool isOnlyAdded
-    )
+    private async Task<string?> FindErrorAsync(int number, bool isOnlyAdded)
     {
-        var ofTenants = KvRange.Prefix(TenantKeys.Prefix);
         if (_classes is null)
         {
-            return
-                (await ListAsync(number, (layout?.Rules ?? []).Union([AppTenancy.Rule]))).Min
-                    is { } owner
+            return (await ListAsync(number)).Min is { } owner
                 ? $"The tenant '{PartitionKeyText.Display(owner)}' has keys, but this version has no "
                     + "tenants. Call UseTenants without Except for the app, or erase the tenants first."
                 : null;
         }
 
-        if (
-            !isOnlyAdded
-            && (
-                await FindAsync(number, new(default, ofTenants.From, int.MaxValue))
-                ?? await FindAsync(number, new(ofTenants.To, default, int.MaxValue))
-            )
-                is { } orphan
-        )
+        if (!isOnlyAdded && await FindOrphanAsync(number) is { } orphan)
         {
             return $"The stored key {orphan} has no tenant and is not shared, so no code would find it. In "
                 + $"UseTenants, call Share(\"{version.Name}\", pattern) or Except(\"{version.Name}\"). "
                 + "Or export the data, delete it, and import it as a tenant.";
         }
 
-        foreach (var tenant in await ListAsync(number, [AppTenancy.Rule]))
+        foreach (var tenant in await ListAsync(number))
         {
             foreach (var (pattern, _) in _classes.Rules)
             {
@@ -128,8 +137,11 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
         return null;
     }
 
-    private ValueTask<SortedSet<string>> ListAsync(int number, IEnumerable<PartitionRule> rules) =>
-        TenantDirectory.ListAsync(rules, range => store.ScanAsync(number, KeyArea.Data, range));
+    private ValueTask<SortedSet<string>> ListAsync(int number) =>
+        TenantDirectory.ListAsync(
+            [AppTenancy.Rule],
+            range => store.ScanAsync(number, KeyArea.Data, range)
+        );
 
     // Index entries are found with their entities, and the state of an empty index is no data.
     private ValueTask<string?> FindAsync(int number, KvRange range) =>

@@ -53,6 +53,16 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
             );
         }
 
+        if (hasTenants && scope != key)
+        {
+            // Until then, the timers of all tenants have the same prefix.
+            return CommitResult.Rejected(
+                CommitRejection.Unavailable,
+                $"The timer '{timers[0].Name}' cannot be changed until app '{app}' is partitioned by "
+                    + "tenant. Try again after all hosts have been updated."
+            );
+        }
+
         var tenant = hasTenants ? null : context.Baggage.Tenant;
         foreach (var change in timers)
         {

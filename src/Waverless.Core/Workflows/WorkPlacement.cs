@@ -371,7 +371,8 @@ internal static class WorkPlacement
         )
         {
             key =
-                WorkKeys.OfEarlierWork(function, input.Span)
+                TenantRule.OfEarlierWork(app.Manifest, status.Context.Baggage)
+                ?? WorkKeys.OfEarlierWork(function, input.Span)
                 ?? await KeyOfAsync(app, store.Engine, status.Parent, ancestors);
         }
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Nodes;
 
@@ -7,7 +8,12 @@ namespace Waverless.Hosting.Health;
 /// <summary>
 /// Readiness check. Healthy if the node serves calls and its store accepts writes.
 /// </summary>
-internal sealed class NodeReadyCheck(Node node, StoreHealth store, AppProblems apps) : IHealthCheck
+internal sealed class NodeReadyCheck(
+    Node node,
+    StoreHealth store,
+    AppProblems apps,
+    IEnumerable<AppReference> references
+) : IHealthCheck
 {
     /// <summary>Maximum number of functions or tasks that a message names.</summary>
     private const int NamedMax = 10;
@@ -52,6 +58,11 @@ internal sealed class NodeReadyCheck(Node node, StoreHealth store, AppProblems a
                         + $"{string.Join(", ", gone.Take(NamedMax))}."
                 )
             : node.Clock.Problem is { } clock ? HealthCheckResult.Degraded(clock)
+            : references.FirstOrDefault(one => !IsDeployed(one.App)) is { } unknown
+                ? HealthCheckResult.Degraded(
+                    $"{unknown.Method} names the app '{unknown.App}', which no host has. Correct the name, "
+                        + "or deploy the app."
+                )
             : HealthCheckResult.Healthy()
         );
 
@@ -72,4 +83,8 @@ internal sealed class NodeReadyCheck(Node node, StoreHealth store, AppProblems a
         node.Catalog.Current.Apps.Count == 0
             ? HealthCheckResult.Unhealthy(AppsCheck.Describe(missing))
             : HealthCheckResult.Degraded(AppsCheck.Describe(missing));
+
+    private bool IsDeployed(string app) =>
+        node.Catalog.Current.Apps.ContainsKey(app)
+        || node.Cluster?.Apps?.OtherVersionsOf(app, version: "").Any() == true;
 }

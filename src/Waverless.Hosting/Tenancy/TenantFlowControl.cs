@@ -9,10 +9,10 @@ namespace Waverless.Hosting.Tenancy;
 internal sealed class TenantFlowControl(IFlowControl all, TenantSettings tenants) : IFlowControl
 {
     public ValueTask PauseAsync(FlowTarget target, CancellationToken ct = default) =>
-        all.PauseAsync(Confine(target), ct);
+        DemandAcross().PauseAsync(Confine(target), ct);
 
     public ValueTask ResumeAsync(FlowTarget target, CancellationToken ct = default) =>
-        all.ResumeAsync(Confine(target), ct);
+        DemandAcross().ResumeAsync(Confine(target), ct);
 
     public ValueTask SetWeightAsync(
         FlowTarget target,
@@ -86,7 +86,7 @@ internal sealed class TenantFlowControl(IFlowControl all, TenantSettings tenants
         AmbientTenant.Current.IsAcross
             ? all
             : throw new InvalidOperationException(
-                "The weights, quotas, limits and queues of IFlowControl concern all tenants. Use "
+                "Changes, limits and queues of IFlowControl need access to all tenants. Use "
                     + "TenantScope.BeginAcross, or a function with [AcrossTenants]."
             );
 }

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Entities;
 
@@ -51,6 +52,7 @@ public sealed class TenantsBuilder
     {
         ArgumentException.ThrowIfNullOrEmpty(app);
         Settings.Shared.Add((app, KeyPattern.Parse(pattern)));
+        Host.Services.AddSingleton(new AppReference(nameof(Share), app));
         return this;
     }
 
@@ -66,6 +68,7 @@ public sealed class TenantsBuilder
     {
         ArgumentException.ThrowIfNullOrEmpty(app);
         Settings.Excluded.Add(app);
+        Host.Services.AddSingleton(new AppReference(nameof(Except), app));
         return this;
     }
 

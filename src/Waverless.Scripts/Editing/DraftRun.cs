@@ -7,6 +7,7 @@ using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Nodes;
 using Waverless.Runtime;
+using Waverless.Tenancy;
 
 namespace Waverless.Scripts.Editing;
 
@@ -126,7 +127,9 @@ internal sealed class DraftRun(Node node, AppVersion version, ILoadedApp loaded)
             Writes =
             [
                 .. _preview.Writes.Select(write => new ScriptWrite(
-                    Encoding.UTF8.GetString(Mask(write.Key.Utf8).Span),
+                    Encoding.UTF8.GetString(
+                        Mask(TenantKeys.Local(write.Key.Utf8, run.Call.TenantKey)).Span
+                    ),
                     Mask(write.Value),
                     IsDelete: write.Value is null
                 )),

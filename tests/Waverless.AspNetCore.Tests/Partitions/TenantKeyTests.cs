@@ -105,6 +105,7 @@ public sealed class TenantKeyTests
         foreach (var path in new[] { "field", "model" })
         {
             Assert.Equal("7", await PostAsync(path, "x=1", Form));
+            Assert.Equal("7", await PostAsync(path, "shop=0", Form));
             Assert.Equal("403", await PostAsync(path, "SHOP=8", Form));
         }
 

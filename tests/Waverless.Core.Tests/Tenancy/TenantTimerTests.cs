@@ -164,6 +164,78 @@ public sealed class TenantTimerTests
         Assert.All(_list(), tenant => Assert.Equal("1/0 2/0", RunsOf(tenant)));
     }
 
+    [FullRunFact]
+    public void Occurrences_outlast_an_abandoned_update_that_has_no_timer_for_each_tenant()
+    {
+        var cluster = new ClusterSim(1, 2, loop => new SimDatabase(loop))
+        {
+            Settings = _sim.Settings,
+            Contexts = _sim.Contexts,
+        };
+        Declare(cluster.App("app"));
+        Task PauseAsync(bool isPaused) =>
+            cluster
+                .Nodes[1]
+                .On(async () =>
+                {
+                    await cluster
+                        .Nodes[1]
+                        .Node.RuleStore.ChangeAsync(
+                            new("app", null, "b"),
+                            _ => new(isPaused, null, null),
+                            default
+                        );
+                    return true;
+                });
+
+        cluster.Run(async () =>
+        {
+            await PauseAsync(true);
+            await cluster.UntilAsync(() => _ran.Count == 2);
+            await cluster.StopAsync(2);
+            cluster.OwnApps[2] = [WithoutEachTenant()];
+            await cluster.BootAsync(2);
+            await cluster.Loop.DelayAsync(15);
+            await PauseAsync(false);
+            await cluster.Loop.DelayAsync(10);
+            Assert.Empty(RunsOf("b"));
+            await cluster.StopAsync(2);
+            await cluster.Loop.DelayAsync(20);
+        });
+
+        Assert.Equal("1/0", RunsOf("b"));
+    }
+
+    [FullRunFact]
+    [ExpectsLog(Faults.Functions)]
+    public void A_node_without_a_database_retries_occurrences_until_its_update()
+    {
+        var cluster = new ClusterSim(1, 2) { Settings = _sim.Settings, Contexts = _sim.Contexts };
+        _list = () => Enumerable.Range(0, 20).Select(i => $"t{i}");
+        Declare(cluster.App("app"));
+
+        cluster.Run(async () =>
+        {
+            var id = cluster.Other(cluster.OwnerOf("app")).Id;
+            await cluster.StopAsync(id);
+            cluster.OwnApps[id] = [WithoutEachTenant()];
+            await cluster.BootAsync(id);
+            await cluster.UntilAsync(() => _ran.Count > 0);
+            await cluster.Loop.DelayAsync(1);
+            Assert.InRange(_ran.Count, 1, 19);
+            await cluster.StopAsync(id);
+            cluster.OwnApps.Clear();
+            await cluster.BootAsync(id);
+            await cluster.Loop.DelayAsync(30);
+        });
+
+        Assert.All(_list(), tenant => Assert.Equal("1/0", RunsOf(tenant)));
+    }
+
+    private TestApp WithoutEachTenant() =>
+        Declare(new("app") { Code = "other" })
+            .With("tick", f => f with { Tenants = TenantMode.Across });
+
     private string RunsOf(string tenant) =>
         string.Join(
             ' ',

@@ -115,6 +115,49 @@ public sealed class InheritedKeyTests : IDisposable
     }
 
     [FullRunFact]
+    public async Task Calls_timers_and_workflows_never_get_an_unset_member()
+    {
+        var unset = """{"shop":0}"""u8.ToArray();
+        var timer = new NamedTimer("t", "take", FunctionTimer.Every(TimeSpan.FromDays(1)))
+        {
+            Payload = unset,
+        };
+        await using var node = await StartAsync<ShopVisit>(w =>
+            w.AddFunction("e/take", (Visitor _) => "", f => f.Rpc().OnMessage().PartitionBy("shop"))
+                .AddWorkflow(
+                    "e/typed",
+                    (WorkflowContext _, Visitor visitor) => Task.FromResult(visitor.Shop),
+                    f => f.PartitionBy("shop")
+                )
+                .AddFunction(
+                    "e/send",
+                    async (FunctionContext context) =>
+                    {
+                        var call = await context.CallAsync(
+                            "e/take",
+                            Invocations.Payload.From(unset)
+                        );
+                        var set = await Record.ExceptionAsync(async () =>
+                            await context.CommitAsync(new KvBatch().SetTimer(timer))
+                        );
+                        return $"{call.Error}|{set?.Message}";
+                    },
+                    f => f.Sends("take")
+                )
+        );
+
+        var sent = await node.Invoker.InvokeAsync(new("e/send") { PartitionKey = "7" });
+        await node.Node.Workflows.StartAsync(
+            "e/typed",
+            new { User = 1 },
+            new WorkflowOptions { Id = "1", PartitionKey = "7" }
+        );
+
+        Assert.All(sent.Text.Split('|'), error => Assert.Contains("has its default value", error));
+        Assert.Equal("7", (await node.Node.Workflows.WaitAsync("e/typed", "1"))!.Result?.Text);
+    }
+
+    [FullRunFact]
     [ExpectsLog(LogId.TimerMisspelled)]
     public async Task A_timer_under_another_spelling_of_its_key_is_reported()
     {

@@ -313,9 +313,10 @@ public sealed class TenantWorkTests : IAsyncDisposable
     {
         await StartAsync();
         var (flow, target) = (Get<IFlowControl>(), FlowTarget.ForApp("crm"));
-        await RefusedAsync("needs a tenant", async () => await flow.PauseAsync(target));
+        using var across = TenantScope.BeginAcross();
+        await flow.PauseAsync(target.WithKey("a.x"));
         using var outer = TenantScope.Begin("a.x");
-        await flow.PauseAsync(target);
+        await RefusedAsync("all tenants", async () => await flow.ResumeAsync(target));
         await Store.EnqueueTextAsync(function, "", new() { OrderingKey = "1" });
         using (TenantScope.Begin("b"))
         {
@@ -323,10 +324,7 @@ public sealed class TenantWorkTests : IAsyncDisposable
             await ExpectAsync(seen);
             Assert.Empty(await flow.ListRulesAsync());
             Assert.Empty((await flow.ListWaitingAsync(new($"crm/{function}"))).Events);
-            await RefusedAsync(
-                "Omit the key",
-                async () => await flow.ResumeAsync(target.WithKey("a.x"))
-            );
+            await RefusedAsync("all tenants", async () => await flow.PauseAsync(target));
             await RefusedAsync("all tenants", async () => await flow.SetWeightAsync(target, 9));
         }
 

@@ -126,6 +126,16 @@ internal sealed record PartitionKeyPlace(KeyInputPart Part, string Name, Type Ty
         return !Path.IsEmpty && found.Text is { } text && text == DefaultText ? Empty : found;
     }
 
+    /// <summary>Returns whether a form field is empty, or has the default of its type.</summary>
+    public bool IsUnset(string? field, Type? type) =>
+        string.IsNullOrEmpty(field)
+        || (
+            type is not null
+            && (this with { Type = Nullable.GetUnderlyingType(type) ?? type })
+                is { DefaultText: { } unset } typed
+            && typed.Parse(field).Text == unset
+        );
+
     public override string ToString() =>
         Part switch
         {

@@ -82,6 +82,9 @@ internal sealed record EventParts
     /// </summary>
     public IRemoteFunctions? Remote { get; init; }
 
+    /// <summary>Returns whether other hosts run another version of an app.</summary>
+    public Func<string, bool> HasOtherVersions { get; init; } = static _ => false;
+
     /// <summary>Counts the events between shards. Null unless shards move by load.</summary>
     public ShardMeter? ShardMeter { get; init; }
 

@@ -47,7 +47,14 @@ internal sealed class EachTenantStage(
 
         if (work.Function.TenantTimer is null)
         {
-            return new(new(InvocationResult.Completed(), CompletionCommitted: false));
+            // During a rolling update, the version that stays can have the timer.
+            return parts.HasOtherVersions(work.Function.Address.App)
+                ? EarlyEnd.Later
+                : Fail(
+                    InvocationStatus.Failed,
+                    $"The timer of '{work.Function.Address}' is due for tenants, but this node's version "
+                        + "lacks [EachTenant]. Update the node, and replay the event."
+                );
         }
 
         try
@@ -83,11 +90,15 @@ internal sealed class EachTenantStage(
         return false;
     }
 
-    // A page can outlive the declaration, and must not reach the function.
+    // A page or an occurrence can outlive the declaration, and must not reach the function.
     private static bool IsForTenants(DeployedFunction function, EventRecord record) =>
         record.Kind == EventKind.Timer
-        && (function.TenantTimer is not null || !record.Payload.IsEmpty)
-        && TimerKeys.IsDeclared(record.OrderingKey.Span.TrimStart("0123456789"u8));
+        && record.OrderingKey.Span.TrimStart("0123456789"u8) is var timer
+        && (
+            TimerKeys.IsDeclared(timer)
+                ? function.TenantTimer is not null || !record.Payload.IsEmpty
+                : function.TenantTimer is null && TimerKeys.IsOfTenant(timer)
+        );
 
     private static EarlyEnd Fail(InvocationStatus status, string reason) =>
         new(new(InvocationResult.Fail(status, reason), CompletionCommitted: false));

@@ -19,4 +19,17 @@ public sealed class KvBlob
     public long Length => Descriptor.Length;
 
     internal BlobDescriptor Descriptor { get; }
+
+    /// <summary>The key with the prefix of its tenant. Null if the key is stored as it is.</summary>
+    internal KvKey? PrefixedKey { get; init; }
+
+    internal void DemandStoredAs(KvKey stored)
+    {
+        if (stored != PrefixedKey)
+        {
+            throw new InvalidOperationException(
+                $"The blob '{Key}' was written for another tenant. Commit it in the same TenantScope."
+            );
+        }
+    }
 }

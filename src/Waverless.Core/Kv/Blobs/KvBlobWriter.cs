@@ -136,7 +136,10 @@ public sealed class KvBlobWriter : IAsyncDisposable
             }
 
             var descriptor = new BlobDescriptor(_id, Length, BlobStore.ChunkBytes);
-            _blob = new KvBlob(_name ?? _key, descriptor);
+            _blob = new KvBlob(_name ?? _key, descriptor)
+            {
+                PrefixedKey = (_name ?? _key) == _key ? default(KvKey?) : _key,
+            };
         }
 
         return _blob;

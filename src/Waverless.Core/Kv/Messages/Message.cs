@@ -319,6 +319,9 @@ internal sealed record Message(
         );
     }
 
+    /// <summary>Whether the sender has supplied the id of the job, which can therefore be in use.</summary>
+    public bool HasGivenId { get; init; }
+
     /// <summary>Whether the sender decides the key. A workflow that has started keeps its own.</summary>
     public bool TakesKey =>
         !WorkflowInput.IsIn(Request.Span) || WorkflowInput.IsStartIn(Request.Span);

@@ -74,6 +74,15 @@ internal static class TenantRule
             ? key
             : record.Context.Baggage.TenantKey;
 
+    /// <summary>Returns the tenant that work has carried since before its app had tenants, or null.</summary>
+    public static string? OfEarlierWork(AppManifest app, Baggage baggage) =>
+        app.Tenancy is null
+            ? null
+            : baggage.TenantKey
+                ?? TenantSettings
+                    .Parse(Uri.UnescapeDataString(baggage.Tenant ?? ""), app.KeyType)
+                    .Key;
+
     public static bool NeedsTenant(this DeployedFunction function) =>
         function is { App.Manifest.Tenancy: not null, Manifest.Tenants: not TenantMode.Across };
 

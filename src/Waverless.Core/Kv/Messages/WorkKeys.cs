@@ -111,12 +111,7 @@ internal static class WorkKeys
         if (app.Manifest.Tenancy is not null)
         {
             // Work from before UseTenants can have the tenant of CarryScoped, or a key in its input.
-            var baggage = record.Context.Baggage;
-            var tenant =
-                baggage.TenantKey
-                ?? TenantSettings
-                    .Parse(Uri.UnescapeDataString(baggage.Tenant ?? ""), app.Manifest.KeyType)
-                    .Key;
+            var tenant = TenantRule.OfEarlierWork(app.Manifest, record.Context.Baggage);
             if (tenant is not null || !PredatesKeys(app.Partitions, record.CreatedMs))
             {
                 return tenant;
@@ -238,6 +233,26 @@ internal static class WorkKeys
 
         return null;
     }
+
+    /// <summary>Returns the reason for refusing a payload whose key member is unset, or null.</summary>
+    /// <remarks>A member of a value type that the sender has left unset is serialized like a key.</remarks>
+    public static string? FindUnset(
+        DeployedFunction sender,
+        string? senderKey,
+        DeployedFunction function,
+        string? key
+    ) =>
+        senderKey is not null
+        && (key ?? senderKey) != senderKey
+        && function.Manifest.PartitionBy?.Member is { } member
+        && key == member.DefaultText
+        && sender.HasKeyKindOf(function)
+            ? Invalid(
+                function,
+                $"has its default value in {member}, but '{sender.Address}' has another key. Set the "
+                    + $"member, or select the key {key} with PartitionKey, InPartition or ForKey"
+            )
+            : null;
 
     /// <summary>Returns the reason for refusing work that lacks the key that its function declares.</summary>
     public static string Missing(DeployedFunction function, string fix) =>

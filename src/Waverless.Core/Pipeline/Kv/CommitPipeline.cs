@@ -144,6 +144,7 @@ internal sealed class CommitPipeline(
         var committing =
             FormerRecords.MayContain(this, app, bound.Messages ?? [])
             || WorkflowNames.NeedLookup(this, bound.Messages)
+            || Tenancy.GivenJobIds.AreIn(Contexts, bound.Messages)
                 ? CommitFreshAsync(app, home, commit, bound, ct)
                 : CommitCoreAsync(app, home, commit, bound, ct);
         return metrics.Watch(app, committing, began, bytes);
@@ -159,6 +160,7 @@ internal sealed class CommitPipeline(
     {
         var messages = await WorkflowNames.ResolveAsync(this, app, origin, ct);
         var (fresh, error) = await FormerRecords.WithoutDuplicatesAsync(this, app, messages, ct);
+        error ??= await Tenancy.GivenJobIds.FindErrorAsync(engine, Catalog, Contexts, app, origin);
         return error is null
             ? await CommitCoreAsync(app, home, commit, origin with { Messages = fresh }, ct)
             : CommitResult.Rejected(CommitRejection.IdempotencyKeyReused, error);

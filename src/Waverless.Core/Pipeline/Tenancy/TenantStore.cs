@@ -130,6 +130,7 @@ internal sealed class TenantStore(AppKvStore stored, AmbientTenant? selected)
     {
         CallerContext.Leave();
         var view = await OpenAsync(ct);
+        TenantScan.DemandStored(view, range);
         return view.Caller.IsAcross
             ? await stored.ScanAsync(range, partition, ct)
             : await stored.MarkBlobs(
@@ -142,6 +143,8 @@ internal sealed class TenantStore(AppKvStore stored, AmbientTenant? selected)
     {
         CallerContext.Leave();
         var view = await OpenAsync(ct);
+        ArgumentNullException.ThrowIfNull(scan);
+        TenantScan.DemandStored(view, scan.Range);
         return view.Caller.IsAcross
             ? await stored.ScanAsync(scan, ct)
             : await stored.ScanAsync(

@@ -31,6 +31,9 @@ internal sealed record DeadlineParts
     /// <inheritdoc cref="EventParts.Remote"/>
     public IRemoteFunctions? Remote { get; init; }
 
+    /// <inheritdoc cref="EventParts.HasOtherVersions"/>
+    public required Func<string, bool> HasOtherVersions { get; init; }
+
     public required BackgroundTasks Tasks { get; init; }
 
     public required TimeProvider Time { get; init; }

@@ -103,9 +103,24 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
             )
         )
         {
-            // The app no longer declares the timer.
+            // This version lacks the timer, but the version that stays after a rolling update can have it.
             Discard(key, number, alarm);
-            Commit.Delete(key, KeyArea.System);
+            if (parts.HasOtherVersions(partition.App))
+            {
+                TimerChange.Move(
+                    Commit,
+                    key,
+                    timer with
+                    {
+                        NextMs = _nowMs + (10 * TimeSpan.MillisecondsPerSecond),
+                    }
+                );
+            }
+            else
+            {
+                Commit.Delete(key, KeyArea.System);
+            }
+
             return;
         }
 

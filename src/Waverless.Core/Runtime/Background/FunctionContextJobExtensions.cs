@@ -62,7 +62,7 @@ public static class FunctionContextJobExtensions
             }
         }
 
-        var batch = new KvBatch().EnqueueJob(id, function, payload.Span, chosen);
+        var batch = new KvBatch().AddJob(id, function, payload.Span, chosen, isNewId: true);
         var result = await context.CommitAsync(batch);
         return result.IsCommitted
             ? id

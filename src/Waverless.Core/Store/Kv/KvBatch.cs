@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Flow;
@@ -15,6 +16,7 @@ namespace Waverless.Kv;
 public sealed class KvBatch
 {
     private readonly List<Message> _messages = [];
+    private List<KvBlob>? _blobs;
 
     /// <summary>The encoded conditions and writes.</summary>
     internal Commit Commit { get; private set; } = new();
@@ -156,8 +158,7 @@ public sealed class KvBatch
     /// <param name="blob">The blob.</param>
     public KvBatch SetBlob(KvBlob blob)
     {
-        ArgumentNullException.ThrowIfNull(blob);
-        Commit.RequirePresent(BlobKeys.Owner(blob.Descriptor.Id.Span), KeyArea.System);
+        Require(blob);
         Commit.Put(blob.Key.Span, blob.Descriptor.Encode());
         return this;
     }
@@ -169,8 +170,7 @@ public sealed class KvBatch
     /// </param>
     public KvBatch SetBlob(KvBlob blob, TimeSpan lifetime)
     {
-        ArgumentNullException.ThrowIfNull(blob);
-        Commit.RequirePresent(BlobKeys.Owner(blob.Descriptor.Id.Span), KeyArea.System);
+        Require(blob);
         return Set(blob.Key, blob.Descriptor.Encode(), lifetime);
     }
 
@@ -313,6 +313,14 @@ public sealed class KvBatch
         string function,
         ReadOnlySpan<byte> payload,
         JobOptions? options = null
+    ) => AddJob(id, function, payload, options, isNewId: false);
+
+    internal KvBatch AddJob(
+        string id,
+        string function,
+        ReadOnlySpan<byte> payload,
+        JobOptions? options,
+        bool isNewId
     )
     {
         if (!JobId.TryParse(id, out var parsed))
@@ -332,7 +340,12 @@ public sealed class KvBatch
         }
 
         var chosen = options ?? JobOptions.Default;
-        _messages.Add(JobMessage.Create(parsed, function, payload.ToArray(), chosen));
+        _messages.Add(
+            JobMessage.Create(parsed, function, payload.ToArray(), chosen) with
+            {
+                HasGivenId = !isNewId,
+            }
+        );
         return this;
     }
 
@@ -340,6 +353,11 @@ public sealed class KvBatch
     internal void Append(KvBatch other)
     {
         Commit.Append(other.Commit);
+        if (other._blobs is { } blobs)
+        {
+            (_blobs ??= []).AddRange(blobs);
+        }
+
         _messages.AddRange(other.MessagesWith(other.FairnessKey));
         NamedKeys = other.AddNamedKeys(NamedKeys, other.FairnessKey);
     }
@@ -395,6 +413,11 @@ public sealed class KvBatch
     /// <summary>Returns a batch with other data keys and the same messages and timers.</summary>
     internal KvBatch WithKeys(Func<KvKey, KvKey> map)
     {
+        foreach (var blob in CollectionsMarshal.AsSpan(_blobs))
+        {
+            blob.DemandStoredAs(map(blob.Key));
+        }
+
         var copy = (KvBatch)MemberwiseClone();
         copy.Commit = new() { Ownership = Commit.Ownership };
         copy.NamedKeys = NamedKeys?.ToDictionary(one => map(one.Key), one => one.Value);
@@ -434,6 +457,7 @@ public sealed class KvBatch
     {
         Commit.Clear();
         Timers?.Clear();
+        _blobs = null;
         _messages.Clear();
         (IdempotencyKey, FairnessKey, NamedKeys, Loss) = (null, null, null, null);
     }
@@ -455,6 +479,16 @@ public sealed class KvBatch
                     }
                 );
             }
+        }
+    }
+
+    private void Require(KvBlob blob)
+    {
+        ArgumentNullException.ThrowIfNull(blob);
+        Commit.RequirePresent(BlobKeys.Owner(blob.Descriptor.Id.Span), KeyArea.System);
+        if (blob.PrefixedKey is not null)
+        {
+            (_blobs ??= []).Add(blob);
         }
     }
 }

@@ -35,6 +35,23 @@ internal sealed class TenantScan(
         }
     }
 
+    /// <summary>Throws if code across tenants scans for private keys without their prefix.</summary>
+    public static void DemandStored(TenantView view, KvRange range)
+    {
+        if (
+            view is { Caller.IsAcross: true, AcceptsStored: false }
+            && !IsEmpty(range)
+            && view.Classes.Rules.Append(AppTenancy.Rule)
+                .SelectMany(rule =>
+                    new[] { rule.Pattern.LiteralPrefix.ToArray(), IndexPrefixOf(rule) }
+                )
+                .All(prefix => IsEmpty(Intersect(range, KvRange.Prefix(new(prefix)))))
+        )
+        {
+            throw view.Refusal(view.NeedsTenant($"The range from '{range.From}'"));
+        }
+    }
+
     /// <summary>Reads a page. The page is empty only if it is the last.</summary>
     public async ValueTask<KvPage> ReadAsync(KvRange range)
     {
@@ -66,6 +83,9 @@ internal sealed class TenantScan(
 
         return new(entries, next);
     }
+
+    private static bool IsEmpty(KvRange range) =>
+        !range.To.Span.IsEmpty && KeyOrder.Instance.Compare(range.From, range.To) >= 0;
 
     private static bool Covers(ReadOnlySpan<byte> prefix, KvRange range) =>
         KeyPrefix.Covers(prefix, range.From.Span, range.To.Span);
@@ -101,7 +121,7 @@ internal sealed class TenantScan(
         {
             var part = Intersect(range, KvRange.Prefix(new(prefix)));
             if (
-                (part.To.Span.IsEmpty || KeyOrder.Instance.Compare(part.From, part.To) < 0)
+                !IsEmpty(part)
                 && !parts.Exists(known =>
                     known.Kind == kind && Intersect(part, known.Range) == part
                 )

@@ -63,7 +63,7 @@ internal sealed record TenantView(
     {
         if (Caller.IsAcross)
         {
-            return (isWrite || IsOfRun) && !Classes.IsReachable(key.Span)
+            return (isWrite || !AcceptsStored) && !Classes.IsReachable(key.Span)
                 ? throw Refusal(Unreachable(key.Span))
                 : key;
         }

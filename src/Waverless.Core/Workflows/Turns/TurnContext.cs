@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Events;
@@ -7,6 +8,7 @@ using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv.Messages;
 using Waverless.Runtime;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.Workflows;
 
@@ -30,6 +32,9 @@ internal sealed class TurnContext
     public FunctionContext Function { get; }
 
     public WorkflowInput Input { get; }
+
+    /// <summary>Type of the workflow's input. Null if the input is bytes.</summary>
+    public JsonTypeInfo? InputType { get; init; }
 
     public IWorkflowHost Host { get; }
 
@@ -90,7 +95,7 @@ internal sealed class TurnContext
     public HistoryItem StartWith(ReadOnlyMemory<byte> input) =>
         HistoryItem.Start(
             NowMs,
-            input,
+            InputType is null ? input : KeyCopies.FillInput(Function, InputType, input),
             Function.Behaviors.RefuseLossyValues,
             Host.Behaviors.StrictCancellation
         );

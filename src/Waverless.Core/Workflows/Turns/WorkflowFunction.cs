@@ -45,7 +45,8 @@ internal static class WorkflowFunction
                     );
             },
             SensitiveMembers.Declare(WithInput<TIn>(code, configure), code, input, output),
-            readRequest: context => ReadRequest(context, input, IsInputOptional(code))
+            readRequest: context => ReadRequest(context, input, IsInputOptional(code)),
+            inputType: input
         );
     }
 
@@ -68,7 +69,8 @@ internal static class WorkflowFunction
                 return InvocationResult.Completed();
             },
             SensitiveMembers.Declare(WithInput<TIn>(code, configure), code, input, null),
-            readRequest: context => ReadRequest(context, input, IsInputOptional(code))
+            readRequest: context => ReadRequest(context, input, IsInputOptional(code)),
+            inputType: input
         );
     }
 
@@ -82,12 +84,14 @@ internal static class WorkflowFunction
     /// <param name="readRequest">
     /// Checks a trigger's payload and returns the workflow's input. Null to use the payload as it is.
     /// </param>
+    /// <param name="inputType">Type of the input. Null if the input is bytes.</param>
     public static FunctionRegistration Create(
         string address,
         WorkflowCode code,
         Action<FunctionBuilder>? configure,
         int cachedFrom = WorkflowCache.HistoryItemsMin,
-        Func<FunctionContext, byte[]>? readRequest = null
+        Func<FunctionContext, byte[]>? readRequest = null,
+        JsonTypeInfo? inputType = null
     )
     {
         var definition = new WorkflowDefinition(code, new WorkflowCache(cachedFrom));
@@ -97,7 +101,10 @@ internal static class WorkflowFunction
                 WorkflowInput.Of(context.Call.Event) is not { } input
                     ? StartAsync(context, readRequest)
                 : context.Call.IsDryRun ? DryTurn.RunAsync(new(context, input), code)
-                : WorkflowTurn.RunAsync(new TurnContext(context, input), definition),
+                : WorkflowTurn.RunAsync(
+                    new TurnContext(context, input) { InputType = inputType },
+                    definition
+                ),
             configure + (builder => builder.Workflow())
         );
     }

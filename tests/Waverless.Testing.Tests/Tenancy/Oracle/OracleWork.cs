@@ -7,6 +7,7 @@ using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
+using Waverless.Tenancy;
 using Waverless.Timers;
 using Waverless.Workflows;
 using static Waverless.Testing.Tenancy.OracleHost;
@@ -117,7 +118,20 @@ internal sealed class OracleWork(
 
     private async Task<string> PauseAsync(IFlowControl flow, FlowTarget target)
     {
-        await (operation.Variant < 2 ? flow.PauseAsync(target) : flow.ResumeAsync(target));
+        // Only an operator can pause a tenant.
+        var tenant = services.GetService<ICurrentTenant>()?.Id;
+        target = tenant is null ? target : target.WithKey(tenant);
+        Task change;
+        using (ExecutionContext.SuppressFlow())
+        {
+            change = Task.Run(async () =>
+            {
+                using var across = TenantScope.BeginAcross();
+                await (operation.Variant < 2 ? flow.PauseAsync(target) : flow.ResumeAsync(target));
+            });
+        }
+
+        await change;
         return Sorted(
             (await flow.ListRulesAsync()).Select(rule =>
                 $"{rule.Target.App}/{rule.Target.Function}"

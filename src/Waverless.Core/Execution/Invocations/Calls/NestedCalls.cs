@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Invocations.Idempotency;
+using Waverless.Kv.Messages;
 using Waverless.Locks;
 using Waverless.Transactions;
 
@@ -26,6 +27,9 @@ internal sealed class NestedCalls(
     private readonly ThreadWaiter _waiter = new(threads);
     private readonly WaitingThreads _waitingThreads = new(threads);
     private readonly RemoteCallWaits _remoteWaits = new(bootId);
+
+    /// <inheritdoc cref="Compatibility.Behaviors.StrictCalls"/>
+    public bool IsStrict { get; init; }
 
     /// <summary>
     /// Calls a function on behalf of another function, which waits for the response.
@@ -134,7 +138,22 @@ internal sealed class NestedCalls(
         }
     }
 
-    private static CallKey KeyOf(
+    private CallKey KeyOf(
+        in Caller caller,
+        DeployedFunction function,
+        in Payload payload,
+        in WorkContext context
+    ) =>
+        FindKey(caller, function, payload, context) is var found
+        && IsStrict
+        && caller is { PartitionKey: null, Invocation.PartitionKey: { } own, App: { } app }
+        && found.Key != own
+        && app.TryFind(caller.Address.Function, out var sender)
+        && WorkKeys.FindUnset(sender, own, function, found.Key) is { } error
+            ? new(null, InvocationResult.Fail(InvocationStatus.PermissionDenied, error))
+            : found;
+
+    private static CallKey FindKey(
         in Caller caller,
         DeployedFunction function,
         in Payload payload,

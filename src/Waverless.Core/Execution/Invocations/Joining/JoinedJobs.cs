@@ -81,7 +81,7 @@ internal sealed class JoinedJobs(NodeJobs jobs, CommitPipeline commits, NodeRead
         await SendAsync(
             null,
             id.Home.App,
-            new KvBatch().EnqueueJob($"{id}", function, payload.Span, options),
+            new KvBatch().AddJob($"{id}", function, payload.Span, options, isNewId: true),
             ct
         );
         return $"{id}";

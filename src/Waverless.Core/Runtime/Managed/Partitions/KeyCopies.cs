@@ -33,7 +33,9 @@ internal static class KeyCopies
         {
             if (one.IsKeyCopy && one.Part == part && one.Name == name)
             {
-                return string.IsNullOrEmpty(given) ? TextOf(context, source, one.Type)
+                return string.IsNullOrEmpty(given)
+                    || (part == RequestPart.Form && source.Places[0].IsUnset(given, one.Type))
+                        ? TextOf(context, source, one.Type)
                     : source.Places[0].Parse(given, isOfRequest: true).Key
                     == source.Respell(context.Call.PartitionKey!)
                         ? given
@@ -45,11 +47,13 @@ internal static class KeyCopies
     }
 
     /// <summary>Returns the form for a model, with the key in place of a missing field.</summary>
-    public static FormPayload FillForm(FunctionContext context)
+    public static FormPayload FillForm(FunctionContext context, Func<string, Type?> typeOf)
     {
         var form = context.Form;
         return
-            SourceOf(context) is { } source && form.ValuesOf(source.Name).All(string.IsNullOrEmpty)
+            SourceOf(context) is { } source
+            && form.ValuesOf(source.Name)
+                .All(field => source.Places[0].IsUnset(field, typeOf(source.Name)))
             ? form with
             {
                 Fields =
@@ -65,9 +69,27 @@ internal static class KeyCopies
 
     /// <summary>Returns the payload in UTF-8, with the key in place of a missing value.</summary>
     /// <exception cref="InvocationRefusedException">The payload contains another key.</exception>
-    public static ReadOnlySequence<byte> FillJson(FunctionContext context, JsonTypeInfo type)
+    public static ReadOnlySequence<byte> FillJson(FunctionContext context, JsonTypeInfo type) =>
+        FillJson(context, type, WebPayload.Utf8Of(context));
+
+    /// <summary>Returns the input of a workflow, with the key in place of a missing member.</summary>
+    public static ReadOnlyMemory<byte> FillInput(
+        FunctionContext context,
+        JsonTypeInfo type,
+        ReadOnlyMemory<byte> input
+    ) =>
+        context.Call is { PartitionKey: { } key, Function.PartitionBy.Member: { } member }
+        && member.ReadCopy(default, input.Span) is { Key: null } given
+        && !given.Contradicts(key)
+            ? FillJson(context, type, new(input)).First
+            : input;
+
+    private static ReadOnlySequence<byte> FillJson(
+        FunctionContext context,
+        JsonTypeInfo type,
+        ReadOnlySequence<byte> bytes
+    )
     {
-        var bytes = WebPayload.Utf8Of(context);
         var place = SourceOf(context) is { Copies: [.., { Part: KeyInputPart.Payload } copy] }
             ? copy
             : FindMissingMember(context, bytes);

@@ -32,6 +32,20 @@ internal static class OutgoingMessages
         in WorkContext context = default
     )
     {
+        for (var at = 0; behaviors.StrictCalls && at < batch.Timers?.Count; at++)
+        {
+            if (batch.Timers[at].Timer is { } timer)
+            {
+                DemandKeyIsSet(
+                    catalog,
+                    sender,
+                    key,
+                    new(sender.Address.App, timer.Function),
+                    timer.Payload.Span
+                );
+            }
+        }
+
         if (batch.IdempotencyKey is not null)
         {
             throw new InvocationRefusedException(
@@ -64,37 +78,45 @@ internal static class OutgoingMessages
                 throw new InvocationRefusedException(refused.Status, refused.Reason);
             }
 
-            if (key is not null && behaviors.StrictCalls && (bound.PartitionKey ?? key) != key)
+            if (
+                behaviors.StrictCalls
+                && bound
+                    is {
+                        Options.PartitionKey: null,
+                        ForwardedFromMs: null,
+                        PartitionKey: not null,
+                        TakesKey: true
+                    }
+                && bound.PartitionKey != key
+            )
             {
-                DemandKeyIsSet(catalog, sender, bound);
+                DemandKeyIsSet(
+                    catalog,
+                    sender,
+                    key,
+                    bound.Resolve(sender.Address.App),
+                    bound.Payload.Span
+                );
             }
         }
     }
 
-    // A member of a value type that the sender has left unset is serialized like a key.
     private static void DemandKeyIsSet(
         CatalogSnapshot catalog,
         DeployedFunction sender,
-        Message message
+        string? key,
+        FunctionAddress target,
+        ReadOnlySpan<byte> payload
     )
     {
-        var target = message.Resolve(sender.Address.App);
         if (
-            message is { Options.PartitionKey: null, ForwardedFromMs: null }
+            key is not null
             && catalog.TryFind(target.App, target.Function, out var function)
-            && function.Manifest.PartitionBy?.Member is { } member
-            && message.PartitionKey == member.DefaultText
-            && sender.HasKeyKindOf(function)
+            && WorkKeys.FindUnset(sender, key, function, WorkKeys.Of(function, payload, key))
+                is { } error
         )
         {
-            throw new InvocationRefusedException(
-                InvocationStatus.PermissionDenied,
-                WorkKeys.Invalid(
-                    function,
-                    $"has its default value in {member}, but '{sender.Address}' has another key. Set the "
-                        + $"member, or select the key {member.DefaultText} with PartitionKey in the options"
-                )
-            );
+            throw new InvocationRefusedException(InvocationStatus.PermissionDenied, error);
         }
     }
 }

@@ -1,0 +1,104 @@
+using Waverless.Apps;
+using Waverless.Events;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Messages;
+using Waverless.Timers;
+using Waverless.Workflows;
+
+namespace Waverless.Repartitioning;
+
+/// <summary>Finds work in a partition that would lose its tenant when tenants are added or removed.</summary>
+internal sealed class TenantWorkSurvey(LayoutStore store, AppManifest version, int partition)
+{
+    private bool IsRemoval => version.Tenancy is null;
+
+    /// <param name="isKeyed">Whether the data has partition keys, so that no work gets a new key.</param>
+    /// <param name="readsEvents">False for a partition of another node.</param>
+    public async Task<string?> FindErrorAsync(bool isKeyed, bool readsEvents) =>
+        await FindAsync(isKeyed, readsEvents) is not { } work ? null
+        : IsRemoval
+            ? $"{work} belongs to a tenant, but this version has no tenants. Call UseTenants without "
+                + "Except for the app, or erase the tenants first."
+        : $"{work} has a carried tenant that UseTenants cannot adopt. In the previous version, "
+            + "delete such timers, and let other such work end. Set the timers again after the update.";
+
+    private async Task<string?> FindAsync(bool isKeyed, bool readsEvents)
+    {
+        await foreach (var entry in RecordsAsync(new(TimerKeys.All.ToArray())))
+        {
+            var name = TimerKeys.NameOf(entry.Key.Span);
+            if (
+                TimerRecord.Decode(entry.Value.Span)?.Context.Baggage is { } baggage
+                && (
+                    IsRemoval
+                        ? baggage.TenantKey is not null
+                        : baggage.Tenant is not null && !TimerNames.IsShared(name)
+                )
+            )
+            {
+                return $"The timer '{name}'";
+            }
+        }
+
+        var id = store.IdOf(partition);
+        await foreach (var entry in RecordsAsync(WorkflowKeys.StatusPrefix))
+        {
+            if (
+                WorkflowScan.Read(id, entry) is { } flow
+                && (
+                    IsRemoval
+                        ? flow.StoredId != flow.Id
+                        : !flow.HasEnded
+                            && LosesCarried(flow.Function.Function, flow.Context, flow.Key)
+                )
+            )
+            {
+                return $"The workflow '{flow.Id}' of '{flow.Function}'";
+            }
+        }
+
+        foreach (
+            var state in Enum.GetValues<EventState>()
+                .Where(one => readsEvents && one != EventState.Outbox)
+        )
+        {
+            foreach (var function in await store.Engine.ReadEventFunctionsAsync(id, state, default))
+            {
+                if (
+                    await store
+                        .EventsAsync(partition, LayoutStore.PageMax, new(function, state))
+                        .SelectMany(page => page)
+                        .AnyAsync(stored => Loses(function, EventRecord.Decode(stored.Record.Span)))
+                )
+                {
+                    var kind = state == EventState.Dead ? "dead letter" : "waiting event";
+                    return $"A {kind} of '{function}'";
+                }
+            }
+        }
+
+        return null;
+
+        // The status of a started workflow decides for its messages.
+        bool Loses(string function, EventRecord? record) =>
+            record is not null
+            && (!WorkflowInput.IsIn(record.Key.Span) || WorkflowInput.IsStartIn(record.Key.Span))
+            && (
+                IsRemoval
+                    ? record.Context.Baggage.TenantKey is not null
+                    : !record.Kind.IsKeyChange()
+                        && LosesCarried(function, record.Context, record.PartitionKey)
+            );
+
+        bool LosesCarried(string function, WorkContext context, string? key) =>
+            TenantRule.OfEarlierWork(version, context.Baggage) is { } tenant
+            && (key is null ? isKeyed : PartitionKeyText.Normalize(key) != tenant)
+            && !version.Functions.Any(one =>
+                one.Name == function && one.Tenants == TenantMode.Across
+            );
+    }
+
+    private IAsyncEnumerable<KvEntry> RecordsAsync(KvKey prefix) =>
+        store.AllAsync(partition, KeyArea.System, KvRange.Prefix(prefix));
+}
