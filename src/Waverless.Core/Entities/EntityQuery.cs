@@ -4,6 +4,7 @@ using Waverless.Concurrency;
 using Waverless.Entities.Queries;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.Entities;
 
@@ -168,7 +169,9 @@ public sealed class EntityQuery<T>
     /// changes it. For this purpose, a query that uses an index keeps the keys that it has returned.
     /// </remarks>
     /// <exception cref="InvalidOperationException">The query lacks a partition key or an index.</exception>
-    public async IAsyncEnumerable<T> AllAsync()
+    public IAsyncEnumerable<T> AllAsync() => TenantSequence.Bind(ReadAllAsync());
+
+    private async IAsyncEnumerable<T> ReadAllAsync()
     {
         CallerContext.Leave();
         var scan = await _query.OpenAsync(_source, long.MaxValue);

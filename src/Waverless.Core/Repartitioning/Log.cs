@@ -47,4 +47,18 @@ internal static partial class Log
         string function,
         string name
     );
+
+    [LoggerMessage(
+        1515,
+        LogLevel.Warning,
+        "Running workflows of '{App}/{Function}', such as '{Id}', have no tenant, so no tenant can find or "
+            + "signal them. End them in the dashboard or in TenantScope.BeginAcross(), and start them again "
+            + "for their tenants."
+    )]
+    public static partial void WorkflowsWithoutTenant(
+        ILogger logger,
+        string app,
+        string function,
+        string id
+    );
 }

@@ -234,6 +234,11 @@ internal sealed class RecordPlacement(
             if (WorkPlacement.OfPointer(from, entry.Key.Span) is not { } existing)
             {
                 own.Add(To(partition, KeyArea.System, entry.Key, entry));
+                if (entry.Key == status.Key)
+                {
+                    WarnIfWithoutTenant(entry);
+                }
+
                 if (partition == at && entry.Key == status.Key)
                 {
                     await ReplaceAsync(status, entry.Value);
@@ -249,6 +254,20 @@ internal sealed class RecordPlacement(
         return own.Select(one =>
             one.Key == status.Key ? one with { Copies = [.. one.Copies, .. pointers] } : one
         );
+    }
+
+    private void WarnIfWithoutTenant(KvEntry status)
+    {
+        if (
+            app.Manifest.Tenancy is not null
+            && WorkflowScan.Read(store.IdOf(at), status) is { Key: null, HasEnded: false } flow
+            && app.TryFind(flow.Function.Function, out var function)
+            && function.NeedsTenant()
+            && _warned.TryAdd($"workflow/{flow.Function.Function}", true)
+        )
+        {
+            Log.WorkflowsWithoutTenant(parts.Logger, store.App, flow.Function.Function, flow.Id);
+        }
     }
 
     /// <summary>Adds the partition key to a record that stays. If it has changed, it is marked.</summary>

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.Runtime;
 
@@ -48,29 +49,8 @@ public static class FunctionContextKvExtensions
     /// <exception cref="InvocationRefusedException">
     /// The prefix is not declared, or the store failed.
     /// </exception>
-    public static async IAsyncEnumerable<KvEntry> ScanAsync(
-        this FunctionContext context,
-        KvKey prefix
-    )
-    {
-        ArgumentNullException.ThrowIfNull(context);
-        var range = KvRange.Prefix(prefix);
-        while (true)
-        {
-            var page = await context.ScanAsync(range);
-            foreach (var entry in page.Entries)
-            {
-                yield return entry;
-            }
-
-            if (page.Next is not { } next)
-            {
-                yield break;
-            }
-
-            range = range with { From = next };
-        }
-    }
+    public static IAsyncEnumerable<KvEntry> ScanAsync(this FunctionContext context, KvKey prefix) =>
+        TenantSequence.Bind(ScanAllAsync(context, prefix));
 
     /// <summary>Writes the value of a key.</summary>
     /// <param name="context">Context of the invocation.</param>
@@ -141,4 +121,28 @@ public static class FunctionContextKvExtensions
         string value,
         TimeSpan lifetime
     ) => context.SetAsync(key, Encoding.UTF8.GetBytes(value), lifetime);
+
+    private static async IAsyncEnumerable<KvEntry> ScanAllAsync(
+        FunctionContext context,
+        KvKey prefix
+    )
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        var range = KvRange.Prefix(prefix);
+        while (true)
+        {
+            var page = await context.ScanAsync(range);
+            foreach (var entry in page.Entries)
+            {
+                yield return entry;
+            }
+
+            if (page.Next is not { } next)
+            {
+                yield break;
+            }
+
+            range = range with { From = next };
+        }
+    }
 }

@@ -1,9 +1,12 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Hosts;
+using Waverless.AspNetCore.Outbound;
 using Waverless.Hosting;
+using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Nodes;
@@ -20,10 +23,15 @@ public sealed class TenantUpdateTests : IDisposable
     private static readonly JobOptions Tomorrow = new() { Delay = TimeSpan.FromDays(1) };
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
+    private readonly CollectedLog _log = new();
     private bool _isKeyed = true;
     private bool _carries;
 
-    public void Dispose() => _folder.Delete(recursive: true);
+    public void Dispose()
+    {
+        _log.Dispose();
+        _folder.Delete(recursive: true);
+    }
 
     [FullRunTheory]
     [InlineData(true)]
@@ -92,6 +100,49 @@ public sealed class TenantUpdateTests : IDisposable
                 Assert.Single((await store.ScanAsync(KvRange.Prefix(""))).Entries);
             }
         );
+
+    [FullRunFact]
+    public Task The_handle_of_a_workflow_is_refused_for_another_tenant() =>
+        RunAsync(
+            true,
+            async node =>
+            {
+                var caller = FunctionCaller.Create(node.Services);
+                using var a = TenantScope.Begin("a");
+                await StartAsync(node.Services, "workflow");
+                var handle = WorkflowCalls.Get(caller, "crm/flow", "1", WorkflowCalls.Text);
+
+                using (TenantScope.Begin("b"))
+                {
+                    await StartAsync(node.Services, "workflow");
+                    await RefusedAsync("tenant 'a'", () => handle.RaiseEventAsync("go", ""));
+                    await RefusedAsync("tenant 'a'", () => handle.CancelAsync());
+                    await RefusedAsync("tenant 'a'", () => handle.GetResultAsync());
+                }
+
+                Assert.True(await handle.RaiseEventAsync("go", ""));
+                Assert.Equal("a", await handle.GetResultAsync());
+            }
+        );
+
+    [FullRunFact]
+    [ExpectsLog(LogId.WorkflowsWithoutTenant)]
+    public async Task A_workflow_that_gets_no_tenant_is_reported_and_can_be_ended()
+    {
+        _isKeyed = false;
+        await RunAsync(false, node => StartAsync(node.Services, "workflow"));
+
+        await RunAsync(
+            true,
+            async node =>
+            {
+                using var across = TenantScope.BeginAcross();
+                var flows = node.Services.GetRequiredService<IWorkflows>();
+                Assert.True(await flows.TerminateAsync("crm/flow", "1"));
+                Assert.Contains("such as '1', have no tenant", string.Concat(_log.Lines));
+            }
+        );
+    }
 
     [FullRunTheory]
     [InlineData("timer")]
@@ -285,7 +336,8 @@ public sealed class TenantUpdateTests : IDisposable
                         }
                     );
             },
-            http => http.SeparateTenants(request => request.Request.Headers["Tenant"])
+            http => http.SeparateTenants(request => request.Request.Headers["Tenant"]),
+            build: builder => builder.Logging.AddProvider(_log)
         );
         await Eventually.HoldsAsync(() =>
             !node.Services.GetRequiredService<Node>().Layouts.Changes.Any()

@@ -1,6 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Entities;
 using Waverless.Flow;
 using Waverless.Invocations;
+using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Tenancy;
 using Waverless.Workflows;
@@ -40,6 +42,55 @@ public sealed class TenantScopeTests
 
         Assert.True(result.IsCompleted, result.Error);
         Assert.Equal($"{tenant} {tenant}", seen);
+    }
+
+    [Fact]
+    public async Task A_query_keeps_its_tenant_after_the_scope_has_ended()
+    {
+        await using var crm = await Crm.StartAsync(1);
+        await Crm.ForBothAsync(async tenant => await crm.Store.SaveAsync(new Contact(1, tenant)));
+        var current = crm.Host.Services.GetRequiredService<ICurrentTenant>();
+        IAsyncEnumerable<Contact> contacts;
+        using (TenantScope.Begin("a"))
+        {
+            contacts = crm.Store.Query<Contact>().AllAsync();
+        }
+
+        using var other = TenantScope.Begin("ab");
+
+        Assert.Equal(
+            ["a ab"],
+            await contacts.Select(one => $"{one.Mail} {current.Id}").ToListAsync()
+        );
+        await crm.RunAsync(_ =>
+            Assert.ThrowsAsync<InvalidOperationException>(async () => await contacts.ToListAsync())
+        );
+    }
+
+    [Fact]
+    public async Task A_scan_of_a_function_keeps_its_tenant_after_the_scope_has_ended()
+    {
+        var seen = "";
+        await using var crm = await Crm.StartAsync(
+            1,
+            add: w =>
+                w.AddFunction("crm/report", ReportAsync, f => f.AcrossTenants().Reads("k_{*}"))
+        );
+        await Crm.ForBothAsync(async tenant => await crm.Store.SetTextAsync($"k_{tenant}", ""));
+
+        var result = await crm
+            .Host.Services.GetRequiredService<IFunctionInvoker>()
+            .InvokeAsync(new InvocationRequest("crm/report"));
+
+        Assert.Equal("k_a", result.Error ?? seen);
+
+        async Task ReportAsync(FunctionContext context)
+        {
+            using var first = TenantScope.Begin("a");
+            var entries = context.ScanAsync("k_");
+            using var second = TenantScope.Begin("ab");
+            seen = $"{(await entries.SingleAsync()).Key}";
+        }
     }
 
     [Fact]

@@ -41,7 +41,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
 
     internal LossPolicy Losses => Context?.Behaviors.Losses ?? LossPolicy.Of(invoker);
 
-    private CatalogSnapshot? Catalog =>
+    internal CatalogSnapshot? Catalog =>
         (
             invoker as INodeInvoker ?? Services?.GetService<IFunctionInvoker>() as INodeInvoker
         )?.Catalog;

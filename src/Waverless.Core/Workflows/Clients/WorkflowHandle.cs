@@ -3,6 +3,7 @@ using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Concurrency;
+using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
 
@@ -11,7 +12,8 @@ namespace Waverless.Workflows;
 /// <summary>One workflow, as returned by a typed client.</summary>
 /// <remarks>
 /// In a function, events and cancellations are sent when the function's writes are committed. The methods
-/// then return true without checking the workflow's state.
+/// then return true without checking the workflow's state. The handle of a tenant's workflow throws
+/// <see cref="InvalidOperationException"/> in the code of another tenant.
 /// </remarks>
 /// <typeparam name="T">Type of the workflow's result.</typeparam>
 public sealed class WorkflowHandle<T>
@@ -19,6 +21,7 @@ public sealed class WorkflowHandle<T>
     private readonly FunctionCaller _caller;
     private readonly string _function;
     private readonly JsonTypeInfo<T>? _type;
+    private readonly string? _tenant = AmbientTenant.Current.Key;
 
     internal WorkflowHandle(
         FunctionCaller caller,
@@ -41,6 +44,7 @@ public sealed class WorkflowHandle<T>
     public async Task<T> GetResultAsync(CancellationToken ct = default)
     {
         CallerContext.Leave();
+        EnsureSameTenant();
         _caller.EnsureHostCode("wait for a workflow");
         var workflow = await Workflows.WaitAsync(_function, Id, ct);
         return workflow is { State: WorkflowState.Succeeded }
@@ -71,6 +75,7 @@ public sealed class WorkflowHandle<T>
     )
     {
         CallerContext.Leave();
+        EnsureSameTenant();
         if (_caller.Context is not { } context)
         {
             return await Workflows.RaiseEventAsync(_function, Id, name, data, type, ct);
@@ -99,6 +104,7 @@ public sealed class WorkflowHandle<T>
     public async Task<bool> CancelAsync(CancellationToken ct = default)
     {
         CallerContext.Leave();
+        EnsureSameTenant();
         if (_caller.Context is not { } context)
         {
             return await Workflows.CancelAsync(_function, Id, ct);
@@ -106,5 +112,28 @@ public sealed class WorkflowHandle<T>
 
         await context.CancelWorkflowAsync(_function, Id);
         return true;
+    }
+
+    // The id alone would select the workflow that the other tenant has under the same id.
+    private void EnsureSameTenant()
+    {
+        if (
+            _tenant is not null
+            && AmbientTenant.Current.Key is { } current
+            && current != _tenant
+            && _caller
+                .Catalog?.Apps.GetValueOrDefault(FunctionAddress.Parse(_function).App)
+                ?.Manifest
+                is { Tenancy: not null } app
+            && TenantSettings.Respell(current, app.KeyType)
+                != TenantSettings.Respell(_tenant, app.KeyType)
+        )
+        {
+            throw new InvalidOperationException(
+                $"The workflow '{Id}' of '{_function}' belongs to the tenant '{FairnessKeys.Of(_tenant)}', "
+                    + $"but the code runs for '{FairnessKeys.Of(current)}'. Use its handle in a "
+                    + "TenantScope of its tenant."
+            );
+        }
     }
 }
