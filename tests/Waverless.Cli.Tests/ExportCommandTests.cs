@@ -1,10 +1,44 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Cli.Hosts;
+using Waverless.Workflows;
 
 namespace Waverless.Cli;
 
 public sealed class ExportCommandTests
 {
+    [FullRunFact]
+    public async Task An_export_that_lacks_work_prints_a_warning()
+    {
+        var called = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var node = new ToolNode
+        {
+            Configure = w =>
+                w.AddWorkflow(
+                        "desk/order",
+                        async (WorkflowContext flow, string input) =>
+                            await flow.Call("bank/pay", input)
+                    )
+                    .AddWorkflow(
+                        "bank/pay",
+                        async (WorkflowContext flow, string _) =>
+                        {
+                            called.TrySetResult();
+                            await flow.Sleep(TimeSpan.FromDays(1));
+                        }
+                    ),
+        };
+        await node.InitializeAsync();
+        await node.Services.GetRequiredService<IWorkflows>().StartAsync("desk/order", "book");
+        await called.Task;
+
+        var result = await node.Tool.RunAsync("export", "desk.jsonl", "--app", "desk");
+
+        Assert.Contains(
+            "--data-only. A workflow was waiting for 'bank/pay'",
+            result.Ends(ExitCode.Ok).Error
+        );
+    }
+
     [FullRunFact]
     public async Task A_tenant_is_exported_erased_and_imported_under_another_id()
     {

@@ -165,6 +165,7 @@ internal static class ExportCommands
                 input.CopyToAsync(output, ct),
                 () => $"Received {Units.Bytes(output.Position)}"
             );
+            WarnOfMissingWork(run, output);
         }
 
         File.Move(path + ".partial", path);
@@ -176,6 +177,19 @@ internal static class ExportCommands
         else
         {
             run.Output.Line(new(path, Tone.Good), $": {Units.Bytes(bytes)}");
+        }
+    }
+
+    private static void WarnOfMissingWork(CommandRun run, Stream export)
+    {
+        const int LastLinesBytes = 4096;
+        export.Position = Math.Max(0, export.Length - LastLinesBytes);
+        using var reader = new StreamReader(export, leaveOpen: true);
+        if (reader.ReadToEnd().Split("\n{\"type\":\"work\",\"missing\":\"") is [_, var rest])
+        {
+            run.Output.Note(
+                $"warning: The export lacks work, so its import needs --data-only. {rest.Split('"')[0]}"
+            );
         }
     }
 

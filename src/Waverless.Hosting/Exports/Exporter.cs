@@ -8,7 +8,9 @@ using Waverless.Entities.Storing;
 using Waverless.Events;
 using Waverless.Exports;
 using Waverless.Kv;
+using Waverless.Repartitioning;
 using Waverless.Tenancy;
+using Waverless.Workflows;
 
 namespace Waverless.Hosting.Exports;
 
@@ -16,7 +18,6 @@ namespace Waverless.Hosting.Exports;
 internal sealed class Exporter : IDisposable
 {
     private const int FlushBytes = 256 * 1024;
-    private const int SnapshotAttemptsMax = 8;
 
     /// <summary>Another node closes a snapshot that is not read for a minute.</summary>
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(10);
@@ -25,13 +26,17 @@ internal sealed class Exporter : IDisposable
     private readonly Stream _destination;
     private readonly ArrayBufferWriter<byte> _buffer = new();
     private readonly Utf8JsonWriter _json;
-    private readonly Queue<ScopeSnapshot> _snapshots = new();
+    private readonly ExportSnapshots _snapshots;
+
+    // The functions of other apps whose results the workflows await.
+    private readonly Dictionary<(KvKey History, long Step), string> _calls = [];
     private readonly HashSet<(string App, string Area)> _indexes = [];
     private long _touched = TimeProvider.System.GetTimestamp();
 
     private Exporter(ScopeStore store, Stream destination) =>
-        (_store, _destination, _json) = (
+        (_store, _snapshots, _destination, _json) = (
             store,
+            new(store),
             destination,
             new(_buffer, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping })
         );
@@ -40,9 +45,14 @@ internal sealed class Exporter : IDisposable
     {
         ArgumentNullException.ThrowIfNull(destination);
         await store.OpenAsync();
-        await (
-            store.Node.Commits.Outbox?.FlushAsync(retries: true, store.Token) ?? Task.CompletedTask
-        );
+        if (
+            store.Node.Commits.Outbox is { } outbox
+            && !await outbox.TryDeliverAsync(store.Owns, store.Token)
+        )
+        {
+            store.MissingWork = "A message in the PostgreSQL outbox could not be delivered.";
+        }
+
         using var exporter = new Exporter(store, destination);
         await exporter.OpenAsync();
         await exporter.WriteAsync();
@@ -51,7 +61,7 @@ internal sealed class Exporter : IDisposable
 
     public void Dispose()
     {
-        CloseSnapshots();
+        _snapshots.Dispose();
         _json.Dispose();
     }
 
@@ -77,41 +87,18 @@ internal sealed class Exporter : IDisposable
         }
     }
 
-    private void CloseSnapshots()
-    {
-        while (_snapshots.TryDequeue(out var snapshot))
-        {
-            snapshot.Dispose();
-        }
-    }
-
-    /// <summary>Opens all snapshots, if possible at a moment when no event is between two of them.</summary>
     private async Task OpenAsync()
     {
         var (closures, scope) = (_store.Node.Commits.Closures, _store.Scope);
         var version = closures.Version;
-        var partitions = await _store.ListPartitionsAsync();
-        if (partitions is [] && scope.Tenant is null)
+        if (!await _snapshots.OpenAsync())
         {
-            throw new KeyNotFoundException($"There is no {scope}.");
+            _store.MissingWork = "Messages kept passing between the partitions.";
         }
 
-        for (var attempt = 1; ; attempt++)
+        if (_snapshots.Open.Count == 0 && scope.Tenant is null)
         {
-            CloseSnapshots();
-            foreach (var partition in partitions)
-            {
-                _snapshots.Enqueue(await ScopeSnapshot.OpenAsync(_store, partition));
-            }
-
-            if (attempt == SnapshotAttemptsMax || await IsOneMomentAsync())
-            {
-                break;
-            }
-
-            await _store.Node.Foundation.Tasks.DelayAsync(
-                TimeSpan.FromMilliseconds(attempt * attempt)
-            );
+            throw new KeyNotFoundException($"There is no {scope}.");
         }
 
         if (
@@ -126,21 +113,28 @@ internal sealed class Exporter : IDisposable
         }
     }
 
-    private async Task<bool> IsOneMomentAsync()
+    /// <summary>Follows the calls to other apps in the history of a workflow that has not ended.</summary>
+    private void TrackCalls(KvEntry record)
     {
-        foreach (var first in _snapshots.SkipLast(1))
+        var (history, items) = (
+            new KvKey(record.Key.Utf8[..^sizeof(int)]),
+            new List<HistoryItem>()
+        );
+        HistoryRecord.Decode(record.Value, items, []);
+        foreach (var item in items)
         {
-            using var again = await ScopeSnapshot.OpenAsync(_store, first.Id);
-            if (again.Reader.Number != first.Reader.Number)
+            if (
+                item is { Kind: HistoryKind.Call, IsRejected: false }
+                && FunctionAddress.Parse(item.Name).App != _store.Scope.App
+            )
             {
-                return false;
+                _calls[(history, item.Step)] = item.Name;
+            }
+            else if (item.Kind is HistoryKind.Completed or HistoryKind.Failed)
+            {
+                _calls.Remove((history, item.Step));
             }
         }
-
-        return !await _snapshots
-            .ToAsyncEnumerable()
-            .SelectMany(one => one.EventsAsync(state: EventState.Outbox))
-            .AnyAsync();
     }
 
     private async Task WriteAsync()
@@ -153,7 +147,7 @@ internal sealed class Exporter : IDisposable
         );
         _json.WriteString("created", _store.Node.Parts.Time.GetUtcNow().UtcDateTime);
         await EndAsync();
-        for (; _snapshots.TryPeek(out var snapshot); _snapshots.Dequeue().Dispose())
+        for (; _snapshots.Open.TryPeek(out var snapshot); _snapshots.Open.Dequeue().Dispose())
         {
             var app = await _store.FindAppAsync(snapshot.Id.App);
             await foreach (var entry in snapshot.KeysAsync())
@@ -165,13 +159,26 @@ internal sealed class Exporter : IDisposable
                 var entry in snapshot.RecordsAsync().Where(one => WorkItem.IsExported(one.Key))
             )
             {
+                if (
+                    _store.Scope.Tenant is null
+                    && entry.DeadlineMs == 0
+                    && RecordOwner.KindOf(entry.Key.Span) == "workflow-history"
+                )
+                {
+                    TrackCalls(entry);
+                }
+
                 await WriteWorkAsync(
                     new(new(snapshot.Id, "", 0, 0, 0), (entry.Number, -1), null, [entry])
                 );
             }
 
             var calls = await snapshot.ReadCallsAsync();
-            await foreach (var found in snapshot.EventsAsync())
+            await foreach (
+                var found in snapshot
+                    .EventsAsync()
+                    .Where(one => !_snapshots.IsDuplicate(snapshot.Id, one))
+            )
             {
                 var ((stored, target), prefix) = (found, (KvKey)found.Calls);
                 var recorded = calls.ContainsKey(found.Calls)
@@ -195,6 +202,18 @@ internal sealed class Exporter : IDisposable
             }
 
             await FlushAsync();
+        }
+
+        if (_calls.Values.FirstOrDefault() is { } awaited)
+        {
+            _store.MissingWork = $"A workflow was waiting for '{awaited}' in another app.";
+        }
+
+        if (_store.MissingWork is { } reason)
+        {
+            Begin("work", null);
+            _json.WriteString("missing", reason);
+            await EndAsync();
         }
 
         Begin("end", null);
@@ -364,7 +383,7 @@ internal sealed class Exporter : IDisposable
         if (TimeProvider.System.GetElapsedTime(_touched) > KeepAliveInterval)
         {
             _touched = TimeProvider.System.GetTimestamp();
-            foreach (var snapshot in _snapshots)
+            foreach (var snapshot in _snapshots.Open)
             {
                 await snapshot.Reader.ScanAsync(
                     KvRange.Prefix("layout/", 1),

@@ -6,6 +6,7 @@ using Waverless.Exports;
 using Waverless.Flow;
 using Waverless.Kv.Transfer;
 using Waverless.Nodes;
+using Waverless.Runtime;
 using Waverless.Tenancy;
 
 namespace Waverless.Hosting.Exports;
@@ -77,7 +78,17 @@ internal sealed class HostTenants(Node node, IServiceProvider services) : ITenan
             );
         }
 
-        return new(null, key);
+        // The run's event belongs to its sender, so the run could neither commit nor be retried.
+        return
+            !isRead
+            && InvocationResources.Running is { Gate.IsClosed: false, Call: var call }
+            && (call.Context.Baggage.TenantKey == key || call.CurrentBaggage.TenantKey == key)
+            ? throw new InvalidOperationException(
+                $"Work that the tenant '{tenant}' has started cannot erase or import that tenant, because "
+                    + "the work would delete itself. From this function, send the tenant's id in a message "
+                    + "to another function with [AcrossTenants], and make the call there."
+            )
+            : new(null, key);
     }
 }
 

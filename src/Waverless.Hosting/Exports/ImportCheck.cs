@@ -24,6 +24,7 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
         (long Keys, long Bytes)
     > _usage = [];
     private readonly Dictionary<PartitionId, List<IndexArea>> _unknownIndexes = [];
+    private readonly Dictionary<PartitionId, DeferredCounts> _deferred = [];
 
     // The records that decide the owner of others. The line that needs one, or 0 if the file has it.
     private readonly Dictionary<(PartitionId, KvKey), long> _deciders = [];
@@ -294,6 +295,13 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
 
     private async ValueTask CheckWorkAsync(ImportLine line)
     {
+        if (line.Text("missing") is { } reason)
+        {
+            throw line.Error(
+                $"The export lacks work. {reason} {UseDataOnly} Or make a new export."
+            );
+        }
+
         try
         {
             var item = await PlaceAsync(line);
@@ -302,6 +310,7 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
                 throw Foreign(line.Number);
             }
 
+            await CheckLimitsAsync(line, item);
             file.AddName(
                 line,
                 $"{item.Target.Partition}",
@@ -319,6 +328,35 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
             )
         {
             throw line.Error($"The work is damaged, or needs a later release. {UseDataOnly}");
+        }
+    }
+
+    private async ValueTask CheckLimitsAsync(ImportLine line, WorkItem item)
+    {
+        var (partition, isTimer) = (item.Target.Partition, item.Kind == "timer");
+        if (!isTimer && item.Target.State != EventState.Delayed)
+        {
+            return;
+        }
+
+        if (!_deferred.TryGetValue(partition, out var used))
+        {
+            using var snapshot = await ScopeSnapshot.OpenAsync(store, partition);
+            used = await snapshot.CountOthersAsync();
+        }
+
+        _deferred[partition] = used += isTimer ? new DeferredCounts(1, 0) : new(0, 1);
+        var max = store.Node.Parts.Settings.Deferred.For(isRoot: false);
+        if (isTimer ? used.Timers > max.Timers : used.Messages > max.Messages)
+        {
+            throw line.Error(
+                $"{partition} would have more than "
+                    + (
+                        isTimer
+                            ? $"{max.Timers} timers. Raise Waverless:TimersMax."
+                            : $"{max.Messages} delayed messages. Raise Waverless:DelayedMessagesMax."
+                    )
+            );
         }
     }
 

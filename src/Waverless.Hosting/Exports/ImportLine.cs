@@ -17,7 +17,7 @@ internal sealed class ImportLine
         ["blob"] = ["app", "key", "keyBase64", "expires", "length", "contentType", "fileName"],
         ["chunk"] = ["text", "base64"],
         ["index"] = ["app", "entities"],
-        ["work"] = ["app", "kind", "layout", "base64"],
+        ["work"] = ["app", "kind", "layout", "base64", "missing"],
         ["end"] = [],
     };
 

@@ -368,10 +368,6 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
     private async Task<ulong> FlushAsync(PartitionId partition)
     {
         _commits.Remove(partition, out var commit);
-        commit!.LimitDeferred(
-            store.Node.Parts.Settings.Deferred.For(isRoot: false),
-            isReserve: true
-        );
         commit!.FollowsEvent = true;
         var revision = await store.CommitAsync(partition, commit);
         store.Report();

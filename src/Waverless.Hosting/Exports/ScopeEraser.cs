@@ -46,7 +46,9 @@ internal sealed class ScopeEraser(ScopeStore store)
     /// <summary>Deletes all current data and work, and returns the partitions of the scope.</summary>
     public async Task<List<PartitionId>> ClearAsync()
     {
-        await (store.Node.Commits.Outbox?.DeleteAsync(IsOwned, store.Token) ?? Task.CompletedTask);
+        await (
+            store.Node.Commits.Outbox?.DeleteAsync(store.Owns, store.Token) ?? Task.CompletedTask
+        );
 
         // Outboxes and ending runs move records, so only a pass that finds nothing ends the deletion.
         for (var pass = 0; pass < PassesMax; pass++)
@@ -110,20 +112,6 @@ internal sealed class ScopeEraser(ScopeStore store)
                 store.Token
             );
         }
-    }
-
-    private bool IsOwned(Kv.Messages.OutboxEntry entry)
-    {
-        var (catalog, (app, tenant)) = (store.Node.Catalog.Current, store.Scope);
-        return (app is null || entry.Message.Target.App == app)
-            && (
-                tenant is null
-                || tenant
-                    == entry
-                        .Message.Bind(catalog, entry.App, null)
-                        .ContextWith(catalog, entry.App, default)
-                        .Baggage.TenantKey
-            );
     }
 
     /// <summary>Deletes the recorded calls that no other scope needs. Returns whether events wait.</summary>

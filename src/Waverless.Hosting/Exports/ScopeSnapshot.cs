@@ -3,8 +3,10 @@ using Waverless.Events;
 using Waverless.Invocations.Idempotency;
 using Waverless.Kv;
 using Waverless.Repartitioning;
+using Waverless.Storage.Apply;
 using Waverless.Storage.Engine;
 using Waverless.Tenancy;
+using Waverless.Timers;
 
 namespace Waverless.Hosting.Exports;
 
@@ -124,6 +126,23 @@ internal sealed class ScopeSnapshot(ScopeStore store, PartitionId id, IReadSnaps
                 skipped?.Invoke(found);
             }
         }
+    }
+
+    /// <summary>Returns the last event that the partition has accepted from each outbox.</summary>
+    public IAsyncEnumerable<(PartitionId Source, CommitOrder Last)> AcceptedAsync() =>
+        ScanAsync(KvRange.Prefix(new(AcceptedEvents.Prefix.ToArray())))
+            .Select(AcceptedEvents.ReadLast);
+
+    /// <summary>Counts the timers and delayed messages of other scopes.</summary>
+    public async Task<DeferredCounts> CountOthersAsync()
+    {
+        var (owner, messages) = (await store.OwnerInAsync(id.App), 0);
+        await EventsAsync(_ => messages++, EventState.Delayed).CountAsync();
+        return new(
+            await ScanAsync(KvRange.Prefix(new(TimerKeys.All.ToArray())))
+                .CountAsync(one => !owner.Of(one).IsOwned),
+            messages
+        );
     }
 
     /// <summary>Returns the keys of all recorded calls by their <see cref="ScopeEvent.Calls"/>.</summary>

@@ -49,6 +49,9 @@ internal sealed class ScopeStore(
     /// <summary>The nodes that have answered the last request.</summary>
     public NodeId[] Nodes { get; private set; } = [];
 
+    /// <inheritdoc cref="DataProgress.MissingWork"/>
+    public string? MissingWork { get; set; }
+
     public static StorageException Unavailable(string reason) =>
         new(StorageError.Unavailable, reason);
 
@@ -68,6 +71,7 @@ internal sealed class ScopeStore(
             Keys = _done.Keys,
             Bytes = _done.Bytes,
             Records = _done.Records,
+            MissingWork = MissingWork,
         };
         progress?.Report(done);
         return done;
@@ -95,6 +99,20 @@ internal sealed class ScopeStore(
 
     public async ValueTask<RecordOwner> OwnerInAsync(string app) =>
         new(Scope.Tenant, (await FindAppAsync(app)).Rules);
+
+    public bool Owns(Kv.Messages.OutboxEntry entry)
+    {
+        var (catalog, (app, tenant)) = (Node.Catalog.Current, Scope);
+        return (app is null || entry.Message.Target.App == app)
+            && (
+                tenant is null
+                || tenant
+                    == entry
+                        .Message.Bind(catalog, entry.App, null)
+                        .ContextWith(catalog, entry.App, default)
+                        .Baggage.TenantKey
+            );
+    }
 
     /// <summary>Throws if records may have moved since the operation began.</summary>
     public async Task CheckLayoutsAsync()

@@ -27,6 +27,16 @@ internal sealed class ScopeView(IServiceProvider services) : INodeView
                 long.Parse(query["version"]!, CultureInfo.InvariantCulture)
             ),
         };
+        switch (query["step"])
+        {
+            case "pause":
+                store.Node.Events.OutboxPause.Begin(store.Node.Foundation.Tasks);
+                return new(ReadOnlyMemory<byte>.Empty);
+            case "resume":
+                store.Node.Events.OutboxPause.End();
+                return new(ReadOnlyMemory<byte>.Empty);
+        }
+
         var own = store
             .Node.Engine.Partitions.Where(one =>
                 one.App == (scope.App ?? one.App) && one.App != PartitionId.MetadataApp

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Waverless.Storage.Postgres.Connections;
 
 namespace Waverless.Storage.Postgres.Database;
@@ -18,6 +19,23 @@ internal static class RowDeletion
         CancellationToken ct
     )
     {
+        await foreach (var keys in FindAsync(connections, rows, isSelected, ct))
+        {
+            await connections.ExecuteAsync(
+                ct,
+                Statement.Of($"DELETE FROM {rows} AND key = ANY ($1)").With(keys)
+            );
+        }
+    }
+
+    /// <summary>Returns the keys of the selected rows in pages.</summary>
+    public static async IAsyncEnumerable<byte[][]> FindAsync(
+        PostgresConnections connections,
+        string rows,
+        Predicate<byte[]> isSelected,
+        [EnumeratorCancellation] CancellationToken ct
+    )
+    {
         var read = $"SELECT key, value FROM {rows} AND key > $1 ORDER BY key LIMIT {PageRows}";
         byte[] after = [];
         while (
@@ -31,10 +49,7 @@ internal static class RowDeletion
         {
             if (page.Where(row => row.IsSelected).Select(row => row.Key).ToArray() is [_, ..] keys)
             {
-                await connections.ExecuteAsync(
-                    ct,
-                    Statement.Of($"DELETE FROM {rows} AND key = ANY ($1)").With(keys)
-                );
+                yield return keys;
             }
 
             after = last.Key;

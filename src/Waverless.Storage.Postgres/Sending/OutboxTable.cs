@@ -154,12 +154,19 @@ internal sealed class OutboxTable(ApplicationDatabase database)
     }
 
     public Task DeleteAsync(Predicate<OutboxEntry> isSelected, CancellationToken ct) =>
-        RowDeletion.RunAsync(
-            Node,
-            Rows,
-            value => OutboxCodec.Decode(value) is { } entry && isSelected(entry),
-            ct
-        );
+        RowDeletion.RunAsync(Node, Rows, Decoded(isSelected), ct);
+
+    /// <summary>Returns the keys of committed messages.</summary>
+    public IAsyncEnumerable<Kv.KvKey> ListAsync(
+        Predicate<OutboxEntry> isSelected,
+        CancellationToken ct
+    ) =>
+        RowDeletion
+            .FindAsync(Node, Rows, Decoded(isSelected), ct)
+            .SelectMany(keys => keys.Select(key => new Kv.KvKey(key)));
+
+    private static Predicate<byte[]> Decoded(Predicate<OutboxEntry> isSelected) =>
+        value => OutboxCodec.Decode(value) is { } entry && isSelected(entry);
 
     private static OutboxEntry? EntryOf(NpgsqlDataReader row) =>
         OutboxCodec.Decode(row.GetFieldValue<byte[]>(0));

@@ -63,6 +63,16 @@ internal sealed class PostgresOutbox(OutboxTable table, OutboxRelay relay) : IWo
 
     public Task FlushAsync(bool retries, CancellationToken ct) => relay.FlushAsync(retries, ct);
 
+    public async Task<bool> TryDeliverAsync(Predicate<OutboxEntry> isSelected, CancellationToken ct)
+    {
+        var before = table.Exists
+            ? await table.ListAsync(isSelected, ct).ToHashSetAsync(null, ct)
+            : [];
+        await FlushAsync(retries: true, ct);
+        return before.Count == 0
+            || !await table.ListAsync(isSelected, ct).AnyAsync(before.Contains, ct);
+    }
+
     public Task DeleteAsync(Predicate<OutboxEntry> isSelected, CancellationToken ct) =>
         table.Exists ? table.DeleteAsync(isSelected, ct) : Task.CompletedTask;
 

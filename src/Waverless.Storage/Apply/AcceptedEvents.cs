@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using System.Text;
+using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Storage.Keyspaces;
 
@@ -33,8 +35,34 @@ internal sealed class AcceptedEvents
 
     private AcceptedEvents() => _bySpan = _sources.GetAlternateLookup<ReadOnlySpan<byte>>();
 
+    /// <summary>Prefix of the system records of <see cref="ScanLast"/>, which are never stored.</summary>
+    public static ReadOnlySpan<byte> Prefix => "~accepted/"u8;
+
+    /// <summary>Returns a record with the last accepted event of each source partition.</summary>
+    public static KvPage ScanLast(IKeyspaceView view, PartitionKeys keys) =>
+        new(
+            [
+                .. Load(view, keys)
+                    ._sources.Select(one =>
+                    {
+                        var last = new byte[SequenceBytes];
+                        one.Value.Entries.LastOrDefault(one.Value.Floor).Write(last);
+                        return new KvEntry(new((byte[])[.. Prefix, .. one.Key]), last, 1);
+                    }),
+            ],
+            null
+        );
+
+    /// <summary>Decodes an entry of <see cref="ScanLast"/>.</summary>
+    public static (PartitionId Source, CommitOrder Last) ReadLast(KvEntry entry)
+    {
+        var name = entry.Key.Span[Prefix.Length..];
+        var (revision, ordinal) = Sequence.Read(entry.Value.Span);
+        return (new(Encoding.UTF8.GetString(name[1..^1]), name[^1]), new(revision, ordinal));
+    }
+
     /// <summary>Loads the accepted events of a partition.</summary>
-    public static AcceptedEvents Load(IKeyspace keyspace, PartitionKeys keys)
+    public static AcceptedEvents Load(IKeyspaceView keyspace, PartitionKeys keys)
     {
         var accepted = new AcceptedEvents();
         using var cursor = KeyspaceScan.Open(keyspace, keys, KeySpace.Accepted);

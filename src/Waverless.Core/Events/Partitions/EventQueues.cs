@@ -23,6 +23,8 @@ internal sealed class EventQueues(
 
     public SendOrder Order => parts.Order;
 
+    public OutboxPause OutboxPause => parts.OutboxPause;
+
     public StartMarkers Starts => parts.Starts;
 
     public FlowRules Rules => parts.Rules;

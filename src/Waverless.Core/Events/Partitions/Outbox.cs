@@ -309,6 +309,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
         int limit
     )
     {
+        await parts.OutboxPause.Ended;
         while (!IsStopped)
         {
             try

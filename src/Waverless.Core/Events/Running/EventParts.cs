@@ -22,6 +22,8 @@ internal sealed record EventParts
     /// <summary>Reads and updates the stored events.</summary>
     public required EventRecords Records { get; init; }
 
+    public OutboxPause OutboxPause { get; } = new();
+
     public required Backlog Backlog { get; init; }
 
     public required FlowRules Rules { get; init; }

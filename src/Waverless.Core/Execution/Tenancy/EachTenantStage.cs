@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 using Waverless.Timers;
 
 namespace Waverless.Tenancy;
@@ -169,10 +170,7 @@ internal sealed class EachTenantStage(
     /// <summary>Returns the tenants that fit into the commit, and adds an event for the others.</summary>
     private async ValueTask<string[]> ListAsync(Commit commit, EventWork work, string after)
     {
-        var all = await tenants.ListKeysAsync(
-            work.Function.Manifest.Limits.Timeout,
-            work.Lane.Partition.Ownership.Token
-        );
+        var all = await ListAsync(work);
         string[] part =
         [
             .. all.SkipWhile(tenant => string.CompareOrdinal(tenant, after) <= 0)
@@ -186,6 +184,54 @@ internal sealed class EachTenantStage(
         return part;
     }
 
+    private Task<SortedSet<string>> ListAsync(EventWork work) =>
+        tenants.ListKeysAsync(
+            work.Function.Manifest.Limits.Timeout,
+            work.Lane.Partition.Ownership.Token
+        );
+
+    /// <summary>Reads a record, and makes the commit require that it is unchanged.</summary>
+    private async ValueTask<KvEntry?> ReadAsync(Commit commit, PartitionId home, byte[] key)
+    {
+        if (await new RecordReader(parts.Engine, home).ReadEntryAsync(key) is not { } stored)
+        {
+            commit.RequireAbsent(key, KeyArea.System);
+            return null;
+        }
+
+        commit.RequireRevision(key, stored.Number, KeyArea.System);
+        return stored;
+    }
+
+    /// <summary>Removes the tenants from a page that were erased while the page waited.</summary>
+    private async ValueTask<IEnumerable<string>> SkipErasedAsync(
+        Commit commit,
+        EventWork work,
+        PartitionId home,
+        string[] page
+    )
+    {
+        var (erasing, reopened) = (new List<string>(), new List<string>());
+        foreach (var tenant in page)
+        {
+            if (await ReadAsync(commit, home, new DataScope(null, tenant).FenceKey) is null)
+            {
+                continue;
+            }
+
+            var closure = parts.Rules.Closures.Active.FirstOrDefault(one =>
+                one.Scope.Tenant == tenant
+            );
+            if (closure is null or { Kind: ClosureKind.Erasure })
+            {
+                (closure is null ? reopened : erasing).Add(tenant);
+            }
+        }
+
+        return page.Except(erasing)
+            .Except(reopened is [] ? [] : reopened.Except(await ListAsync(work)));
+    }
+
     private async ValueTask SetTimersAsync(
         Commit commit,
         EventWork work,
@@ -195,20 +241,12 @@ internal sealed class EachTenantStage(
     {
         var (function, when) = (work.Function.Manifest.Name, work.Function.TenantTimer!);
         var firing = TimerFiring.Of(work.Event.Record)!;
-        foreach (var tenant in page)
+        foreach (var tenant in await SkipErasedAsync(commit, work, home, page))
         {
             var key = TimerKeys.TimerOfTenant(function, tenant);
-            var due = default(DueOccurrences?);
-            if (await new RecordReader(parts.Engine, home).ReadEntryAsync(key) is { } stored)
-            {
-                commit.RequireRevision(key, stored.Number, KeyArea.System);
-                due = TimerRecord.Decode(stored.Value.Span)?.Due;
-            }
-            else
-            {
-                commit.RequireAbsent(key, KeyArea.System);
-            }
-
+            var due = await ReadAsync(commit, home, key) is { } stored
+                ? TimerRecord.Decode(stored.Value.Span)?.Due
+                : null;
             var timer = new TimerRecord
             {
                 Function = function,

@@ -61,4 +61,7 @@ public sealed class DataProgress
 
     /// <summary>Number of events, and of the records of timers, workflows, jobs and other work.</summary>
     public long Records { get; init; }
+
+    /// <summary>Why only the keys and blobs of an export can be imported. Null if it is complete.</summary>
+    public string? MissingWork { get; init; }
 }

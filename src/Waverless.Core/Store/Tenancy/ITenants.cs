@@ -65,7 +65,9 @@ public interface ITenants
     /// <param name="tenant">Id of the tenant.</param>
     /// <param name="progress">Receives the counts so far.</param>
     /// <param name="ct">Interrupts the operation.</param>
-    /// <exception cref="InvalidOperationException">The caller does not work across tenants.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The caller does not work across tenants, or the tenant has started the calling function.
+    /// </exception>
     /// <exception cref="Kv.StorageException">A node or a partition is unavailable.</exception>
     Task<DataProgress> EraseAsync(
         string tenant,

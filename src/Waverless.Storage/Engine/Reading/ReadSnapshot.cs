@@ -45,7 +45,9 @@ internal sealed class ReadSnapshot(
         new(
             area == KeyArea.System && range.From.Span.StartsWith(SnapshotEvents.Prefix)
                 ? SnapshotEvents.Scan(view, keys, range, limits)
-                : RangeReader.Scan(view, keys, area, range, time, limits, Hidden)
+            : area == KeyArea.System && range.From.Span.StartsWith(AcceptedEvents.Prefix)
+                ? AcceptedEvents.ScanLast(view, keys)
+            : RangeReader.Scan(view, keys, area, range, time, limits, Hidden)
         );
 
     /// <inheritdoc />

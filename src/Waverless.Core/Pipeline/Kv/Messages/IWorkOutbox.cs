@@ -40,6 +40,9 @@ internal interface IWorkOutbox
     /// <param name="ct">Cancels the wait.</param>
     Task FlushAsync(bool retries, CancellationToken ct);
 
+    /// <summary>Delivers the committed messages. Returns false if a selected message remains.</summary>
+    Task<bool> TryDeliverAsync(Predicate<OutboxEntry> isSelected, CancellationToken ct);
+
     /// <summary>Deletes committed messages.</summary>
     Task DeleteAsync(Predicate<OutboxEntry> isSelected, CancellationToken ct);
 
