@@ -20,7 +20,7 @@ internal sealed class TenantWorkSurvey(LayoutStore store, AppManifest version, i
         : IsRemoval
             ? $"{work} belongs to a tenant, but this version has no tenants. Call UseTenants without "
                 + "Except for the app, or erase the tenants first."
-        : $"{work} has a carried tenant that UseTenants cannot adopt. In the previous version, "
+        : $"{work} has no tenant that UseTenants can adopt. In the previous version, "
             + "delete such timers, and let other such work end. Set the timers again after the update.";
 
     private async Task<string?> FindAsync(bool isKeyed, bool readsEvents)
@@ -50,7 +50,11 @@ internal sealed class TenantWorkSurvey(LayoutStore store, AppManifest version, i
                     IsRemoval
                         ? flow.StoredId != flow.Id
                         : !flow.HasEnded
-                            && LosesCarried(flow.Function.Function, flow.Context, flow.Key)
+                            && (
+                                flow.Key is null && isKeyed
+                                    ? NeedsTenant(flow.Function.Function)
+                                    : LosesCarried(flow.Function.Function, flow.Context, flow.Key)
+                            )
                 )
             )
             {
@@ -94,10 +98,11 @@ internal sealed class TenantWorkSurvey(LayoutStore store, AppManifest version, i
         bool LosesCarried(string function, WorkContext context, string? key) =>
             TenantRule.OfEarlierWork(version, context.Baggage) is { } tenant
             && (key is null ? isKeyed : PartitionKeyText.Normalize(key) != tenant)
-            && !version.Functions.Any(one =>
-                one.Name == function && one.Tenants == TenantMode.Across
-            );
+            && NeedsTenant(function);
     }
+
+    private bool NeedsTenant(string function) =>
+        version.Find(function)?.Tenants != TenantMode.Across;
 
     private IAsyncEnumerable<KvEntry> RecordsAsync(KvKey prefix) =>
         store.AllAsync(partition, KeyArea.System, KvRange.Prefix(prefix));

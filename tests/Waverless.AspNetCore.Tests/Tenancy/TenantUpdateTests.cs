@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
@@ -5,7 +6,6 @@ using Waverless.Apps;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Hosts;
 using Waverless.AspNetCore.Outbound;
-using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -160,6 +160,57 @@ public sealed class TenantUpdateTests : IDisposable
         );
 
         await RefusedAsync(work, () => RunAsync(false, _ => Task.CompletedTask));
+    }
+
+    [FullRunFact]
+    public async Task A_workflow_without_a_key_prevents_the_adoption_by_a_partitioned_app()
+    {
+        await RunAsync(false, node => StartAsync(node.Services, "workflow"));
+
+        await RefusedAsync("has no tenant", () => RunAsync(true, _ => Task.CompletedTask));
+    }
+
+    [FullRunFact]
+    public async Task An_idempotency_key_from_before_tenants_drops_no_message()
+    {
+        _isKeyed = false;
+        await RunAsync(
+            false,
+            async node =>
+            {
+                await SendAsync(node, "old");
+                await Eventually.HoldsAsync(async () =>
+                    await Store(node.Services).GetTextAsync("note") == "old"
+                );
+                await Store(node.Services).DeleteAsync("note");
+            }
+        );
+
+        await RunAsync(
+            true,
+            async node =>
+            {
+                using var scope = TenantScope.Begin("a");
+                Assert.Contains(
+                    "Use another idempotency key",
+                    (await SendAsync(node, "old")).Reason
+                );
+                Assert.True((await SendAsync(node, "new")).IsCommitted);
+                await Eventually.HoldsAsync(async () =>
+                    await Store(node.Services).GetTextAsync("note") == "new"
+                );
+            }
+        );
+
+        static ValueTask<CommitResult> SendAsync(WebNode node, string text) =>
+            Store(node.Services)
+                .CommitAsync(
+                    new KvBatch().Enqueue(
+                        "note",
+                        Encoding.UTF8.GetBytes(text),
+                        new MessageOptions { IdempotencyKey = "1" }
+                    )
+                );
     }
 
     [FullRunFact]
@@ -326,6 +377,14 @@ public sealed class TenantUpdateTests : IDisposable
                                     .Writes("note_{tenant}")
                                     .PartitionBy("tenant", header: "Tenant")
                                 : f.Post().Writes("note")
+                    )
+                    .AddFunction(
+                        "crm/note",
+                        async (string text, FunctionContext context) =>
+                        {
+                            await context.SetTextAsync("note", text);
+                        },
+                        f => f.OnMessage().Writes("note")
                     )
                     .AddWorkflow(
                         "crm/flow",

@@ -121,13 +121,7 @@ internal static class FormerRecords
             var key = IdempotencyScope.OfMessage(message, app, scope);
             var into = new ArrayBufferWriter<byte>();
             await commits.Engine.GetAsync(home, new KvKey(key), ReadOptions.System, into, ct);
-            if (
-                into.WrittenCount >= SHA256.HashSizeInBytes
-                && MessageAppender.HasFingerprint(
-                    message,
-                    into.WrittenSpan[..SHA256.HashSizeInBytes]
-                )
-            )
+            if (Matches(message, into.WrittenSpan))
             {
                 // Only a job returns something that depends on which record matches.
                 match = (home, key, !isOwn || (match is not null && message.Job is not null));
@@ -185,14 +179,21 @@ internal static class FormerRecords
             foreach (var (home, scope) in NeedsRead(message) ? PlacesOf(commits, app, message) : [])
             {
                 var key = new KvKey(IdempotencyScope.OfMessage(message, app, scope));
-                var read = await commits.Engine.GetAsync(
-                    home,
-                    key,
-                    ReadOptions.System,
-                    new ArrayBufferWriter<byte>(),
-                    ct
-                );
-                isDuplicate |= read.Found;
+                var into = new ArrayBufferWriter<byte>();
+                var read = await commits.Engine.GetAsync(home, key, ReadOptions.System, into, ct);
+
+                // A record from before UseTenants that has no key can belong to any tenant.
+                var isOfAny =
+                    scope == default
+                    && message.PartitionKey is not null
+                    && commits.Catalog.Apps.GetValueOrDefault(home.App)?.Manifest.Tenancy
+                        is not null;
+                if (isOfAny && Matches(message, into.WrittenSpan))
+                {
+                    return ([], Ambiguous(message.Resolve(app)));
+                }
+
+                isDuplicate |= read.Found && !isOfAny;
             }
 
             var found =
@@ -212,6 +213,10 @@ internal static class FormerRecords
 
         return (fresh, null);
     }
+
+    private static bool Matches(Message message, ReadOnlySpan<byte> record) =>
+        record.Length >= SHA256.HashSizeInBytes
+        && MessageAppender.HasFingerprint(message, record[..SHA256.HashSizeInBytes]);
 
     private static bool IsRetained(CommitPipeline commits, FormerLayout former) =>
         commits.Jobs.NowMs - former.EndedMs < commits.Retention.TotalMilliseconds;
