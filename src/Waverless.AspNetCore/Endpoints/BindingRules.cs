@@ -22,7 +22,7 @@ internal static class BindingRules
                 );
             }
 
-            if (!RuntimeFeature.IsDynamicCodeSupported && WebFramework.IsModel(field.Type))
+            if (!RuntimeFeature.IsDynamicCodeSupported && FormModels.IsModel(field.Type))
             {
                 throw route.Invalid(
                     $"binds the object '{field.Name}' to a form, which a native host cannot do. Use a "

@@ -148,7 +148,7 @@ internal static class EndpointDescription
             isForm ? name : $"{parameter.Part} {name}",
             new DescribedParameter(member, name, type, [source, .. attributes ?? []], declared),
             parameter.IsOptional || (parameter.Part is not null && type.IsArray),
-            HasTryParse: isForm && !WebFramework.IsModel(type) && type != typeof(IFormCollection)
+            HasTryParse: isForm && !FormModels.IsModel(type) && type != typeof(IFormCollection)
         );
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
 using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Http;
@@ -69,4 +70,39 @@ internal static class FormBody
         content.IsSingleSegment && MemoryMarshal.TryGetArray(content.First, out var bytes)
             ? new MemoryStream(bytes.Array ?? [], bytes.Offset, bytes.Count, writable: false)
             : new MemoryStream(content.ToArray(), writable: false);
+}
+
+/// <summary>Inspects the classes to which a whole form is bound.</summary>
+internal static class FormModels
+{
+    /// <summary>
+    /// Returns whether a form parameter is an object whose members are bound by reflection.
+    /// </summary>
+    [UnconditionalSuppressMessage(
+        "Trimming",
+        "IL2070",
+        Justification = "Generated code calls TryParse."
+    )]
+    public static bool IsModel(Type type) =>
+        !(type.IsInterface || type.IsArray || type.IsValueType)
+        && type != typeof(string)
+        && type != typeof(Uri)
+        && type != typeof(List<string>)
+        && type.GetMember("TryParse").Length == 0;
+
+    /// <summary>Returns the type of a form model's property. Null if there is none.</summary>
+    [UnconditionalSuppressMessage(
+        "Trimming",
+        "IL2070",
+        Justification = "Native hosts do not start with a model."
+    )]
+    public static Type? TypeOfMember(Type model, string name) =>
+        IsModel(model)
+            ? Array
+                .Find(
+                    model.GetProperties(),
+                    one => one.Name.Equals(name, StringComparison.OrdinalIgnoreCase)
+                )
+                ?.PropertyType
+            : null;
 }

@@ -103,7 +103,7 @@ internal static class PartitionValue
                     one.Part == RequestPart.Form
                     && place.IsUnset(
                         only,
-                        one.IsKeyCopy ? one.Type : WebFramework.TypeOfMember(one.Type, name)
+                        one.IsKeyCopy ? one.Type : FormModels.TypeOfMember(one.Type, name)
                     )
                 )
             )

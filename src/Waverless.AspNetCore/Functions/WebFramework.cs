@@ -95,21 +95,6 @@ internal sealed class WebFramework : IWebFramework
             _ => (result, false),
         };
 
-    /// <summary>
-    /// Returns whether a form parameter is an object whose members are bound by reflection.
-    /// </summary>
-    [UnconditionalSuppressMessage(
-        "Trimming",
-        "IL2070",
-        Justification = "Generated code calls TryParse."
-    )]
-    public static bool IsModel(Type type) =>
-        !(type.IsInterface || type.IsArray || type.IsValueType)
-        && type != typeof(string)
-        && type != typeof(Uri)
-        && type != typeof(List<string>)
-        && type.GetMember("TryParse").Length == 0;
-
     [UnconditionalSuppressMessage(
         "Trimming",
         "IL2026",
@@ -131,28 +116,12 @@ internal sealed class WebFramework : IWebFramework
                         : FormBody.ToCollection(
                             KeyCopies.FillForm(
                                 context,
-                                static member => TypeOfMember(typeof(T), member)
+                                static member => FormModels.TypeOfMember(typeof(T), member)
                             )
                         )
                 )
             : throw new NotSupportedException(Reflection);
     }
-
-    /// <summary>Returns the type of a form model's property. Null if there is none.</summary>
-    [UnconditionalSuppressMessage(
-        "Trimming",
-        "IL2070",
-        Justification = "Native hosts do not start with a model."
-    )]
-    public static Type? TypeOfMember(Type model, string name) =>
-        IsModel(model)
-            ? Array
-                .Find(
-                    model.GetProperties(),
-                    one => one.Name.Equals(name, StringComparison.OrdinalIgnoreCase)
-                )
-                ?.PropertyType
-            : null;
 
     private static ResponseHead HeadOf(HttpResponse response)
     {

@@ -5,7 +5,6 @@ using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Scripts;
-using Waverless.Scripts.Editing;
 using Waverless.Tenancy;
 
 namespace Waverless.AspNetCore.Tenancy;
