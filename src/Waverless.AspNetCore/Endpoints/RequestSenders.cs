@@ -71,7 +71,7 @@ internal sealed class RequestSenders : IStartupFilter
         finally
         {
             // The server reuses the HttpContext for another request.
-            AmbientContext.Replace(default);
+            AmbientContext.End();
         }
     }
 }

@@ -96,6 +96,17 @@ internal sealed class AmbientContext
         }
     }
 
+    /// <summary>Ends the function or request. Its remaining tasks gain no right to name a tenant.</summary>
+    public static void End() =>
+        Replace(
+            Current?._root
+                is { _context.Baggage.TenantKey: not null }
+                    or { _context.Access: TenantAccess.Denied }
+                    or { _sender.Tenant: not null }
+                ? new WorkContext { Access = TenantAccess.Denied }
+                : default
+        );
+
     /// <summary>Makes this context the current one again.</summary>
     public void Restore() => Running.Value = this;
 

@@ -135,7 +135,7 @@ internal sealed class GrantCalls(OperationContext context)
         finally
         {
             watched?.End();
-            AmbientContext.Replace(default);
+            AmbientContext.End();
         }
     }
 

@@ -136,4 +136,42 @@ public sealed class TenantScopeTests
         using var across = TenantScope.BeginAcross();
         Assert.Equal(2, (await workflows.ListAsync()).Workflows.Count);
     }
+
+    [Fact]
+    public async Task A_task_that_outlives_its_function_cannot_name_another_tenant()
+    {
+        var ended = new TaskCompletionSource();
+        Task<InvocationResult>? late = null;
+        IFunctionInvoker? invoker = null;
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+            waverless
+                .UseDefaults("1.2")
+                .UseTenants(_ => { })
+                .AddFunction(
+                    "crm/run",
+                    () =>
+                    {
+                        late ??= CallLaterAsync();
+                    },
+                    f => f.Rpc()
+                )
+        );
+        invoker = host.Services.GetRequiredService<IFunctionInvoker>();
+        Assert.True((await CallAsync("acme")).IsCompleted);
+
+        ended.SetResult();
+
+        Assert.Contains("The tenant of 'crm/run' is missing", (await late!).Error);
+
+        async Task<InvocationResult> CallLaterAsync()
+        {
+            await ended.Task;
+            return await CallAsync("globex");
+        }
+
+        ValueTask<InvocationResult> CallAsync(string tenant) =>
+            invoker!.InvokeAsync(
+                new InvocationRequest("crm/run", default) { PartitionKey = tenant }
+            );
+    }
 }

@@ -236,7 +236,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         }
 
         // A loop that the function has started can serve other keys.
-        AmbientContext.Replace(default);
+        AmbientContext.End();
         return result;
     }
 
