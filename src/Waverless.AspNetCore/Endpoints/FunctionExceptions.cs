@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
 using Waverless.Compatibility;
@@ -106,7 +107,21 @@ internal sealed class FunctionExceptions
         : exception is KvWriteException { Result.Status: CommitStatus.ConditionFailed } refusal
         && context.RequestServices?.GetService<Behaviors>() is { ThrowOnRefusedWrites: true }
             ? CommitFailures.ToResult(refusal)
+        : StatusOf(exception)
+            is { } status
+                and (InvocationStatus.QuotaExceeded or InvocationStatus.Unavailable)
+        && context.RequestServices?.GetService<TenantSettings>() is not null
+            ? InvocationResult.Fail(status, exception.Message)
         : null;
+
+    // A full or closed tenant is no fault of the host's endpoint.
+    private static InvocationStatus? StatusOf(Exception exception) =>
+        exception switch
+        {
+            KvWriteException write => CommitFailures.StatusOf(write.Result),
+            StorageException read => CommitFailures.StatusOf(read),
+            _ => null,
+        };
 
     private sealed record Failure(InvocationResult Result);
 }

@@ -61,9 +61,11 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
     public async Task RunAsync()
     {
         ReadHeader();
+        var isEmpty = true;
         while (file.Read() is { Type: not "end" } line)
         {
             store.Token.ThrowIfCancellationRequested();
+            isEmpty = false;
             await (
                 line.Type switch
                 {
@@ -80,6 +82,15 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
         if (file.TryRead() is { } extra)
         {
             throw extra.Error("The line follows the end. Import each export separately.");
+        }
+
+        // The export of a misspelled tenant, or from a backup that lacks the tenant, is empty.
+        if (isEmpty && options.Replace)
+        {
+            throw ImportLine.Error(
+                1,
+                $"The file has no data, so it would only delete the {store.Scope}. Check its source."
+            );
         }
 
         if (file.FindDuplicate(store.Token) is var (first, second))

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Text;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Cluster.Views;
 using Waverless.Events;
+using Waverless.Hosting.Logs;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 
@@ -32,6 +34,9 @@ internal sealed class ScopeView(IServiceProvider services) : INodeView
             case "pause":
                 store.Node.Events.OutboxPause.Begin(store.Node.Foundation.Tasks);
                 return new(ReadOnlyMemory<byte>.Empty);
+            case "history":
+                services.GetRequiredService<LogRing>().Erase(scope.Tenant!);
+                break;
             case "resume":
                 store.Node.Events.OutboxPause.End();
                 return new(ReadOnlyMemory<byte>.Empty);

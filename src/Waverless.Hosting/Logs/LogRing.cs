@@ -91,10 +91,25 @@ internal sealed class LogRing(TimeProvider time) : ILogTarget
             var lines = new List<LogLine>();
             for (var i = Math.Max(number, _last - LinesMax) + 1; i <= _last; i++)
             {
-                lines.Add(_lines[i % LinesMax]!);
+                if (_lines[i % LinesMax] is { } line)
+                {
+                    lines.Add(line);
+                }
             }
 
             return lines;
+        }
+    }
+
+    /// <summary>Removes a tenant's entries, and those without a tenant, which can quote its errors.</summary>
+    public void Erase(string tenant)
+    {
+        lock (_lock)
+        {
+            foreach (ref var line in _lines.AsSpan())
+            {
+                line = (line?.Tenant ?? tenant) == tenant ? null : line;
+            }
         }
     }
 

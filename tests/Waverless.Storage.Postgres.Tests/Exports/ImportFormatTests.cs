@@ -107,6 +107,21 @@ public sealed class ImportFormatTests
         );
     }
 
+    [Fact]
+    public async Task An_empty_export_does_not_replace_a_tenant()
+    {
+        await using var host = await WaverlessTestHost.StartAsync(w => BusyTenants.Add(w));
+        var desk = new BusyTenants(host.Services);
+        var empty = await desk.ExportAsync("acme");
+        await desk.ImportAsync("acme", FileOf(Ann));
+
+        await Assert.ThrowsAsync<InvalidDataException>(() =>
+            desk.ImportAsync("acme", empty, new() { Replace = true })
+        );
+
+        Assert.Contains("person_1", await desk.ExportAsync("acme"));
+    }
+
     [FullRunFact]
     public async Task An_app_without_tenants_is_copied_byte_for_byte_and_becomes_a_tenant()
     {

@@ -23,6 +23,7 @@ public sealed class ExportRoutesTests
             await refused.ProblemAsync(409, "write_refused");
 
             await CallAsync(client, "POST", "tenants/erase", "?tenant=acme");
+            Assert.DoesNotContain("acme", await CallAsync(client, "GET", "logs"));
             Assert.Empty(
                 (await nodes[0].FindAsync("acme")).Concat(await nodes[1].FindAsync("acme"))
             );
