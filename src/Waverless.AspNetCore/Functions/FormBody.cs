@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
 using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
 using Waverless.Runtime;
 
@@ -11,6 +12,20 @@ namespace Waverless.AspNetCore.Functions;
 /// <summary>Converts between the forms of ASP.NET Core and the payload of a function.</summary>
 internal static class FormBody
 {
+    public static Task<IFormCollection> ReadAsync(HttpContext http)
+    {
+        // ASP.NET Core returns no task if another thread completes the read at that moment: it clears the
+        // cached task just before it stores the form.
+        if (http.Request.ReadFormAsync(http.RequestAborted) is { } reading)
+        {
+            return reading;
+        }
+
+        var feature = http.Features.GetRequiredFeature<IFormFeature>();
+        SpinWait.SpinUntil(() => feature.Form is not null, TimeSpan.FromSeconds(1));
+        return http.Request.ReadFormAsync(http.RequestAborted);
+    }
+
     /// <summary>Writes the payload for a form. Ends early if the reader of the pipe has completed.</summary>
     public static async Task WriteAsync(IFormCollection form, PipeWriter payload)
     {

@@ -212,7 +212,7 @@ internal sealed class FunctionCalls(
         IFormCollection form;
         try
         {
-            form = await context.Request.ReadFormAsync(context.RequestAborted);
+            form = await FormBody.ReadAsync(context);
         }
         catch (Exception e) when (e is InvalidDataException or IOException)
         {
