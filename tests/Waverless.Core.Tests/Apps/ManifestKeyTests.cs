@@ -56,6 +56,7 @@ public sealed class ManifestKeyTests
         ["Function.former_names"] = "fns: {f: {«former_names: [g]»}}",
         ["Function.kvs"] = "fns: {f: {«kvs: {k: [get]}»}}",
         ["Function.condition"] = "fns: {f: {kvs: {k: [get]}«, condition: {kv_set: 0}»}}",
+        ["Function.tenants"] = "fns: {f: {«tenants: across»}}",
         ["Function.timer"] = "fns: {f: {«timer: 1s»}}",
         ["Function.debounce"] =
             "fns: {f: {kvs: {k: [trigger_by_write]}«, debounce: {quiet: 0s, longest: 0s}»}}",

@@ -23,6 +23,7 @@ public sealed partial class SnippetTests
                     "Waverless.Scripts.JavaScript.Tests/Guides",
                     "Waverless.Scripts.Tests/Guides",
                     "Waverless.Storage.Postgres.Tests/Guides",
+                    "Waverless.Storage.Postgres.Tests/Tables",
                     "Waverless.Testing.Tests/Guides",
                 }
                 from file in Directory.EnumerateFiles(Path.Combine(Root, "tests", folder)).Order()

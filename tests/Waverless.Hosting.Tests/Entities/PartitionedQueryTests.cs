@@ -11,6 +11,7 @@ public sealed class PartitionedQueryTests
     [FullRunTheory]
     [InlineData(1, 2_500, CommitMode.Atomic)]
     [InlineData(2, 60, CommitMode.Immediate)]
+    [ExpectsLog(LogId.TrapMet)]
     public async Task Queries_in_host_code_and_functions_match_linq(
         int seed,
         int count,

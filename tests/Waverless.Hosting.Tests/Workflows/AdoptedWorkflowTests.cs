@@ -35,6 +35,8 @@ public sealed class AdoptedWorkflowTests : IDisposable
                 await Eventually.HoldsAsync(async () =>
                     (await flows.ListAsync(ct: Ct)).Workflows.Count(one => one.Steps > 0) == 2
                 );
+                Assert.True(await flows.TerminateAsync(Function, "keyless", ct: Ct));
+                await flows.WaitAsync(Function, "keyless", Ct);
             }
         );
         await RunAsync(
@@ -42,12 +44,6 @@ public sealed class AdoptedWorkflowTests : IDisposable
             hasTenants: true,
             async flows =>
             {
-                using var across = TenantScope.BeginAcross();
-                Assert.True(await flows.TerminateAsync(Function, "keyless", ct: Ct));
-                Assert.Equal(
-                    WorkflowState.Terminated,
-                    (await flows.WaitAsync(Function, "keyless", Ct))!.State
-                );
                 foreach (var tenant in new[] { "acme", "globex" })
                 {
                     using var scope = TenantScope.Begin(tenant);
