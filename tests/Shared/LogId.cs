@@ -42,6 +42,7 @@ internal static class LogId
     public const int TriggersPaused = 1501;
     public const int TimersWithoutKey = 1514;
     public const int WorkflowsWithoutTenant = 1515;
+    public const int ErasureIncomplete = 1516;
     public const int TimerMisspelled = 1620;
     public const int CatalogUnreachable = 1520;
     public const int DeploymentFailed = 1521;

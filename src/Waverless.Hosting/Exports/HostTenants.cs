@@ -4,6 +4,7 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Exports;
 using Waverless.Flow;
+using Waverless.Invocations;
 using Waverless.Kv.Transfer;
 using Waverless.Nodes;
 using Waverless.Runtime;
@@ -82,7 +83,7 @@ internal sealed class HostTenants(Node node, IServiceProvider services) : ITenan
         return
             !isRead
             && InvocationResources.Running is { Gate.IsClosed: false, Call: var call }
-            && (call.Context.Baggage.TenantKey == key || call.CurrentBaggage.TenantKey == key)
+            && IsStartedBy(key, call)
             ? throw new InvalidOperationException(
                 $"Work that the tenant '{tenant}' has started cannot erase or import that tenant, because "
                     + "the work would delete itself. From this function, send the tenant's id in a message "
@@ -90,6 +91,14 @@ internal sealed class HostTenants(Node node, IServiceProvider services) : ITenan
             )
             : new(null, key);
     }
+
+    private static bool IsStartedBy(string? tenant, Invocation? call) =>
+        call is not null
+        && (
+            call.Context.Baggage.TenantKey == tenant
+            || call.CurrentBaggage.TenantKey == tenant
+            || IsStartedBy(tenant, call.Parent)
+        );
 }
 
 /// <inheritdoc/>

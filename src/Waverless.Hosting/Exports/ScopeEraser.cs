@@ -1,7 +1,9 @@
+using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Exports;
 using Waverless.Flow;
+using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Tenancy;
@@ -10,7 +12,7 @@ using Waverless.Timers;
 namespace Waverless.Hosting.Exports;
 
 /// <summary>Deletes the records of a closed scope. Each step can be repeated.</summary>
-internal sealed class ScopeEraser(ScopeStore store)
+internal sealed partial class ScopeEraser(ScopeStore store)
 {
     private const int PassesMax = 16;
 
@@ -35,6 +37,7 @@ internal sealed class ScopeEraser(ScopeStore store)
                     new Erasure(ErasureStep.Tenant, owner).ToCommit()
                 );
                 await store.CommitAsync(partition, Erasure.Purge.ToCommit());
+                await ReportEarlierJobsAsync(store, partition);
                 store.Report();
             }
 
@@ -96,6 +99,29 @@ internal sealed class ScopeEraser(ScopeStore store)
             ?? Task.CompletedTask
         );
     }
+
+    /// <summary>A status from before <c>UseTenants</c> stays, because it can be another tenant's.</summary>
+    private static async Task ReportEarlierJobsAsync(ScopeStore store, PartitionId partition)
+    {
+        using var snapshot = await ScopeSnapshot.OpenAsync(store, partition);
+        var kept = await snapshot
+            .ScanAsync(KvRange.Prefix(new(JobRecords.Prefix.ToArray())))
+            .AnyAsync(entry =>
+                JobScan.Read(partition, entry) is { Tenant: null } job
+                && job.IsVisibleTo(new(store.Scope.Tenant), store.Node.Catalog.Current)
+            );
+        if (kept)
+        {
+            store.MissingWork =
+                $"App '{partition.App}' has job statuses from before UseTenants, which can belong to the "
+                + "tenant. They stay until 'Waverless:JobRetention' has passed.";
+            var logger = store.Node.Parts.Loggers.CreateLogger<ScopeEraser>();
+            LogIncomplete(logger, store.MissingWork);
+        }
+    }
+
+    [LoggerMessage(1516, LogLevel.Warning, "The erasure of a tenant may be incomplete. {Reason}")]
+    private static partial void LogIncomplete(ILogger logger, string reason);
 
     private static async Task EraseRulesAsync(ScopeStore store)
     {

@@ -214,6 +214,27 @@ public sealed class TenantUpdateTests : IDisposable
     }
 
     [FullRunFact]
+    [ExpectsLog(LogId.ErasureIncomplete)]
+    public async Task An_erasure_reports_job_statuses_from_before_tenants()
+    {
+        await RunAsync(
+            false,
+            async node =>
+                await Jobs(node).WaitAsync((await PostAsync(node, "a", isJob: true)).Split('/')[^1])
+        );
+
+        await RunAsync(
+            true,
+            async node =>
+            {
+                using var across = TenantScope.BeginAcross();
+                var done = await node.Services.GetRequiredService<ITenants>().EraseAsync("a");
+                Assert.Contains("'crm' has job statuses", done.MissingWork);
+            }
+        );
+    }
+
+    [FullRunFact]
     public async Task An_app_whose_keys_name_their_tenant_can_remove_tenants()
     {
         await RunAsync(

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 using Waverless.Exports;
 using Waverless.Hosting;
+using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
@@ -153,6 +154,11 @@ public sealed class MovingWorkTests
                         refusal = await Record.ExceptionAsync(() =>
                             desk.Tenants.EraseAsync(tenant)
                         );
+                        var called = await context.CallAsync(
+                            "desk/erase",
+                            Payload.FromText(tenant)
+                        );
+                        Assert.Contains("would delete itself", called.Error);
                         await context.EnqueueTextAsync("erase", tenant);
                     },
                     f => f.OnMessage().AcrossTenants().Sends("desk/erase")
@@ -164,7 +170,7 @@ public sealed class MovingWorkTests
                         await desk.Tenants.EraseAsync(tenant, interruption);
                         await context.SetTextAsync("plan_left", "1");
                     },
-                    f => f.OnMessage().AcrossTenants().Writes("plan_{}")
+                    f => f.OnMessage().Rpc().AcrossTenants().Writes("plan_{}")
                 )
         );
         desk = new(host.Services);
