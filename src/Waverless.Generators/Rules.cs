@@ -302,6 +302,13 @@ internal static class Rules
             + "[PartitionBy], or send a message for each key"
     );
 
+    public static readonly DiagnosticDescriptor YieldInTenantScope = Error(
+        "WVL054",
+        "An iterator yields in a tenant's scope",
+        "A TenantScope cannot span 'yield return', because the iterator and its consumer would mix their "
+            + "tenants; end the scope first, or begin it around the consumer's loop"
+    );
+
     public static readonly DiagnosticDescriptor BadKeySet = Error(
         "WVL075",
         "The set of keys is invalid",
