@@ -10,6 +10,7 @@ using Waverless.Flow;
 using Waverless.Hosting;
 using Waverless.Hosting.Audit;
 using Waverless.Hosting.Cluster;
+using Waverless.Hosting.Connectors;
 using Waverless.Hosting.Extending;
 using Waverless.Hosting.Views;
 using Waverless.Invocations;
@@ -20,6 +21,7 @@ using Waverless.Nodes;
 using Waverless.Runtime.Middleware;
 using Waverless.Tenancy;
 using Waverless.Timers;
+using Waverless.Workflows;
 
 namespace Waverless.AspNetCore;
 
@@ -66,6 +68,12 @@ internal sealed class NodeAccess(IServiceProvider services)
     public JobResponses JobResponses => services.GetRequiredService<JobResponses>();
 
     public FlowControl Flow => services.GetRequiredService<FlowControl>();
+
+    /// <summary>The sources and sinks of this host.</summary>
+    public IEnumerable<Connector> Connectors => services.GetServices<Connector>();
+
+    /// <summary>The workflows of the calling code's tenant.</summary>
+    public NodeWorkflows Workflows => services.GetRequiredService<Node>().Workflows;
 
     /// <summary>The workflows of all nodes, for the management API.</summary>
     public WorkflowResponses WorkflowResponses => services.GetRequiredService<WorkflowResponses>();
@@ -124,7 +132,7 @@ internal sealed class NodeAccess(IServiceProvider services)
     public KeyEdit Edit(string app, KvKey key, Action<KvBatch>? require, CancellationToken ct) =>
         new(StoredKeys(app), key, ct) { Require = require };
 
-    private AppKvStore StoredKeys(string app) =>
+    public AppKvStore StoredKeys(string app) =>
         services.GetRequiredService<Node>().StoredKeys(app).WithDescriptors;
 
     /// <summary>Invoker that can replay invocations from the history.</summary>

@@ -40,6 +40,8 @@ internal sealed class TestSession
 
     public NodeProbe Probe { get; }
 
+    public PublishedMessages Published { get; } = new();
+
     /// <summary>Returns the host for the test. All calls return the same object.</summary>
     public WaverlessTestHost HostOf(IServiceProvider services)
     {

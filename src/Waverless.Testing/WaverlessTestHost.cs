@@ -287,7 +287,11 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     }
 
     /// <summary>Clears all recorded invocations and messages.</summary>
-    public void ClearRecords() => _session.Recorder.Clear();
+    public void ClearRecords()
+    {
+        _session.Recorder.Clear();
+        _session.Published.Clear();
+    }
 
     /// <summary>
     /// Stops the host. A host that another library has started is not stopped.
@@ -337,29 +341,8 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         var running = _node.Invoker.InvokeAsync(request, either.Token).AsTask();
         var result = await _idle.WithTimeoutAsync(running, ct);
         return result.Head?.Blob is { } blob && Services.GetRequiredService<Behaviors>().StrictCalls
-            ? await AddContentAsync(result, blob, ct)
+            ? await blob.AddContentAsync(result, _node.StoredKeys(blob.App), int.MaxValue, ct)
             : result;
-    }
-
-    private async Task<InvocationResult> AddContentAsync(
-        InvocationResult result,
-        BlobBody blob,
-        CancellationToken ct
-    )
-    {
-        using var reader = await _node.StoredKeys(blob.App).OpenBlobReadAsync(blob.Key, ct);
-        if (reader is null)
-        {
-            return result with { Head = new(404, []) };
-        }
-
-        using var content = new MemoryStream();
-        await reader.CopyToAsync(content, ct: ct);
-        return result with
-        {
-            Body = content.ToArray(),
-            ContentType = result.ContentType ?? reader.ContentType,
-        };
     }
 
     private T? Read<T>(string function, in InvocationResult result)

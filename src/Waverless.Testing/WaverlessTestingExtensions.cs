@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
+using Waverless.Hosting.Connectors;
 using Waverless.Testing;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -41,6 +42,9 @@ public static class WaverlessTestingExtensions
         {
             services.AddSingleton<TestSession>();
             services.AddSingleton(provider => provider.GetRequiredService<TestSession>().Probe);
+            services.AddSingleton<IConnectorReplacement>(provider =>
+                provider.GetRequiredService<TestSession>().Published
+            );
             services.AddHostedService<TestShutdown>();
         }
 

@@ -157,12 +157,17 @@ internal static class LogId
     public const int OwnersAreFixed = 4072;
     public const int CertificateNotRenewed = 4091;
     public const int CertificateExpires = 4092;
+    public const int SourceFailed = 4100;
+    public const int SourceMessageRefused = 4101;
     public const int LokiRefused = 7000;
     public const int ScriptEngineFailed = 7010;
     public const int ScriptNotPrepared = 7011;
     public const int ScriptUsageLost = 7012;
     public const int ScriptQuotaFailed = 7013;
     public const int GrantFailed = 7020;
+
+    /// <summary>The SDK of the Model Context Protocol logs each protocol error of a call.</summary>
+    public const int McpToolThrew = 1433779783;
 
     /// <summary>Returns the name of an id's constant, or the number if there is no constant.</summary>
     public static string NameOf(int id) =>

@@ -79,7 +79,7 @@ internal sealed class EndpointFilters(
         var error =
             skipped.FirstOrDefault() is { } filter
                 ? $"The filter {filter.Name} has no effect on an interface. Move it to the implementation."
-            : manifest is { IsWorkflow: true, Http: [] } && function.Filter is not null
+            : manifest is { IsWorkflow: true, TakesRequests: false } && function.Filter is not null
                 ? "The filters of a workflow guard its HTTP trigger, and it has none. Use middleware."
             : null;
         return error is null ? function : throw new SignatureException(error);

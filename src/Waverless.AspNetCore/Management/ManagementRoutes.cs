@@ -92,7 +92,18 @@ internal static class ManagementRoutes
         var apps = node.Catalog.Apps.Values.Select(app => app.Manifest);
         return ManagementResponse.WriteAsync(
             context,
-            FunctionGraph.Build(apps).ToJson(),
+            FunctionGraph
+                .Build(apps)
+                .ToJson(
+                    from one in node.Connectors
+                    where !one.IsSink
+                    select new GraphStart(one.Function, GraphStartKind.Source, one.Name),
+                    [
+                        .. from one in node.Connectors
+                        where one.IsSink
+                        select (one.Function, one.Name),
+                    ]
+                ),
             MediaType.Json
         );
     }

@@ -21,6 +21,7 @@ public sealed class FunctionDescription
             ?? Metadata.GetMetadata<DescriptionAttribute>()?.Description;
         InputSchema = schemas.InputOf(target.Arguments);
         OutputSchema = schemas.OutputOf(target.Route, Metadata);
+        IsWorkflow = Manifest.IsWorkflow;
         CanCall = target.FindObstacle(isJob: false) is null;
         CanStartJob = target.FindObstacle(isJob: true) is null;
     }
@@ -45,6 +46,9 @@ public sealed class FunctionDescription
 
     /// <summary>JSON schema of the result. Null if the result is not JSON, or its type is unknown.</summary>
     public JsonElement? OutputSchema { get; }
+
+    /// <summary>Whether the function is a workflow.</summary>
+    public bool IsWorkflow { get; }
 
     /// <summary>Whether host code can call the function for an authorized user.</summary>
     public bool CanCall { get; }

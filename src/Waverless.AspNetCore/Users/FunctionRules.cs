@@ -12,6 +12,7 @@ using Waverless.AspNetCore.Problems;
 using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Jobs;
+using Waverless.Workflows;
 
 namespace Waverless.AspNetCore.Users;
 
@@ -51,6 +52,9 @@ internal sealed class FunctionRules
     public FunctionCalls Calls { get; }
 
     public Behaviors Behaviors => _services.GetRequiredService<Behaviors>();
+
+    /// <summary>Whether work belongs to the user whose request has led to it.</summary>
+    public bool HasOwners => _services.GetRequiredService<ContextRule>().HasOwners;
 
     /// <summary>The endpoints, which have the conventions of all groups around them.</summary>
     private List<Endpoint> Endpoints =>
@@ -112,6 +116,22 @@ internal sealed class FunctionRules
         caller.Identify(identity =>
             Node.IsVisible(job) && (job.User is null || Callers.Owns(identity, job.User))
         );
+
+    /// <summary>Returns whether a workflow of the caller's tenant belongs to the caller.</summary>
+    /// <remarks>Without an owner, the function's policy decides, and the id must be a random one.</remarks>
+    public async ValueTask<bool> IsOwnerAsync(
+        Workflow workflow,
+        UserCaller caller,
+        HttpContext resource
+    )
+    {
+        var user = Find(workflow.Function) is { } target
+            ? await target.AuthorizeAsync(caller, resource)
+            : null;
+        return workflow.Context.Baggage.Owner is { } owner
+            ? (caller with { User = user ?? caller.User }).Identify(one => Callers.Owns(one, owner))
+            : user is not null && HasOwners && Guid.TryParseExact(workflow.Id, "N", out _);
+    }
 
     private FunctionTarget? Find(FunctionAddress address) =>
         Node.Catalog.TryFind(address.App, address.Function, out var found) ? TargetOf(found) : null;

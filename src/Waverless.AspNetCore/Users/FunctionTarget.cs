@@ -67,7 +67,7 @@ internal sealed class FunctionTarget
             : behaviors.UseHostJson ? host.OptionsFor(context())
             : context();
         _isPublished =
-            !function.Manifest.Http.IsEmpty
+            function.Manifest.TakesRequests
             || own.Exists(item => IsRule(item) || item is IAllowAnonymous);
         _hasUnknownRules =
             own.Exists(item => item is not IEndpointFilter && EndpointMetadata.IsGuard(item))
@@ -106,7 +106,7 @@ internal sealed class FunctionTarget
         var hasTrigger =
             isJob && !manifest.Http.IsEmpty
                 ? !Trigger.IgnoresAsync
-                : !manifest.Http.IsEmpty || (isJob ? manifest.Messages : manifest.Rpc);
+                : manifest.TakesRequests || (isJob ? manifest.Messages : manifest.Rpc);
         return !_isPublished ? "has neither an HTTP trigger, nor [Authorize] or [AllowAnonymous]"
             : !hasTrigger ? $"has no trigger that accepts {(isJob ? "jobs" : "calls")}"
             : Function.IsDirect

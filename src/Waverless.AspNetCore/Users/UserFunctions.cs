@@ -8,6 +8,7 @@ using Waverless.Concurrency;
 using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Jobs;
+using Waverless.Workflows;
 
 namespace Waverless.AspNetCore.Users;
 
@@ -15,6 +16,8 @@ namespace Waverless.AspNetCore.Users;
 /// <remarks>Not thread-safe if the user has a request.</remarks>
 public sealed class UserFunctions
 {
+    private const int BlobBytesMax = 8 * 1024 * 1024;
+
     private readonly MappedRules _mapped;
     private readonly UserCaller _caller;
 
@@ -73,7 +76,8 @@ public sealed class UserFunctions
                 scope.ServiceProvider,
                 ct
             );
-            return WithoutDetails(rules, await rules.Calls.InvokeAsync(request, ct));
+            var result = WithoutDetails(rules, await rules.Calls.InvokeAsync(request, ct));
+            return await WithContentAsync(rules, result, ct);
         }
         catch (InvocationRefusedException refused)
         {
@@ -137,9 +141,18 @@ public sealed class UserFunctions
         EnterTenant(scope, ct);
         var http = _caller.CreateContext(null, scope.ServiceProvider, ct);
         var (reader, isDenied) = await rules.AuthorizeReaderAsync(job, _caller, http);
-        return reader is not null || (!isDenied && rules.IsOwner(job, _caller))
-            ? JobStatusRoute.ForCaller(job, rules.Details.AreShownToAll)
-            : null;
+        if (reader is null && (isDenied || !rules.IsOwner(job, _caller)))
+        {
+            return null;
+        }
+
+        job = JobStatusRoute.ForCaller(job, rules.Details.AreShownToAll);
+        return job.Result is { } result
+            ? job with
+            {
+                Result = await WithContentAsync(rules, result, ct),
+            }
+            : job;
     }
 
     /// <summary>Cancels a job. Returns false if it has ended, or if the user cannot read it.</summary>
@@ -150,6 +163,91 @@ public sealed class UserFunctions
         var rules = await _mapped.OpenAsync(ct);
         return await FindJobAsync(id, ct) is not null && await rules.Node.Jobs.CancelAsync(id, ct);
     }
+
+    /// <summary>Starts a workflow that belongs to the user. Needs the defaults of 1.2.</summary>
+    /// <inheritdoc cref="CallAsync" path="/param"/>
+    /// <returns>The id of the workflow, which every node can read.</returns>
+    /// <exception cref="InvocationRefusedException">The user is denied, or the start is rejected.</exception>
+    public async ValueTask<string> StartWorkflowAsync(
+        string function,
+        JsonElement arguments = default,
+        string? idempotencyKey = null,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        var rules = await _mapped.OpenAsync(ct);
+        var isOther =
+            FunctionAddress.TryParse(function, out var address)
+            && !rules.Get(address).Function.Manifest.IsWorkflow;
+        if (isOther || !rules.HasOwners)
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.NotCallable,
+                isOther
+                    ? $"'{function}' is not a workflow."
+                    : $"The workflow '{function}' would have no owner. Set 'Waverless:Defaults' to 1.2."
+            );
+        }
+
+        return await CallAsync(function, arguments, idempotencyKey, ct) switch
+        {
+            { IsCompleted: true, HttpStatus: 202 } started => started.Text,
+            { IsCompleted: true } answer => throw new InvocationRefusedException(
+                InvocationStatus.BadPayload,
+                answer.Text
+            ),
+            var failure => throw new InvocationRefusedException(failure.Status, failure.Error!)
+            {
+                Throttle = failure.Throttle,
+            },
+        };
+    }
+
+    /// <summary>Returns a workflow. Null if it does not exist, or if it is not the user's.</summary>
+    /// <remarks>After this check, <see cref="IWorkflows"/> can cancel it or raise its events.</remarks>
+    /// <param name="function">Address of the workflow's function.</param>
+    /// <param name="id">Id of the workflow.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    public async ValueTask<Workflow?> FindWorkflowAsync(
+        string function,
+        string id,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        var rules = await _mapped.OpenAsync(ct);
+        await using var scope = _mapped.CreateScope();
+        EnterTenant(scope, ct);
+        Workflow? found;
+        try
+        {
+            found = await rules.Node.Workflows.FindAsync(function, id, ct);
+        }
+        catch (Exception failure) when (failure is ArgumentException or InvalidOperationException)
+        {
+            // The id is invalid, or the user has no tenant.
+            return null;
+        }
+
+        var http = _caller.CreateContext(null, scope.ServiceProvider, ct);
+        return found is not null && await rules.IsOwnerAsync(found, _caller, http)
+            ? found with
+            {
+                Error = rules.Details.AreShownToAll ? found.Error : null,
+                StackTrace = null,
+            }
+            : null;
+    }
+
+    private static async ValueTask<InvocationResult> WithContentAsync(
+        FunctionRules rules,
+        InvocationResult result,
+        CancellationToken ct
+    ) =>
+        result.Head?.Blob is { } blob
+            ? await blob.AddContentAsync(result, rules.Node.StoredKeys(blob.App), BlobBytesMax, ct)
+            : result;
 
     private static InvocationResult WithoutDetails(
         FunctionRules rules,

@@ -107,7 +107,7 @@ internal sealed class MethodReader(
             .Concat(SensitiveMembers.Read(method, json))
             .Concat(method.IsStatic ? [] : needs)
             .Concat(reader.RequiredServices)
-            .Concat(method.Find(Names.Http) is null ? [] : [DeclaredBy(method)])
+            .Concat(method.TakesRequests() ? [DeclaredBy(method)] : [])
             .Distinct();
         return new FunctionMethod(
             $"{app}/{function}",

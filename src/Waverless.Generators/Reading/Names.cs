@@ -17,6 +17,7 @@ internal static class Names
     public const string OnDeadLetter = "Waverless.Functions.OnDeadLetterAttribute";
     public const string Timer = "Waverless.Functions.TimerAttribute";
     public const string Workflow = "Waverless.Functions.WorkflowAttribute";
+    public const string Tool = "Waverless.Tools.ToolAttribute";
     public const string Reads = "Waverless.Functions.ReadsAttribute";
     public const string Writes = "Waverless.Functions.WritesAttribute";
     public const string Deletes = "Waverless.Functions.DeletesAttribute";
@@ -73,7 +74,12 @@ internal static class Names
         OnDeadLetter,
         Timer,
         Workflow,
+        Tool,
     ];
+
+    /// <summary>Returns whether a method declares that clients call it, over HTTP or as a tool.</summary>
+    public static bool TakesRequests(this IMethodSymbol method) =>
+        (method.Find(Http) ?? method.Find(Tool)) is not null;
 
     /// <summary>Returns the full name of a type for generated code.</summary>
     public static string Of(ITypeSymbol type) =>

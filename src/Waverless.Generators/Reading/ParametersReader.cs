@@ -32,7 +32,7 @@ internal sealed class ParametersReader
         _rules = new()
         {
             IsHttp =
-                method.Find(Names.Http) is not null
+                method.TakesRequests()
                 || Names.TriggerAttributes.All(name =>
                     name == Names.Function || method.Find(name) is null
                 ),
@@ -40,7 +40,7 @@ internal sealed class ParametersReader
             HasKeyTriggers = placeholders.HasTriggers,
             IsStartedByKeysOnly =
                 placeholders.HasTriggers
-                && method.Find(Names.Http) is null
+                && !method.TakesRequests()
                 && method.Find(Names.Rpc) is null
                 && method.Find(Names.Queue) is null
                 && method.Find(Names.OnDeadLetter) is null,

@@ -37,7 +37,7 @@ internal sealed class PartitionReader(
         );
 
     private bool IsHttp =>
-        method.Find(Names.Http) is not null
+        method.TakesRequests()
         || Names.TriggerAttributes.All(name => name == Names.Function || method.Find(name) is null);
 
     /// <summary>Returns the keys that a method has or inherits, nearest first.</summary>
@@ -159,7 +159,7 @@ internal sealed class PartitionReader(
     {
         var writes = AtomicWrites().ToList();
         if (
-            (method.Find(Names.Http) ?? method.Find(Names.Timer)) is not null
+            (method.TakesRequests() || method.Find(Names.Timer) is not null)
             && writes.Find(one => one.IsPartitioned) is ({ } attribute, var data, _)
             && !HasTenants
         )

@@ -64,7 +64,10 @@ internal static class SettingsReader
                     AttributeClass:
                     {
                         ContainingAssembly.Name: "Waverless.Core",
-                        ContainingNamespace.Name: "Functions" or "Tenancy" or "Permissions"
+                        ContainingNamespace.Name: "Functions"
+                            or "Tenancy"
+                            or "Permissions"
+                            or "Tools"
                     }
                 }
         where !attribute.Is(Names.Functions) && !attribute.Is(Names.Client)

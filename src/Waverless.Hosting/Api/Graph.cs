@@ -2,13 +2,17 @@ namespace Waverless.Hosting.Api;
 
 /// <summary>The triggers of all functions, and which functions trigger each other.</summary>
 /// <remarks>Describes the JSON of the public method <c>FunctionGraph.ToJson</c>.</remarks>
+/// <param name="Sinks">The functions that send their messages to other systems.</param>
 internal sealed record GraphInfo(
     string[] Functions,
     GraphStartInfo[] Starts,
     GraphEdgeInfo[] Edges,
     GraphMessageInfo[] Messages,
-    string[][] Cycles
+    string[][] Cycles,
+    GraphSinkInfo[]? Sinks = null
 );
+
+internal sealed record GraphSinkInfo(string Function, string To);
 
 internal sealed record GraphStartInfo(string Function, string Kind, string? On);
 

@@ -46,7 +46,7 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
     private IEnumerable<FunctionRegistration> HttpFunctions =>
         services
             .GetRequiredService<AppSources>()
-            .Functions.Where(one => !one.Manifest.Http.IsEmpty);
+            .Functions.Where(one => one.Manifest.TakesRequests);
 
     /// <summary>Applies the callbacks of <c>ConfigureHttpJson</c>, and adds the JSON contexts.</summary>
     public void Configure(JsonSerializerOptions options)

@@ -58,6 +58,10 @@ public sealed class ManifestKeyTests
         ["Function.kvs"] = "fns: {f: {«kvs: {k: [get]}»}}",
         ["Function.condition"] = "fns: {f: {kvs: {k: [get]}«, condition: {kv_set: 0}»}}",
         ["Function.tenants"] = "fns: {f: {«tenants: across»}}",
+        ["Function.tool"] = "fns: {f: {«tool: {}»}}",
+        ["Tool.name"] = "fns: {f: {tool: {«name: g»}}}",
+        ["Tool.description"] = "fns: {f: {tool: {«description: text»}}}",
+        ["Tool.task"] = "fns: {f: {tool: {«task: optional»}}}",
         ["Function.timer"] = "fns: {f: {«timer: 1s»}}",
         ["Function.debounce"] =
             "fns: {f: {kvs: {k: [trigger_by_write]}«, debounce: {quiet: 0s, longest: 0s}»}}",

@@ -28,6 +28,7 @@ public sealed class SchemaTests
             { "retry", [.. ManifestKeys.Retry] },
             { "retryRule", [.. ManifestKeys.RetryRule] },
             { "debounce", [.. ManifestKeys.Debounce] },
+            { "tool", [.. ManifestKeys.Tool] },
             { "retryOn", [.. ManifestKeys.RetryOn] },
             { "batch", [.. ManifestKeys.Batch] },
         };

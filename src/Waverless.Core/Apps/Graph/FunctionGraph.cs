@@ -87,12 +87,18 @@ public sealed class FunctionGraph
     /// Returns the graph as JSON with the properties <c>functions</c>, <c>starts</c>, <c>edges</c>,
     /// <c>messages</c> and <c>cycles</c>.
     /// </summary>
-    public ReadOnlyMemory<byte> ToJson()
+    public ReadOnlyMemory<byte> ToJson() => ToJson([], []);
+
+    /// <summary>Returns the graph as JSON, with the host's connections to other systems.</summary>
+    internal ReadOnlyMemory<byte> ToJson(
+        IEnumerable<GraphStart> sources,
+        IReadOnlyList<(FunctionAddress Function, string Name)> sinks
+    )
     {
         var buffer = new ArrayBufferWriter<byte>();
         using (var json = new Utf8JsonWriter(buffer))
         {
-            WriteTo(json);
+            GraphJson.Write(json, this, sources, sinks);
         }
 
         return buffer.WrittenMemory;
@@ -102,7 +108,7 @@ public sealed class FunctionGraph
     public void WriteTo(Utf8JsonWriter json)
     {
         ArgumentNullException.ThrowIfNull(json);
-        GraphJson.Write(json, this);
+        GraphJson.Write(json, this, [], []);
     }
 
     private static FunctionAddress Address(AppManifest app, FunctionManifest function) =>

@@ -6,13 +6,18 @@ namespace Waverless.Apps;
 /// <summary>Writes a <see cref="FunctionGraph"/> as JSON.</summary>
 internal static class GraphJson
 {
-    public static void Write(Utf8JsonWriter json, FunctionGraph graph)
+    public static void Write(
+        Utf8JsonWriter json,
+        FunctionGraph graph,
+        IEnumerable<GraphStart> sources,
+        IReadOnlyList<(FunctionAddress Function, string Name)> sinks
+    )
     {
         json.WriteStartObject();
         json.WritePropertyName("functions");
         WriteNames(json, graph.Functions);
         json.WriteStartArray("starts");
-        foreach (var start in graph.Starts)
+        foreach (var start in graph.Starts.Concat(sources))
         {
             Write(json, start);
         }
@@ -42,6 +47,20 @@ internal static class GraphJson
         }
 
         json.WriteEndArray();
+        if (sinks.Count > 0)
+        {
+            json.WriteStartArray("sinks");
+            foreach (var (function, name) in sinks)
+            {
+                json.WriteStartObject();
+                json.WriteString("function", function.ToString());
+                json.WriteString("to", name);
+                json.WriteEndObject();
+            }
+
+            json.WriteEndArray();
+        }
+
         json.WriteEndObject();
     }
 
@@ -92,6 +111,8 @@ internal static class GraphJson
             GraphStartKind.Message => "message",
             GraphStartKind.DeadLetter => "dead_letter",
             GraphStartKind.AllKeys => "all",
+            GraphStartKind.Source => "source",
+            GraphStartKind.Tool => "tool",
             _ => "timer",
         };
 }

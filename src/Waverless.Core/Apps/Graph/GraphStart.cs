@@ -5,7 +5,8 @@ namespace Waverless.Apps;
 /// <param name="Kind">Kind of the trigger.</param>
 /// <param name="On">
 /// Details of the trigger, depending on its kind: the HTTP method and route, the key pattern, the
-/// timer's schedule, or the functions whose dead letters are handled. Null for calls and messages.
+/// timer's schedule, the functions whose dead letters are handled, or the name of a source or tool.
+/// Otherwise null.
 /// </param>
 public sealed record GraphStart(FunctionAddress Function, GraphStartKind Kind, string? On)
 {
@@ -47,6 +48,11 @@ public sealed record GraphStart(FunctionAddress Function, GraphStartKind Kind, s
         if (function.Timer is { } timer)
         {
             yield return new(address, GraphStartKind.Timer, timer.ToString());
+        }
+
+        if (function.Tool is not null)
+        {
+            yield return new(address, GraphStartKind.Tool, function.Tool.Name);
         }
     }
 

@@ -29,4 +29,10 @@ public enum GraphStartKind
 
     /// <summary>A write that completes a set of keys.</summary>
     AllKeys,
+
+    /// <summary>A message from another system, such as a broker.</summary>
+    Source,
+
+    /// <summary>A call by an agent.</summary>
+    Tool,
 }

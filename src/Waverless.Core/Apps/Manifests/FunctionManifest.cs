@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Waverless.Flow;
+using Waverless.Tools;
 
 namespace Waverless.Apps;
 
@@ -144,6 +145,12 @@ public sealed record FunctionManifest
 
     /// <summary>Merges the waiting events of each key. Null if every change runs the function.</summary>
     public FunctionDebounce? Debounce { get; init; }
+
+    /// <summary>How the function is offered to agents. Null if it is not a tool.</summary>
+    public ToolDeclaration? Tool { get; init; }
+
+    /// <summary>Whether clients call the function. A tool's call is bound like an HTTP request.</summary>
+    internal bool TakesRequests => !Http.IsEmpty || Tool is not null;
 
     /// <summary>Environment variables of the guest, including those set by the app.</summary>
     public ImmutableSortedDictionary<string, string> Env { get; init; } = EmptyMap;

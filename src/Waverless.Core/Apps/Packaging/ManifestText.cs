@@ -160,6 +160,14 @@ internal static class ManifestText
             Line(text, $"tenants {function.Tenants}");
         }
 
+        if (function.Tool is { } tool)
+        {
+            Line(
+                text,
+                $"tool {tool.Task} {tool.Name} {tool.Description?.Length} {tool.Description}"
+            );
+        }
+
         if (function.Debounce is { } debounce)
         {
             Line(text, $"debounce {debounce.Quiet} {debounce.DelayMax}");

@@ -75,6 +75,11 @@ internal sealed class FunctionReader(ManifestContext context, FunctionManifest d
             };
         }
 
+        if (fields["tool"] is { } tool)
+        {
+            function = function with { Tool = ToolReader.Read(context, tool, function) };
+        }
+
         if (function.Commit == CommitMode.Atomic)
         {
             CheckForeignWrites(fields["kvs"], function);

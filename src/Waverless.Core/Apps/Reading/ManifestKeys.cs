@@ -65,6 +65,7 @@ internal static class ManifestKeys
         "debounce",
         "partition",
         "tenants",
+        "tool",
         .. Settings,
     ];
 
@@ -128,6 +129,8 @@ internal static class ManifestKeys
     public static ImmutableArray<string> Batch { get; } = ["events", "within"];
 
     public static ImmutableArray<string> Debounce { get; } = ["quiet", "longest"];
+
+    public static ImmutableArray<string> Tool { get; } = ["name", "description", "task"];
 
     public static ImmutableArray<string> PartitionHome { get; } = ["header", "route"];
 }

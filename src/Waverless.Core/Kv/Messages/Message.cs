@@ -78,6 +78,9 @@ internal sealed record Message(
     /// <summary>Whether the fairness key in the options applies even if it is null.</summary>
     public bool HasFinalKey { get; init; }
 
+    /// <summary>Why the message is stored as a dead letter. Null for a message that runs.</summary>
+    public string? Error { get; init; }
+
     /// <summary>Phrase that completes "the partition key ...". Null unless the key is invalid.</summary>
     public string? KeyError { get; init; }
 

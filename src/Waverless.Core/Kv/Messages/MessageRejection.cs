@@ -21,6 +21,11 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
     )
     {
         var target = message.Resolve(app);
+        if (message.Error is not null)
+        {
+            return Of(catalog, sender, target, payloadBytes: 0);
+        }
+
         foreach (
             var next in (ReadOnlySpan<FunctionAddress?>)[message.Job?.Then, message.Job?.OnFailure]
         )

@@ -58,7 +58,7 @@ internal sealed class DelegateBinding
         _rules = new()
         {
             IsDelegate = true,
-            IsHttp = !manifest.Http.IsEmpty,
+            IsHttp = manifest.TakesRequests,
             RouteNames = routes is [] ? null : [.. routes.SelectMany(NamesOf)],
             HasKeyTriggers = !manifest.Triggers.IsEmpty,
             IsStartedByKeysOnly = manifest.IsStartedByKeysOnly,

@@ -116,7 +116,7 @@ internal sealed record FunctionDeclaration(
         var hasNoTrigger =
             Manifest
             is { Http: [], Triggers: [], Timer: null, DeadLettersOf: null }
-                and { Rpc: false, Messages: false };
+                and { Rpc: false, Messages: false, Tool: null };
         var http = hasNoTrigger
             ? [new(HttpVerb.Get, CallKind.Indirect), new(HttpVerb.Post, CallKind.Indirect)]
             : Manifest.Http;
@@ -126,11 +126,15 @@ internal sealed record FunctionDeclaration(
             Rpc = Manifest.Rpc || hasNoTrigger,
             TakesEntity = TriggerEntity is not null,
         };
-        var endpoint = (code is null || http.IsEmpty ? Endpoint : Endpoint.For(code)) with
+        var endpoint = (
+            code is null || !manifest.TakesRequests ? Endpoint : Endpoint.For(code)
+        ) with
         {
             Code = code,
             IsWorkflow = manifest.IsWorkflow,
-            HasOnlyGet = http.All(one => one.Verb == HttpVerb.Get),
+            HasOnlyGet = http.IsEmpty
+                ? manifest.Tool is null
+                : http.All(one => one.Verb == HttpVerb.Get),
         };
         return TriggerEntity?.Validate(manifest) is { } reason
             ? throw new ManifestEditor(Address, manifest).Invalid(reason)

@@ -243,6 +243,15 @@ internal static class WorkflowFunction
             };
         }
 
+        if (context.Call.Inherited is { Baggage.Owner: not null } sender)
+        {
+            // The status must name its user before the first turn has run.
+            run = run with
+            {
+                Context = sender.For(run.Key).Lasting with { PrefersTags = false },
+            };
+        }
+
         var batch = new KvBatch();
         new WorkflowLocation(host.Engine, layout, context.Address, id).Assign(batch.Commit, run);
         batch.Add(

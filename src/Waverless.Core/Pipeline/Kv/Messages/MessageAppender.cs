@@ -79,7 +79,7 @@ internal readonly ref struct MessageAppender(
         var depth = isRoot ? 0 : Math.Max(0, origin.Cascade.Depth + step);
         var isTooDeep = depth > CascadeLimits.DepthMax;
         var state =
-            isTooDeep ? EventState.Dead
+            isTooDeep || message.Error is not null ? EventState.Dead
             : isDelayed ? EventState.Delayed
             : EventState.Ready;
         var partitionKey =
@@ -121,6 +121,15 @@ internal readonly ref struct MessageAppender(
             LastError = isTooDeep ? CascadeLimits.DepthExceeded : null,
             Flags = message.Flags,
         };
+        if (message.Error is { } error)
+        {
+            record = record with
+            {
+                LastError = error,
+                Errors = [new(0, nowMs, ErrorClass.BadPayload, error)],
+            };
+        }
+
         var dueMs = isDelayed ? nowMs + delayMs : 0;
         if (options.Debounce is { } debounce && !isTooDeep)
         {

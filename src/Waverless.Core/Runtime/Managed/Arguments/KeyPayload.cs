@@ -13,7 +13,7 @@ internal static class KeyPayload
         /// <summary>Whether the function is started only by key events.</summary>
         public bool IsStartedByKeysOnly =>
             manifest.Triggers.Length > 0
-            && manifest.Http.Length == 0
+            && !manifest.TakesRequests
             && !manifest.Rpc
             && !manifest.Messages
             && manifest.DeadLettersOf is null;

@@ -109,7 +109,7 @@ internal sealed record AttributeSource(AttributeTargets Kind, IFunctionSetting[]
         Where(setting =>
             setting switch
             {
-                LimitAttribute or ITenantSetting => true,
+                LimitAttribute or IUnconditionalSetting => true,
                 PartitionByAttribute => Kind != AttributeTargets.Interface && !IsSubclass,
                 AffinityAttribute => isGenerated && Kind != AttributeTargets.Interface,
                 AllKeysTriggerAttribute or DebounceAttribute => isOwn,

@@ -241,7 +241,7 @@ internal static class KeyedApps
         // The key of a class does not apply to background work on data that has no key.
         if (
             !declared.Partition!.IsOfClass
-            || !function.Http.IsEmpty
+            || function.TakesRequests
             || written.Exists(IsPartitioned)
         )
         {

@@ -98,7 +98,7 @@ internal sealed class PartitionKeyBinding(FunctionDeclaration function, HostJson
         }
 
         // A sender in .NET writes a computed property to the JSON, but a client can write any value.
-        if (!manifest.Http.IsEmpty && places is [{ IsComputed: true } computed, ..])
+        if (manifest.TakesRequests && places is [{ IsComputed: true } computed, ..])
         {
             return $"is {computed}, which a request cannot set; expected a property with a setter or a "
                 + "constructor parameter";
@@ -110,7 +110,8 @@ internal sealed class PartitionKeyBinding(FunctionDeclaration function, HostJson
         }
 
         var mayInherit =
-            manifest.Http.IsEmpty && (function.Partition!.IsOfClass || !manifest.Triggers.IsEmpty);
+            !manifest.TakesRequests
+            && (function.Partition!.IsOfClass || !manifest.Triggers.IsEmpty);
         if (places.Count == 0 && !mayInherit)
         {
             return "matches no route value, parameter or payload member; use the name that the request "

@@ -363,6 +363,8 @@ export interface Graph {
   edges: GraphEdge[];
   messages: GraphMessage[];
   cycles: string[][];
+  /** The functions that send their messages to other systems. */
+  sinks?: GraphSink[];
 }
 
 export interface GraphStart { function: string; kind: string; on?: string }
@@ -370,6 +372,8 @@ export interface GraphStart { function: string; kind: string; on?: string }
 export interface GraphEdge { from: string; change: string; to: string; trigger: string; kind: string }
 
 export interface GraphMessage { from: string; to: string }
+
+export interface GraphSink { function: string; to: string }
 
 /** The load of the functions and edges that were active in the last minute. */
 export interface GraphLive {

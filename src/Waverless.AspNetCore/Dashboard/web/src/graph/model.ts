@@ -1,5 +1,8 @@
 import type { Graph, GraphLive } from '../api/types';
 
+/** The words in front of the details of a trigger, by its kind. */
+const labels: Record<string, string | undefined> = { timer: 'timer', source: 'from' };
+
 export interface GraphNode {
   id: string;
   kind: 'function' | 'key';
@@ -79,9 +82,12 @@ export function groupsOf(graph: Graph): Group[] {
       nodes
         .get(to)
         ?.starts.push(
-          kind === 'http' ? (on ?? 'http') : kind === 'timer' ? `timer ${on ?? ''}` : kind,
+          kind === 'http' ? (on ?? 'http') : labels[kind] ? `${labels[kind]} ${on ?? ''}` : kind,
         );
     }
+  }
+  for (const { function: from, to } of graph.sinks ?? []) {
+    nodes.get(from)?.starts.push(`to ${to}`);
   }
   for (const { from, to, trigger } of graph.edges) {
     const key = keyNode(trigger, to);

@@ -1,0 +1,17 @@
+namespace Waverless.Hosting.Connectors;
+
+/// <summary>Receives messages from another system, such as a queue of a broker.</summary>
+public interface IMessageSource
+{
+    /// <summary>
+    /// Connects, and passes messages to the inbox until the token is cancelled. Acknowledge a message only
+    /// after <see cref="SourceInbox.StoreAsync"/> has returned.
+    /// </summary>
+    /// <remarks>
+    /// Every node calls this method when it is ready, and again after a pause or a failure, so the method
+    /// needs no reconnection logic. A lasting failure shows in health.
+    /// </remarks>
+    /// <param name="inbox">Stores messages for the source's function.</param>
+    /// <param name="ct">Cancelled when the function is paused or the host stops.</param>
+    Task RunAsync(SourceInbox inbox, CancellationToken ct);
+}

@@ -1,0 +1,119 @@
+using System.Diagnostics;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Concurrency;
+using Waverless.Flow;
+using Waverless.Invocations;
+using Waverless.Runtime;
+using Waverless.Tenancy;
+
+namespace Waverless.Hosting.Connectors;
+
+/// <summary>The code of the function that passes its messages to a sink. Thread-safe.</summary>
+internal sealed class SinkFunction(Connector connector, IServiceProvider services)
+{
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
+
+    // Waiting runs keep their slots, so an outage retries a few messages instead of the whole backlog.
+    private static readonly TimeSpan HoldTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly BackgroundHealth _health = services.GetRequiredService<BackgroundHealth>();
+    private readonly IConnectorReplacement? _test = services.GetService<IConnectorReplacement>();
+
+    private IMessageSink Sink =>
+        field ??= services.GetRequiredKeyedService<IMessageSink>(connector);
+
+    public async ValueTask<InvocationResult> RunAsync(FunctionContext context)
+    {
+        if (context.Events.Count == 0)
+        {
+            return InvocationResult.Fail(
+                InvocationStatus.NotCallable,
+                $"'{connector.Function}' is a sink, and accepts only messages."
+            );
+        }
+
+        if (!context.Call.IsDryRun)
+        {
+            await context.ForEachAsync(item => SendAsync(MessageOf(item, context), context));
+        }
+
+        return InvocationResult.Completed();
+    }
+
+    private static bool IsJson(ReadOnlySpan<byte> payload)
+    {
+        var reader = new Utf8JsonReader(payload, new JsonReaderOptions { MaxDepth = int.MaxValue });
+        try
+        {
+            return payload.TrimStart(" \t\r\n"u8) is [(byte)'{' or (byte)'[', ..]
+                && reader.Read()
+                && reader.TrySkip()
+                && !reader.Read();
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
+    }
+
+    private static ConnectorMessage MessageOf(FunctionEvent item, FunctionContext context)
+    {
+        // Event ids repeat in another store, and a receiver would drop those messages as duplicates.
+        using var identity = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        identity.AppendData(Encoding.UTF8.GetBytes($"{item.Id} {item.Record.CreatedMs} "));
+        identity.AppendData(item.Payload.Span);
+        return new()
+        {
+            Id = new Guid(identity.GetHashAndReset().AsSpan(0, 16)).ToString(),
+            Payload = item.Payload,
+            IsJson = IsJson(item.Payload.Span),
+            Tenant = context.GetSenderTenant(),
+            OrderingKey = item.Record.OrderingKey is { IsEmpty: false } key
+                ? Encoding.UTF8.GetString(key.Span)
+                : null,
+            Headers = item.Headers,
+            Trace =
+                context.Call.Batch is null && Activity.Current is { } run
+                    ? run.Context
+                    : item.Record.Context.Trace.ToContext(),
+        };
+    }
+
+    private async ValueTask SendAsync(ConnectorMessage message, FunctionContext context)
+    {
+        if (_test is not null)
+        {
+            _test.OnSent(connector, message);
+            return;
+        }
+
+        var (began, ct) = (Stopwatch.GetTimestamp(), context.CancellationToken);
+        while (true)
+        {
+            try
+            {
+                await Sink.SendAsync(message, ct);
+                _health.Clear(ConnectorWork.Sink, connector);
+                return;
+            }
+            catch (SinkUnavailableException outage)
+            {
+                _health.Fail(ConnectorWork.Sink, connector, outage.Message);
+                if (Stopwatch.GetElapsedTime(began) > HoldTimeout)
+                {
+                    throw new RetryLaterException(RetryDelay);
+                }
+
+                await Task.Delay(RetryDelay, ct);
+            }
+            catch (Exception failure) when (failure is not OperationCanceledException)
+            {
+                _health.GiveUp(ConnectorWork.SinkMessage, connector, failure.Message);
+                throw;
+            }
+        }
+    }
+}

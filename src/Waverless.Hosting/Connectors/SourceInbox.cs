@@ -1,0 +1,161 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Waverless.Concurrency;
+using Waverless.Hosting.Logs;
+using Waverless.Kv;
+using Waverless.Kv.Messages;
+using Waverless.Nodes;
+
+namespace Waverless.Hosting.Connectors;
+
+/// <summary>Stores the messages of a source as messages to its function. Thread-safe.</summary>
+public sealed class SourceInbox
+{
+    // Leaves room for the headers of the messages in a commit of the default size.
+    private const int CommitBytesMax = 1024 * 1024;
+    private const int CommitMessagesMax = 250;
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
+
+    private readonly Connector _source;
+    private readonly Node _node;
+    private readonly ILogger _logger;
+    private string? _lastFailure;
+
+    internal SourceInbox(Connector source, IServiceProvider services)
+    {
+        (_source, _node) = (source, services.GetRequiredService<Node>());
+        _logger = services.GetRequiredService<NodeLoggers>().CreateLogger("Waverless.Connectors");
+    }
+
+    /// <summary>Whether the host has called <c>UseTenants</c>, so that messages can have a tenant.</summary>
+    public bool HasTenants => _node.Commits.Contexts.Tenants is not null;
+
+    /// <summary>Ends the failure that health shows. Call it when the source is ready to receive.</summary>
+    public void ReportConnected()
+    {
+        _lastFailure = null;
+        _node.Health.Clear(ConnectorWork.Source, _source);
+    }
+
+    /// <summary>Stores messages, and returns when they survive a power failure.</summary>
+    /// <remarks>
+    /// Waits while the backlog is full or the store is unavailable. A message with invalid headers, tenant or
+    /// partition key is stored as a dead letter. To keep the order, await each call before the next.
+    /// </remarks>
+    /// <param name="messages">The messages in their order. Larger lists are faster.</param>
+    /// <param name="ct">Cancels the wait. Some messages can then have been stored.</param>
+    /// <returns>
+    /// The positions of messages above 1 MiB, which are not stored. Keep those in the other system.
+    /// </returns>
+    /// <exception cref="ArgumentException">A message has a tenant, but the host has none.</exception>
+    public async Task<IReadOnlyList<int>> StoreAsync(
+        IReadOnlyList<ConnectorMessage> messages,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(messages);
+        if (!HasTenants && messages.Any(message => message.Tenant is not null))
+        {
+            throw new ArgumentException(
+                $"A message from '{_source.Name}' has a tenant, but the host has not called UseTenants().",
+                nameof(messages)
+            );
+        }
+
+        var (refused, accepted) = (new List<int>(), new List<ConnectorMessage>(messages.Count));
+        foreach (var (index, message) in messages.Index())
+        {
+            if (message.Payload.Length <= MessageLimits.PayloadBytesMax)
+            {
+                accepted.Add(message);
+                continue;
+            }
+
+            var reason =
+                $"It has {message.Payload.Length} bytes; expected at most {MessageLimits.PayloadBytesMax}.";
+            ConnectorWork.LogMessageRefused(_logger, _source.Name, reason);
+            _node.Health.GiveUp(ConnectorWork.SourceMessage, _source, reason);
+            refused.Add(index);
+        }
+
+        // A commit belongs to one partition, and is guarded against the erasure of one tenant.
+        var (catalog, app) = (_node.Catalog.Current, _source.Function.App);
+        var converter = new SourceMessages(_source, _node.Commits);
+        await Task.WhenAll(
+            accepted
+                .Select(converter.Convert)
+                .GroupBy(one =>
+                    (one.PartitionIn(catalog, app), one.Sender!.Value.Baggage.TenantKey)
+                )
+                .Select(group => StoreInOrderAsync(group, ct))
+        );
+        return refused;
+    }
+
+    /// <summary>Returns why no message can be stored, or null.</summary>
+    internal string? FindObstacle() =>
+        _node.Catalog.Current.TryFind(_source.Function.App, _source.Function.Function, out _)
+            ? null
+            : $"The function '{_source.Function}' is not deployed.";
+
+    internal void ReportFailure(string reason)
+    {
+        _node.Health.Fail(ConnectorWork.Source, _source, reason);
+        if (Interlocked.Exchange(ref _lastFailure, reason) != reason)
+        {
+            ConnectorWork.LogSourceFailed(_logger, _source.Name, reason);
+        }
+    }
+
+    private async Task StoreInOrderAsync(IEnumerable<Message> messages, CancellationToken ct)
+    {
+        var (part, bytes) = (new List<Message>(), 0);
+        foreach (var message in messages)
+        {
+            if (part.Count == CommitMessagesMax || bytes > CommitBytesMax)
+            {
+                await CommitAsync(part, ct);
+                (part, bytes) = ([], 0);
+            }
+
+            part.Add(message);
+            bytes += message.Payload.Length + message.Options.Baggage.MemoryBytes;
+        }
+
+        await CommitAsync(part, ct);
+    }
+
+    private async Task CommitAsync(List<Message> messages, CancellationToken ct)
+    {
+        while (await TryCommitAsync(messages, ct) is { } failure)
+        {
+            _node.Health.Fail(ConnectorWork.Source, _source, failure);
+            await Task.Delay(RetryDelay, ct);
+        }
+
+        _node.Health.Clear(ConnectorWork.Source, _source);
+    }
+
+    private async Task<string?> TryCommitAsync(List<Message> messages, CancellationToken ct)
+    {
+        var (app, commits) = (_source.Function.App, _node.Commits);
+        var origin = new CommitOrigin(null, default, messages[0].Sender!.Value)
+        {
+            Messages = messages,
+        };
+        try
+        {
+            await commits.OpenAsync(_node.Readiness, app, ct);
+            var result = await commits.CommitAsync(app, null, new Commit(), origin, ct);
+            return result.IsCommitted
+                ? null
+                : result.Reason ?? "The result of a commit is unknown.";
+        }
+        catch (StorageException failure)
+        {
+            return failure.Message;
+        }
+    }
+}

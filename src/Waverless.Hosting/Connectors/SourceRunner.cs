@@ -1,0 +1,108 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using Waverless.Hosting.Cluster;
+using Waverless.Nodes;
+using Waverless.Storage;
+
+namespace Waverless.Hosting.Connectors;
+
+/// <summary>Runs each source while its function can take messages, and restarts it after failures.</summary>
+internal sealed class SourceRunner(Node node, IServiceProvider services) : BackgroundService
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
+
+    private readonly List<Connector> _sources =
+        DesignTime.IsOn(services) || services.GetService<IConnectorReplacement>() is not null
+            ? []
+            : [.. services.GetServices<Connector>().Where(one => !one.IsSink)];
+
+    public override Task StartAsync(CancellationToken cancellationToken)
+    {
+        var options = services.GetRequiredService<IOptions<WaverlessOptions>>().Value;
+        var isDurable =
+            services.GetService<ISharedDatabase>() is not null
+            || options is { Durability: StorageDurability.Disk, DataFolder: not null };
+        if (_sources is [var first, ..] && !isDurable)
+        {
+            throw new InvalidOperationException(
+                $"The source '{first.Name}' acknowledges messages that a power failure could lose. Call "
+                    + "UsePostgres(), or use a data folder with 'Waverless:Durability' set to 'Disk'. In a "
+                    + "test, call AddWaverlessTesting()."
+            );
+        }
+
+        // A source that cannot be created fails the start.
+        _sources.ForEach(source => services.GetRequiredKeyedService<IMessageSource>(source));
+        return base.StartAsync(cancellationToken);
+    }
+
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        Task.WhenAll(_sources.Select(source => RunAsync(source, stoppingToken)));
+
+    private static async Task WaitAsync(TimeSpan time, CancellationToken ct) =>
+        await Task.Delay(time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private bool IsHeld(Connector source) =>
+        !node.IsReady || node.Events.IsHeld || node.Foundation.Rules.IsPaused(source.Function);
+
+    private async Task RunAsync(Connector connector, CancellationToken stopping)
+    {
+        var source = services.GetRequiredKeyedService<IMessageSource>(connector);
+        var inbox = new SourceInbox(connector, services);
+        while (!stopping.IsCancellationRequested)
+        {
+            if (IsHeld(connector))
+            {
+                node.Health.Clear(ConnectorWork.Source, connector);
+                await WaitAsync(PollInterval, stopping);
+                continue;
+            }
+
+            var failure =
+                inbox.FindObstacle() ?? await RunUntilHeldAsync(source, inbox, connector, stopping);
+            if (failure is not null)
+            {
+                inbox.ReportFailure(failure);
+                await WaitAsync(RestartDelay, stopping);
+            }
+        }
+    }
+
+    /// <summary>Returns why the source has ended by itself. Null if it was told to.</summary>
+    private async Task<string?> RunUntilHeldAsync(
+        IMessageSource source,
+        SourceInbox inbox,
+        Connector connector,
+        CancellationToken stopping
+    )
+    {
+        using var run = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        var watching = CancelWhenHeldAsync();
+        try
+        {
+            await source.RunAsync(inbox, run.Token);
+            return run.IsCancellationRequested ? null : "It has returned without being cancelled.";
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            return run.IsCancellationRequested ? null : failure.Message;
+        }
+        finally
+        {
+            await run.CancelAsync();
+            await watching;
+        }
+
+        async Task CancelWhenHeldAsync()
+        {
+            while (!run.IsCancellationRequested && !IsHeld(connector))
+            {
+                await WaitAsync(PollInterval, run.Token);
+            }
+
+            await run.CancelAsync();
+        }
+    }
+}
