@@ -21,6 +21,8 @@ public sealed class Feed : IAsyncLifetime
         "src/Waverless.Hosting",
         "src/Waverless.Storage.Postgres",
         "src/Waverless.EntityFrameworkCore",
+        "src/Waverless.RabbitMQ",
+        "src/Waverless.Mcp",
         "src/Waverless.Scripts",
         "src/Waverless.Scripts.CSharp",
         "src/Waverless.Scripts.Guest",

@@ -95,6 +95,15 @@ public sealed class CheckTests
     }
 
     [FullRunFact]
+    public async Task Connectors_serves_an_agent_without_a_broker_and_says_how_to_start_one()
+    {
+        var output = await CheckAsync("Connectors");
+
+        Assert.Contains("the user is asked: Return 2 tea?", output);
+        Assert.Contains("ConnectionStrings__rabbitmq", output);
+    }
+
+    [FullRunFact]
     public async Task FlowControl_shows_fairness_a_limit_a_pause_and_a_debounce()
     {
         var output = await CheckAsync("FlowControl");

@@ -14,6 +14,8 @@ public sealed class DependencyTests
         ["Waverless.Storage"] = ["Waverless.Core"],
         ["Waverless.Storage.Postgres"] = ["Waverless.Hosting"],
         ["Waverless.EntityFrameworkCore"] = ["Waverless.Storage.Postgres"],
+        ["Waverless.RabbitMQ"] = ["Waverless.Hosting"],
+        ["Waverless.Mcp"] = ["Waverless.AspNetCore"],
         ["Waverless.Transport"] = ["Waverless.Core"],
         ["Waverless.Wasm"] = ["Waverless.Core"],
         ["Waverless.Processes"] = ["Waverless.Core"],

@@ -1,0 +1,103 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
+using ModelContextProtocol;
+using ModelContextProtocol.Protocol;
+using Waverless.Workflows;
+
+namespace Waverless.Mcp;
+
+/// <summary>Lets a workflow that runs as a task ask its user a question.</summary>
+public static class Questions
+{
+    // The history is the only record: a step stores the question, and an event is the answer.
+    private const string StepPrefix = "mcp question ";
+    private const string EventPrefix = "mcp-answer-";
+
+    /// <summary>Asks the user of the task, and waits for the answer. The wait survives restarts.</summary>
+    /// <remarks>The client supplies the answer, so check its values like any other input.</remarks>
+    /// <param name="flow">The workflow.</param>
+    /// <param name="question">The message, and the schema of the answer.</param>
+    /// <param name="timeout">The longest wait. Null for no limit.</param>
+    /// <returns>The answer. Null after the timeout.</returns>
+    [Experimental(TaskRequests.DiagnosticId)]
+    public static async Task<ElicitResult?> AskUser(
+        this WorkflowContext flow,
+        ElicitRequestParams question,
+        TimeSpan? timeout = null
+    )
+    {
+        ArgumentNullException.ThrowIfNull(flow);
+        ArgumentNullException.ThrowIfNull(question);
+        var key = flow.NewGuid().ToString("N");
+        var json = JsonSerializer.SerializeToElement(
+            question,
+            ToolResults.TypeOf<ElicitRequestParams>()
+        );
+        await flow.Step(
+            StepPrefix + key,
+            _ => Task.FromResult(json),
+            ToolResults.TypeOf<JsonElement>()
+        );
+        return await flow.WaitForEvent(EventPrefix + key, timeout) is { } answer
+            ? JsonSerializer.Deserialize(answer.Span, ToolResults.TypeOf<ElicitResult>())
+            : null;
+    }
+
+    /// <summary>Returns the questions that wait for an answer, by their keys.</summary>
+    internal static async Task<Dictionary<string, InputRequest>> FindOpenAsync(
+        IWorkflows workflows,
+        Workflow workflow,
+        CancellationToken ct
+    )
+    {
+        if (!workflow.WaitsFor.Any(wait => wait.Contains(EventPrefix, StringComparison.Ordinal)))
+        {
+            return [];
+        }
+
+        var steps =
+            await workflows.ReadHistoryAsync(workflow.Function.ToString(), workflow.Id, ct) ?? [];
+        var open =
+            from wait in steps
+            where
+                wait.EndedAt is null && wait.Name.StartsWith(EventPrefix, StringComparison.Ordinal)
+            let key = wait.Name[EventPrefix.Length..]
+            join step in steps on StepPrefix + key equals step.Name
+            let question = JsonSerializer.Deserialize(
+                step.Result.Span,
+                ToolResults.TypeOf<ElicitRequestParams>()
+            )
+            select (key, InputRequest.ForElicitation(question));
+        return open.ToDictionary();
+    }
+
+    /// <exception cref="McpProtocolException">The response is not the answer to a question.</exception>
+    internal static async Task AnswerAsync(
+        IWorkflows workflows,
+        string function,
+        string id,
+        string key,
+        InputResponse response,
+        CancellationToken ct
+    )
+    {
+        byte[] json;
+        try
+        {
+            var answer =
+                response.Deserialize(InputResponse.ElicitResultJsonTypeInfo)
+                ?? throw new JsonException();
+            json = JsonSerializer.SerializeToUtf8Bytes(answer, ToolResults.TypeOf<ElicitResult>());
+        }
+        catch (JsonException failure)
+        {
+            throw new McpProtocolException(
+                $"The response '{key}' is not the result of an elicitation.",
+                failure,
+                McpErrorCode.InvalidParams
+            );
+        }
+
+        await workflows.RaiseEventAsync(function, id, EventPrefix + key, json, ct);
+    }
+}

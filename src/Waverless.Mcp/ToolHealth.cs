@@ -1,0 +1,38 @@
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Options;
+using ModelContextProtocol.Server;
+using Waverless.AspNetCore.Users;
+using Waverless.Invocations;
+
+namespace Waverless.Mcp;
+
+/// <summary>Reports the functions that are declared as tools, but cannot be served.</summary>
+internal sealed class ToolHealth(FunctionCatalog catalog, IOptions<McpServerOptions> server)
+    : IHealthCheck
+{
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromMilliseconds(100);
+
+    public async Task<HealthCheckResult> CheckHealthAsync(
+        HealthCheckContext context,
+        CancellationToken cancellationToken = default
+    )
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(ReadyTimeout);
+        try
+        {
+            var problems = FunctionTool
+                .ByName(await catalog.ListAsync(timeout.Token))
+                .Select(named => FunctionTool.FindProblem(named, server.Value))
+                .OfType<string>()
+                .ToList();
+            return problems is []
+                ? HealthCheckResult.Healthy()
+                : HealthCheckResult.Degraded(string.Join(' ', problems));
+        }
+        catch (InvocationRefusedException refused)
+        {
+            return HealthCheckResult.Degraded(refused.Message);
+        }
+    }
+}

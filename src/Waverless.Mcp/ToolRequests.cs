@@ -1,0 +1,197 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using ModelContextProtocol;
+using ModelContextProtocol.Extensions.Tasks;
+using ModelContextProtocol.Protocol;
+using ModelContextProtocol.Server;
+using Waverless.AspNetCore.Users;
+using Waverless.Invocations;
+using Waverless.Tools;
+
+namespace Waverless.Mcp;
+
+/// <summary>Lists and calls tools for the user of one HTTP request.</summary>
+internal sealed class ToolRequests
+{
+    private static readonly TimeSpan FirstPollDelay = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+
+    private readonly IServiceProvider _services;
+    private readonly FunctionCatalog _catalog;
+    private readonly UserFunctions _user;
+
+    public ToolRequests(HttpContext http)
+    {
+        _services = http.RequestServices;
+        _catalog = _services.GetRequiredService<FunctionCatalog>();
+        _user = _catalog.For(http);
+        Tasks = new(_catalog, _user, _services);
+    }
+
+    public ToolTasks Tasks { get; }
+
+    /// <summary>Returns the arguments of a call as one JSON object.</summary>
+    public static JsonElement ArgumentsOf(CallToolRequestParams call) =>
+        call.Arguments is { } arguments
+            ? JsonSerializer.SerializeToElement(
+                arguments,
+                ToolResults.TypeOf<IDictionary<string, JsonElement>>()
+            )
+            : default;
+
+    /// <summary>Adds the functions to the handlers of the request's server.</summary>
+    public void AddTo(McpServerOptions server)
+    {
+        var (list, call) = (server.Handlers.ListToolsHandler, server.Handlers.CallToolHandler);
+        server.Handlers.ListToolsHandler = async (request, ct) =>
+        {
+            var result = list is null ? new() : await list(request, ct);
+            if (request.Params?.Cursor is null)
+            {
+                result.Tools = [.. result.Tools, .. await ListAsync(server, ct)];
+            }
+
+            return result;
+        };
+        server.Handlers.CallToolHandler = async (request, ct) =>
+            await FindAsync(request.Params.Name, server, ct) is { } tool
+                ? await CallAsync(tool, request, ct)
+            : call is not null ? await call(request, ct)
+            : throw new McpProtocolException(
+                $"Unknown tool: '{request.Params.Name}'",
+                McpErrorCode.InvalidParams
+            );
+        _services.GetService<TaskRequests>()?.AddTo(server, this);
+    }
+
+    /// <summary>Returns null if no function has the name.</summary>
+    /// <exception cref="McpProtocolException">The tool cannot be served.</exception>
+    public async Task<FunctionTool?> FindAsync(
+        string name,
+        McpServerOptions server,
+        CancellationToken ct
+    )
+    {
+        var named = FunctionTool
+            .ByName(await _catalog.ListAsync(ct))
+            .FirstOrDefault(one => one.Key == name);
+        return named is not null && FunctionTool.FindProblem(named, server) is not null
+            ? throw new McpProtocolException(
+                $"The tool '{name}' is not available. The health of the host shows the reason.",
+                McpErrorCode.InvalidParams
+            )
+            : named?.Single();
+    }
+
+    private async Task<IEnumerable<Tool>> ListAsync(McpServerOptions server, CancellationToken ct)
+    {
+        var allowed = (await _user.ListAsync(ct)).Select(function => function.Address).ToHashSet();
+        return from named in FunctionTool.ByName(await _catalog.ListAsync(ct))
+            where FunctionTool.FindProblem(named, server) is null
+            let tool = named.Single()
+            where allowed.Contains(tool.Function.Address)
+            select tool.Describe();
+    }
+
+    private async Task<CallToolResult> CallAsync(
+        FunctionTool tool,
+        RequestContext<CallToolRequestParams> request,
+        CancellationToken ct
+    )
+    {
+        var arguments = ArgumentsOf(request.Params);
+        if (!tool.IsBackground)
+        {
+            return ToolResults.Of(tool, await _user.CallAsync(tool.Address, arguments, ct: ct));
+        }
+
+        if (tool.Declared.Task == ToolTask.Required)
+        {
+            throw new MissingRequiredClientCapabilityException(
+                new()
+                {
+                    Extensions = new Dictionary<string, object>
+                    {
+                        [TasksProtocol.ExtensionId] = new JsonObject(),
+                    },
+                },
+                $"The tool '{tool.Name}' runs only as a task. The client and the server must support tasks."
+            );
+        }
+
+        string id;
+        try
+        {
+            id = await Tasks.StartAsync(tool, arguments, ct);
+        }
+        catch (InvocationRefusedException refused)
+        {
+            return ToolResults.Error(refused.Message);
+        }
+
+        try
+        {
+            return await WaitAsync(id, request, ct);
+        }
+        catch (OperationCanceledException) when (ct.IsCancellationRequested)
+        {
+            // The client has cancelled its call, unless the host is stopping.
+            var stopping = _services
+                .GetRequiredService<IHostApplicationLifetime>()
+                .ApplicationStopping;
+            await Tasks.CancelAsync(id, stopping);
+            throw;
+        }
+    }
+
+    /// <summary>Waits for a job or workflow, for a client without tasks, and reports its progress.</summary>
+    private async Task<CallToolResult> WaitAsync(
+        string id,
+        RequestContext<CallToolRequestParams> request,
+        CancellationToken ct
+    )
+    {
+        for (
+            var (delay, reported) = (FirstPollDelay, -1.0);
+            ;
+            delay = delay < PollInterval ? delay * 2 : delay
+        )
+        {
+            var state =
+                await Tasks.FindAsync(id, ct)
+                ?? throw new McpException("The work has been deleted.");
+            if (state.Progress > reported && request.Params.ProgressToken is { } token)
+            {
+                reported = state.Progress.Value;
+                await request.Server.NotifyProgressAsync(
+                    token,
+                    new()
+                    {
+                        Progress = (float)reported,
+                        Total = 1,
+                        Message = state.Message,
+                    },
+                    cancellationToken: ct
+                );
+            }
+
+            switch (state.Status)
+            {
+                case McpTaskStatus.Working:
+                    await Task.Delay(delay, ct);
+                    break;
+                case McpTaskStatus.InputRequired:
+                    await Tasks.CancelAsync(id, ct);
+                    return ToolResults.Error(
+                        "The tool has a question, which needs a client with tasks."
+                    );
+                default:
+                    return state.Result
+                        ?? ToolResults.Error(state.Message ?? "The work was cancelled.");
+            }
+        }
+    }
+}

@@ -1,0 +1,188 @@
+using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using ModelContextProtocol.Extensions.Tasks;
+using ModelContextProtocol.Protocol;
+using Waverless.AspNetCore.Users;
+using Waverless.Hosting;
+using Waverless.Jobs;
+using Waverless.Workflows;
+
+namespace Waverless.Mcp;
+
+/// <summary>The state of a job or workflow in the terms of the protocol.</summary>
+internal sealed record TaskState(
+    McpTaskStatus Status,
+    DateTimeOffset CreatedAt,
+    DateTimeOffset ChangedAt
+)
+{
+    public string? Message { get; init; }
+
+    /// <summary>From 0 to 1. Null if unknown.</summary>
+    public double? Progress { get; init; }
+
+    public CallToolResult? Result { get; init; }
+
+    public IReadOnlyDictionary<string, InputRequest>? Questions { get; init; }
+}
+
+/// <summary>The jobs and workflows of one user's tools.</summary>
+/// <remarks>A task has its job's id, or <c>APP/FUNCTION/ID</c>, so it needs no record of its own.</remarks>
+internal sealed class ToolTasks(
+    FunctionCatalog catalog,
+    UserFunctions user,
+    IServiceProvider services
+)
+{
+    private const string Hidden = "The tool has failed.";
+
+    /// <summary>The shortest time for which a task can be read. It starts when the task ends.</summary>
+    public TimeSpan Retention =>
+        services.GetRequiredService<IOptions<WaverlessOptions>>().Value.JobRetention;
+
+    private IWorkflows Workflows => services.GetRequiredService<IWorkflows>();
+
+    /// <exception cref="Invocations.InvocationRefusedException">The start is rejected.</exception>
+    public async Task<string> StartAsync(
+        FunctionTool tool,
+        JsonElement arguments,
+        CancellationToken ct
+    ) =>
+        tool.Function.IsWorkflow
+            ? $"{tool.Address}/{await user.StartWorkflowAsync(tool.Address, arguments, ct: ct)}"
+            : await user.StartJobAsync(tool.Address, arguments, ct: ct);
+
+    /// <summary>Returns null if the task does not exist, or if it belongs to another user.</summary>
+    public async Task<TaskState?> FindAsync(string id, CancellationToken ct)
+    {
+        if (await FindWorkflowAsync(id, ct) is { } workflow)
+        {
+            return await ToolOfAsync(workflow.Function.ToString(), ct) is { } tool
+                ? StateOf(tool, workflow, await Questions.FindOpenAsync(Workflows, workflow, ct))
+                : null;
+        }
+
+        return
+            await user.FindJobAsync(id, ct) is { } job
+            && await ToolOfAsync(job.Function.ToString(), ct) is { } owner
+            ? StateOf(owner, job)
+            : null;
+    }
+
+    /// <summary>Returns false if the user has no such task. Cancelling an ended task has no effect.</summary>
+    public async Task<bool> CancelAsync(string id, CancellationToken ct)
+    {
+        if (await FindAsync(id, ct) is null)
+        {
+            return false;
+        }
+
+        _ = id.Split('/', 3) is [var app, var function, var own]
+            ? await Workflows.CancelAsync($"{app}/{function}", own, ct)
+            : await user.CancelJobAsync(id, ct);
+        return true;
+    }
+
+    /// <summary>Returns false if the user has no such task. Ignores answers to closed questions.</summary>
+    public async Task<bool> AnswerAsync(
+        string id,
+        IDictionary<string, InputResponse> answers,
+        CancellationToken ct
+    )
+    {
+        var state = await FindAsync(id, ct);
+        if (state?.Questions is { } open && id.Split('/', 3) is [var app, var function, var own])
+        {
+            foreach (var (key, answer) in answers.Where(one => open.ContainsKey(one.Key)))
+            {
+                await Questions.AnswerAsync(Workflows, $"{app}/{function}", own, key, answer, ct);
+            }
+        }
+
+        return state is not null;
+    }
+
+    private static TaskState StateOf(FunctionTool tool, Job job)
+    {
+        var changedAt = job.EndedAt ?? job.StartedAt ?? job.CreatedAt;
+        var state = new TaskState(McpTaskStatus.Completed, job.CreatedAt, changedAt);
+        return job switch
+        {
+            { HasEnded: true, State: not JobState.Cancelled, Result: { } result } => state with
+            {
+                Result = ToolResults.Of(tool, result),
+            },
+            { State: JobState.Failed } => state with
+            {
+                Result = ToolResults.Error(job.Error ?? Hidden),
+            },
+            { State: JobState.Succeeded } => state with
+            {
+                Status = McpTaskStatus.Failed,
+                Message = job.Error ?? "The result of the tool was not kept.",
+            },
+            { State: JobState.Cancelled } => state with { Status = McpTaskStatus.Cancelled },
+            _ => state with
+            {
+                Status = McpTaskStatus.Working,
+                Progress = job.Progress,
+                Message = job.Progress is { } done
+                    ? $"{(int)(done * 100)} % {job.ProgressText}".TrimEnd()
+                    : job.State.ToString(),
+            },
+        };
+    }
+
+    private static TaskState StateOf(
+        FunctionTool tool,
+        Workflow workflow,
+        Dictionary<string, InputRequest> questions
+    )
+    {
+        var state = new TaskState(McpTaskStatus.Completed, workflow.CreatedAt, workflow.ChangedAt);
+        return workflow.State switch
+        {
+            WorkflowState.Succeeded => state with
+            {
+                Result = ToolResults.Of(tool, workflow.Result!.Value),
+            },
+            WorkflowState.Failed => state with
+            {
+                Result = ToolResults.Error(workflow.Error ?? Hidden),
+            },
+            WorkflowState.Cancelled => state with { Status = McpTaskStatus.Cancelled },
+            WorkflowState.Terminated => state with
+            {
+                Status = McpTaskStatus.Failed,
+                Message = "The workflow was terminated.",
+            },
+            WorkflowState.NeedsAttention => state with
+            {
+                Status = McpTaskStatus.Working,
+                Message = "The workflow waits for an operator.",
+            },
+            _ when questions.Count > 0 => state with
+            {
+                Status = McpTaskStatus.InputRequired,
+                Questions = questions,
+            },
+            _ => state with
+            {
+                Status = McpTaskStatus.Working,
+                Message = workflow.WaitsFor is [] ? null : string.Join("; ", workflow.WaitsFor),
+            },
+        };
+    }
+
+    private async Task<Workflow?> FindWorkflowAsync(string id, CancellationToken ct) =>
+        id.Split('/', 3) is [var app, var function, var own]
+            ? await user.FindWorkflowAsync($"{app}/{function}", own, ct)
+            : null;
+
+    private async Task<FunctionTool?> ToolOfAsync(string address, CancellationToken ct) =>
+        (await catalog.ListAsync(ct)).FirstOrDefault(one => one.Address.ToString() == address)
+            is { Manifest.Tool: { } declared } function
+            ? new(function, declared)
+            : null;
+}

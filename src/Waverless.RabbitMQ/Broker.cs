@@ -1,0 +1,38 @@
+using RabbitMQ.Client;
+using RabbitMQ.Client.Exceptions;
+
+namespace Waverless.RabbitMq;
+
+/// <summary>The settings that all sources and sinks of a broker share.</summary>
+internal sealed record Broker(ConnectionFactory Factory, MessageMapping Mapping)
+{
+    /// <summary>Options of a channel whose publications return when the broker has confirmed them.</summary>
+    public static CreateChannelOptions Confirming { get; } =
+        new(publisherConfirmationsEnabled: true, publisherConfirmationTrackingEnabled: true);
+
+    /// <summary>Closes a connection without waiting long for a broker that does not respond.</summary>
+    public static async Task CloseAsync(IConnection connection)
+    {
+        await connection.AbortAsync(TimeSpan.FromSeconds(2));
+        await connection.DisposeAsync();
+    }
+
+    /// <summary>Opens a connection for one user, because the broker blocks whole connections.</summary>
+    /// <exception cref="IOException">The broker is unreachable, or has refused the credentials.</exception>
+    public async Task<IConnection> ConnectAsync(string purpose, CancellationToken ct)
+    {
+        try
+        {
+            return await Factory.CreateConnectionAsync($"waverless {purpose}", ct);
+        }
+        catch (BrokerUnreachableException failure)
+        {
+            ct.ThrowIfCancellationRequested();
+            throw new IOException(
+                $"RabbitMQ at {Factory.HostName}:{Factory.Endpoint.Port} cannot be reached: "
+                    + failure.GetBaseException().Message,
+                failure
+            );
+        }
+    }
+}

@@ -1,0 +1,162 @@
+using System.Collections;
+using System.Diagnostics;
+using System.Globalization;
+using System.Text;
+using System.Text.Json.Nodes;
+using System.Text.Unicode;
+using RabbitMQ.Client;
+using RabbitMQ.Client.Events;
+using Waverless.Hosting.Connectors;
+
+namespace Waverless.RabbitMq;
+
+/// <summary>Converts between the properties of AMQP and the values that work carries.</summary>
+internal sealed record MessageMapping(string TenantHeader, string OrderingHeader)
+{
+    /// <summary>A header of work that replaces the routing key of a sink.</summary>
+    public const string RouteTo = "amqp-route-to";
+
+    private const string Prefix = "amqp-";
+    private const string TraceParent = "traceparent";
+    private const string TraceState = "tracestate";
+    private const string Json = "application/json";
+    private const StringComparison IgnoreCase = StringComparison.OrdinalIgnoreCase;
+
+    // Work inherits headers, so these would otherwise route or expire the messages that it publishes.
+    private static readonly string[] _brokerHeaders =
+    [
+        "CC",
+        "BCC",
+        "x-death",
+        "x-delay",
+        "x-delivery-count",
+        "x-acquired-count",
+        "x-stream-offset",
+        "__dotnet_pub_seq_no",
+        "x-dotnet-pub-seq-no",
+        TraceParent,
+        TraceState,
+    ];
+
+    /// <summary>Returns whether a header belongs to one hop, and is not passed on.</summary>
+    public static bool IsOfHop(string name) =>
+        _brokerHeaders.Contains(name, StringComparer.OrdinalIgnoreCase)
+        || name.StartsWith(Prefix, IgnoreCase)
+        || name.StartsWith("x-first-death-", IgnoreCase)
+        || name.StartsWith("x-last-death-", IgnoreCase);
+
+    public ConnectorMessage Read(BasicDeliverEventArgs delivery, QueueOrder order, bool hasTenants)
+    {
+        var properties = delivery.BasicProperties;
+        var headers = new Dictionary<string, string>();
+        string? tenant = null,
+            key = null,
+            parent = null,
+            state = null;
+        foreach (var (name, value) in properties.Headers ?? new Dictionary<string, object?>())
+        {
+            parent = name == TraceParent ? TextOf(value) : parent;
+            state = name == TraceState ? TextOf(value) : state;
+            key = name.Equals(OrderingHeader, IgnoreCase) ? TextOf(value) : key;
+            tenant = hasTenants && name.Equals(TenantHeader, IgnoreCase) ? TextOf(value) : tenant;
+            if (!IsOfHop(name))
+            {
+                headers[name] = TextOf(value);
+            }
+        }
+
+        Add("exchange", delivery.Exchange);
+        Add("routing-key", delivery.RoutingKey);
+        Add("message-id", properties.MessageId);
+        Add("correlation-id", properties.CorrelationId);
+        Add("reply-to", properties.ReplyTo);
+        Add("type", properties.Type);
+        Add("content-type", properties.ContentType);
+        Add("content-encoding", properties.ContentEncoding);
+        ActivityContext.TryParse(parent, state, isRemote: true, out var trace);
+        return new()
+        {
+            // The client reuses the buffer after its callback.
+            Payload = delivery.Body.ToArray(),
+            Id = properties.MessageId,
+            IsJson =
+                properties.ContentType?.Split(';')[0].Trim() is { } type
+                && (type.Equals(Json, IgnoreCase) || type.EndsWith("+json", IgnoreCase)),
+            Tenant = tenant,
+            OrderingKey = order switch
+            {
+                QueueOrder.Header => key is null or "" ? "-" : key,
+                QueueOrder.RoutingKey => delivery.RoutingKey is "" ? "-" : delivery.RoutingKey,
+                _ => null,
+            },
+            Headers = headers,
+            Trace = trace,
+        };
+
+        void Add(string name, string? value)
+        {
+            if (!string.IsNullOrEmpty(value))
+            {
+                headers[Prefix + name] = value;
+            }
+        }
+    }
+
+    public BasicProperties Write(ConnectorMessage message)
+    {
+        var headers = new Dictionary<string, object?>(StringComparer.OrdinalIgnoreCase);
+        foreach (var (name, value) in message.Headers.Where(header => !IsOfHop(header.Key)))
+        {
+            headers[name] = value;
+        }
+
+        Set(OrderingHeader, message.OrderingKey);
+        Set(TenantHeader, message.Tenant ?? message.Headers.GetValueOrDefault(TenantHeader));
+        if (message.Trace is var trace && trace != default)
+        {
+            Set(TraceParent, $"00-{trace.TraceId}-{trace.SpanId}-{(int)trace.TraceFlags:x2}");
+            Set(TraceState, trace.TraceState);
+        }
+
+        return new()
+        {
+            Persistent = true,
+            MessageId = message.Id,
+            CorrelationId = message.Headers.GetValueOrDefault(Prefix + "correlation-id"),
+            ContentType = message.IsJson ? Json : null,
+            Headers = headers,
+        };
+
+        void Set(string name, string? value)
+        {
+            headers.Remove(name);
+            if (value is not null)
+            {
+                headers[name] = value;
+            }
+        }
+    }
+
+    private static string TextOf(object? value) =>
+        value switch
+        {
+            byte[] bytes => Utf8.IsValid(bytes)
+                ? Encoding.UTF8.GetString(bytes)
+                : Convert.ToBase64String(bytes),
+            BinaryTableValue binary => Convert.ToBase64String(binary.Bytes),
+            AmqpTimestamp time => TextOf(time.UnixTime),
+            bool flag => flag ? "true" : "false",
+            IList or IDictionary<string, object?> => JsonOf(value).ToJsonString(),
+            _ => Convert.ToString(value, CultureInfo.InvariantCulture) ?? "",
+        };
+
+    private static JsonNode JsonOf(object? value) =>
+        value switch
+        {
+            IDictionary<string, object?> table => new JsonObject(
+                table.Select(one => KeyValuePair.Create(one.Key, (JsonNode?)JsonOf(one.Value)))
+            ),
+            IList list and not byte[] => new JsonArray([.. list.Cast<object?>().Select(JsonOf)]),
+            _ => JsonValue.Create(TextOf(value)),
+        };
+}

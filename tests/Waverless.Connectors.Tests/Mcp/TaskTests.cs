@@ -1,0 +1,166 @@
+using Microsoft.Extensions.DependencyInjection;
+using ModelContextProtocol;
+using ModelContextProtocol.Extensions.Tasks;
+using ModelContextProtocol.Protocol;
+using Waverless.Connectors.Guides;
+using Waverless.Connectors.Support;
+using Waverless.Flow;
+using Waverless.Jobs;
+using Waverless.SampleProcesses;
+using Waverless.Tenancy;
+using Waverless.Workflows;
+
+namespace Waverless.Connectors.Mcp;
+
+public sealed class TaskTests
+{
+    private const string Tea = """{"item":"tea"}""";
+    private const string Forever = """{"shelves":100000}""";
+
+    [Theory]
+    [InlineData("stock_audit", Forever, false)]
+    [InlineData("stock_audit", Forever, true)]
+    [InlineData("stock_discard", Tea, false)]
+    [InlineData("stock_discard", Tea, true)]
+    public async Task Only_its_user_can_read_or_cancel_a_task(
+        string tool,
+        string arguments,
+        bool isPaused
+    )
+    {
+        await using var host = await StartAsync(hasTenants: true);
+        await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme");
+        if (isPaused)
+        {
+            using var operators = TenantScope.BeginAcross();
+            await host.Get<IFlowControl>().PauseAsync(FlowTarget.ForApp("stock"));
+        }
+
+        var task = await ann.StartAsync(tool, arguments);
+
+        foreach (var user in new[] { "bob@acme", "ann@globex", null })
+        {
+            await using var other = await WebHost.ConnectAsync(host.Url, user);
+            await Assert.ThrowsAsync<McpProtocolException>(async () =>
+                await other.GetTaskAsync(task)
+            );
+            await Assert.ThrowsAsync<McpProtocolException>(async () =>
+                await other.CancelTaskAsync(task)
+            );
+        }
+
+        Assert.IsNotType<CancelledTaskResult>(await ann.GetTaskAsync(task));
+        await ann.CancelTaskAsync(task);
+        await ann.WaitAsync<CancelledTaskResult>(task);
+    }
+
+    [Theory]
+    [InlineData("stock/discard/INV-1")]
+    [InlineData("stock/discard/")]
+    [InlineData("x/y/z")]
+    [InlineData("//")]
+    [InlineData("unknown")]
+    public async Task An_id_that_no_tool_has_returned_is_unknown(string id)
+    {
+        await using var host = await StartAsync();
+        await host.Get<IWorkflows>()
+            .StartAsync("stock/discard", "tea", new WorkflowOptions { Id = "INV-1" });
+        await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme");
+
+        var failure = await Assert.ThrowsAsync<McpProtocolException>(async () =>
+            await ann.GetTaskAsync(id)
+        );
+
+        Assert.Equal(McpErrorCode.InvalidParams, failure.ErrorCode);
+    }
+
+    [Fact]
+    public async Task A_workflow_asks_its_user_and_continues_with_the_answer()
+    {
+        await using var host = await StartAsync(hasTenants: true);
+        await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme");
+        var task = await ann.StartAsync("stock_discard", Tea);
+
+        var (key, question) = Assert.Single(
+            (await ann.WaitAsync<InputRequiredTaskResult>(task)).InputRequests!
+        );
+        await ann.UpdateTaskAsync(
+            new()
+            {
+                TaskId = task,
+                InputResponses = new Dictionary<string, InputResponse>
+                {
+                    [key] = InputResponse.FromElicitResult(new() { Action = "accept" }),
+                },
+            }
+        );
+
+        Assert.Equal("Discard all tea?", question.ElicitationParams!.Message);
+        Assert.Equal("discarded", await ann.ResultOfAsync(task));
+    }
+
+    [FullRunFact]
+    public async Task A_client_without_tasks_waits_with_progress_and_its_cancellation_ends_the_job()
+    {
+        await using var host = await StartAsync();
+        await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme", "2025-06-18");
+        using var cancel = new CancellationTokenSource();
+
+        Assert.Equal("2 shelves", (await ann.RunAsync("stock_audit", """{"shelves":2}""")).Text());
+        Assert.Contains("has a question", (await ann.RunAsync("stock_discard", Tea)).Text());
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
+            await ann.CallToolAsync(
+                "stock_audit",
+                new Dictionary<string, object?> { ["shelves"] = 100_000 },
+                new Progress<ProgressNotificationValue>(_ => cancel.Cancel()),
+                cancellationToken: cancel.Token
+            )
+        );
+
+        await Eventually.ReadAsync(
+            async () => (await host.Get<IJobs>().ListAsync()).Jobs,
+            jobs => jobs.Any(job => job.State == JobState.Cancelled)
+        );
+    }
+
+    [FullRunFact]
+    [ExpectsLog(Faults.Store | Faults.Peers | Faults.Database)]
+    public async Task A_task_finishes_on_another_host_after_a_kill()
+    {
+        Assert.SkipWhen(
+            PostgresServer.MissingReason is not null,
+            PostgresServer.MissingReason ?? ""
+        );
+        using var database = PostgresServer.Start();
+        var gate = Path.Combine(database.Folder, "gate");
+        string[] settings = [$"--Database={database.ConnectionString}", $"--Gate={gate}"];
+        await using var first = ChildProcess.Start("Waverless.ConnectorNode", settings);
+        await using var one = await ConnectAsync(first);
+        var task = await one.StartAsync("shop_report");
+        await Eventually.HoldsAsync(async () =>
+            (await one.GetTaskAsync(task)).StatusMessage == $"50 % process {first.Id}"
+        );
+
+        await first.KillAsync();
+        await File.WriteAllTextAsync(gate, "");
+        await using var second = ChildProcess.Start("Waverless.ConnectorNode", settings);
+        await using var other = await ConnectAsync(second);
+
+        Assert.Equal($"{second.Id}", await other.ResultOfAsync(task));
+
+        static async Task<ModelContextProtocol.Client.McpClient> ConnectAsync(ChildProcess host) =>
+            await WebHost.ConnectAsync(
+                new((await host.WaitForLineAsync("ready http")).Split(' ')[^1])
+            );
+    }
+
+    private static Task<WebHost> StartAsync(bool hasTenants = false) =>
+        WebHost.StartAsync(waverless =>
+        {
+            waverless.AddStockFunctions().Services.AddMcpServer().WithWaverlessTasks();
+            if (hasTenants)
+            {
+                waverless.UseTenants(tenants => tenants.FromClaim("tid"));
+            }
+        });
+}

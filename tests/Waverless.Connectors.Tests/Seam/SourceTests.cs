@@ -1,0 +1,285 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Text;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Connectors.Support;
+using Waverless.Events;
+using Waverless.Flow;
+using Waverless.Hosting;
+using Waverless.Hosting.Connectors;
+using Waverless.Runtime;
+using Waverless.Storage;
+using Waverless.Tenancy;
+using Waverless.Testing;
+
+namespace Waverless.Connectors.Seam;
+
+public sealed class SourceTests
+{
+    private readonly ConcurrentQueue<string> _runs = [];
+
+    [Fact]
+    public async Task An_id_takes_effect_once_for_each_source_and_tenant()
+    {
+        await using var host = await StartAsync(waverless =>
+            waverless.UseTenants(_ => { }).AddMessageSource("other", "shop/take", _ => new Source())
+        );
+
+        foreach (
+            var (source, tenant) in new[] { ("in", "a"), ("in", "a"), ("in", "b"), ("other", "a") }
+        )
+        {
+            await host.DeliverAsync(
+                source,
+                Text($"{source} {tenant}") with
+                {
+                    Id = "1",
+                    Tenant = tenant,
+                }
+            );
+        }
+
+        await host.RunUntilIdleAsync();
+
+        Assert.Equal(["in a", "in b", "other a"], _runs.Order());
+    }
+
+    [Theory]
+    [InlineData(null, "x", "is missing")]
+    [InlineData("", "x", "tenant")]
+    [InlineData("acme", "two words", "invalid name")]
+    [ExpectsLog(LogId.DeadLetter)]
+    public async Task An_unreadable_message_is_a_dead_letter_with_its_bytes_and_blocks_nothing(
+        string? tenant,
+        string header,
+        string reason
+    )
+    {
+        await using var host = await StartAsync(waverless => waverless.UseTenants(_ => { }));
+        var bad = new ConnectorMessage
+        {
+            Payload = new byte[] { 0, 255, 1 },
+            Id = "1",
+            OrderingKey = "k",
+            Tenant = tenant,
+            Headers = new Dictionary<string, string> { [header] = "v" },
+        };
+
+        await host.DeliverAsync("in", bad);
+        await host.DeliverAsync("in", bad);
+        await host.DeliverAsync(
+            "in",
+            Text("fixed") with
+            {
+                Id = "1",
+                OrderingKey = "k",
+                Tenant = "acme",
+            }
+        );
+        await Eventually.HoldsAsync(() => !_runs.IsEmpty);
+
+        var letter = Assert.Single((await host.DeadLetters.ListAsync(new())).Letters);
+        Assert.Equal([0, 255, 1], letter.Record.Payload.ToArray());
+        Assert.Equal(ErrorClass.BadPayload, letter.Error);
+        Assert.Contains(reason, letter.LastError!.Value.Text);
+        Assert.Equal(["fixed"], _runs);
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.DeadLetter, LogId.EventFailed)]
+    public async Task One_list_keeps_order_and_context_across_partitions_and_drops_its_duplicates()
+    {
+        var trace = new ActivityContext(
+            ActivityTraceId.CreateRandom(),
+            ActivitySpanId.CreateRandom(),
+            default
+        );
+        var messages = Enumerable
+            .Range(0, 600)
+            .Select(n =>
+                Text($$"""{"customer":"c{{n % 7}}","number":{{n}}}""") with
+                {
+                    Id = $"{n}",
+                    OrderingKey = new string('k', 300),
+                    Headers = new Dictionary<string, string> { ["n"] = $"{n}" },
+                    Trace = trace,
+                }
+            )
+            .SelectMany(message => new[] { message, message })
+            .Prepend(Text("no json"))
+            .ToList();
+        var seen = new ConcurrentQueue<Order>();
+        await using var host = await WebHost.StartAsync(waverless =>
+            waverless
+                .AddMessageSource(
+                    "in",
+                    "shop/take",
+                    _ => new Source(inbox => inbox.StoreAsync(messages))
+                )
+                .AddFunction(
+                    "shop/take",
+                    (Order order, FunctionContext context) =>
+                    {
+                        Assert.Equal($"{order.Number}", context.Headers["n"]);
+                        seen.Enqueue(order);
+                    },
+                    f => f.OnMessage().PartitionBy("Customer")
+                )
+        );
+
+        await Eventually.HoldsAsync(() => seen.Count >= 600);
+
+        Assert.Equal(Enumerable.Range(0, 600), seen.Select(one => one.Number).Order());
+        Assert.All(
+            seen.GroupBy(one => one.Customer),
+            own => Assert.Equal(own.OrderBy(one => one.Number), own)
+        );
+        var letters = await Eventually.ReadAsync(
+            async () => (await host.Get<IDeadLetters>().ListAsync(new())).Letters,
+            found => found.Count > 0
+        );
+        Assert.Equal("no json"u8, Assert.Single(letters).Record.Payload.Span);
+    }
+
+    [Fact]
+    public async Task A_pause_stops_the_source_until_the_resume()
+    {
+        var source = new Source();
+        await using var host = await WebHost.StartAsync(waverless => Add(waverless, source));
+        var (flow, target) = (host.Get<IFlowControl>(), FlowTarget.ForFunction("shop/take"));
+        await Eventually.HoldsAsync(() => source.IsRunning);
+
+        await flow.PauseAsync(target);
+        await Eventually.HoldsAsync(() => !source.IsRunning);
+        await flow.ResumeAsync(target);
+        await Eventually.HoldsAsync(() => source.IsRunning);
+
+        Assert.Equal(2, source.Starts);
+    }
+
+    [FullRunFact]
+    [ExpectsLog(LogId.SourceFailed)]
+    public async Task A_failing_source_is_restarted_and_shows_in_health_until_it_connects()
+    {
+        var isDown = true;
+        var source = new Source(_ =>
+            isDown ? throw new IOException("no route") : Task.CompletedTask
+        );
+        await using var host = await WebHost.StartAsync(waverless => Add(waverless, source));
+
+        await Eventually.ReadAsync(host.ReadProblemsAsync, text => text.Contains("no route"));
+        isDown = false;
+
+        await Eventually.ReadAsync(host.ReadProblemsAsync, text => text is "");
+    }
+
+    [Fact]
+    public async Task A_host_whose_commits_can_be_lost_does_not_start()
+    {
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            WebHost.StartAsync(waverless =>
+                Add(waverless, new Source())
+                    .Services.Configure<WaverlessOptions>(o =>
+                        o.Durability = StorageDurability.Process
+                    )
+            )
+        );
+
+        Assert.Contains("'Waverless:Durability' set to 'Disk'", failure.Message);
+    }
+
+    [Fact]
+    public async Task The_graph_shows_sources_and_sinks()
+    {
+        await using var host = await WebHost.StartAsync(waverless =>
+            Add(waverless, new Source())
+                .AddMessageSink("bus", "shop/out", _ => throw new NotSupportedException())
+        );
+        using var http = new HttpClient();
+
+        var graph = await http.GetStringAsync(new Uri(host.Url, "/_waverless/api/v1/graph"));
+
+        Assert.Contains("""{"function":"shop/take","kind":"source","on":"in"}""", graph);
+        Assert.Contains(
+            """
+            "sinks":[{"function":"shop/out","to":"bus"}]
+            """,
+            graph
+        );
+    }
+
+    [Fact]
+    public async Task A_sink_gets_the_tenant_and_the_order_and_nothing_from_a_failed_run()
+    {
+        await using var host = await StartAsync(waverless =>
+            waverless
+                .UseTenants(_ => { })
+                .AddMessageSink("bus", "shop/out", _ => throw new NotSupportedException())
+                .AddFunction(
+                    "shop/send",
+                    async (string text, FunctionContext context) =>
+                    {
+                        await context.EnqueueTextAsync(
+                            "shop/out",
+                            text,
+                            new() { OrderingKey = "k" }
+                        );
+                        return text is "fail" ? throw new RetryLaterException(TimeSpan.Zero) : text;
+                    },
+                    f => f.Rpc().Sends("shop/out")
+                )
+        );
+        using (TenantScope.Begin("Müller"))
+        {
+            await host.Invoke("shop/send", "[1]");
+            await Assert.ThrowsAnyAsync<Exception>(() => host.Invoke("shop/send", "fail"));
+            await host.Invoke("shop/send", "[1]");
+            await host.Invoke("shop/send", "[1");
+        }
+
+        await host.RunUntilIdleAsync();
+
+        var sent = host.GetPublished("shop/out");
+        Assert.Equal([true, true, false], sent.Select(one => one.IsJson));
+        Assert.All(sent, one => Assert.Equal(("Müller", "k"), (one.Tenant, one.OrderingKey)));
+        Assert.Distinct(sent.Select(one => one.Id));
+    }
+
+    private static ConnectorMessage Text(string text) =>
+        new() { Payload = Encoding.UTF8.GetBytes(text) };
+
+    private IWaverlessBuilder Add(IWaverlessBuilder waverless, Source source) =>
+        waverless
+            .AddMessageSource("in", "shop/take", _ => source)
+            .AddFunction("shop/take", (string text) => _runs.Enqueue(text), f => f.OnMessage());
+
+    private Task<WaverlessTestHost> StartAsync(Action<IWaverlessBuilder> more) =>
+        WaverlessTestHost.StartAsync(waverless =>
+            more(
+                Add(
+                    waverless.UseDefaults("1.2"),
+                    new Source(_ => throw new NotSupportedException())
+                )
+            )
+        );
+
+    private sealed record Order(string Customer, int Number);
+
+    private sealed class Source(Func<SourceInbox, Task>? run = null) : IMessageSource
+    {
+        public bool IsRunning { get; private set; }
+
+        public int Starts { get; private set; }
+
+        public async Task RunAsync(SourceInbox inbox, CancellationToken ct)
+        {
+            await (run?.Invoke(inbox) ?? Task.CompletedTask);
+            inbox.ReportConnected();
+            Starts++;
+            IsRunning = true;
+            await Task.Delay(Timeout.Infinite, ct)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            IsRunning = false;
+        }
+    }
+}
