@@ -16,18 +16,15 @@
       items:
         - { name: ".NET functions", href: guides/delegates.md }
         - { name: "Endpoints", href: guides/endpoints.md }
-        - { name: "Payloads", href: guides/payloads.md }
         - { name: "Tests", href: guides/testing.md }
     - name: Store data
       items:
         - { name: "Keys and blobs", href: guides/data.md }
         - { name: "Entities", href: guides/entities.md }
         - { name: "Transactions", href: guides/transactions.md }
-        - { name: "Long work", href: guides/long-work.md }
         - { name: "Services", href: guides/services.md }
         - { name: "Tenants", href: guides/tenants.md }
         - { name: "Partitions", href: guides/partitions.md }
-        - { name: "Repartitioning", href: guides/repartitioning.md }
         - { name: "Entity Framework Core", href: guides/ef-core.md }
     - name: Work in the background
       items:
@@ -42,16 +39,17 @@
         - { name: "Retries and dead letters", href: guides/failures.md }
         - { name: "Idempotency keys", href: guides/idempotency.md }
         - { name: "History and replay", href: guides/history.md }
+    - name: Connect
+      items:
+        - { name: "RabbitMQ", href: guides/rabbitmq.md }
+        - { name: "Tools for agents", href: guides/mcp.md }
     - name: Use other languages
       items:
         - { name: "WebAssembly", href: guides/webassembly.md }
-        - { name: "WASI programs", href: guides/wasi.md }
-        - { name: "Snapshots", href: guides/snapshots.md }
         - { name: "Components", href: guides/components.md }
         - { name: "Outbound HTTP and secrets", href: guides/outbound-http.md }
         - { name: "Scripts", href: guides/scripts.md }
         - { name: "Processes", href: guides/processes.md }
-        - { name: "Faster starts", href: guides/checkpoints.md }
         - { name: "C", href: ../sdk/c/README.md }
         - { name: "Rust", href: ../sdk/rust/README.md }
         - { name: "Go", href: ../sdk/go/README.md }
@@ -76,8 +74,6 @@
         - { name: "Confine customers' apps", href: guides/confinement.md }
         - { name: "Rolling updates", href: guides/updates.md }
         - { name: "Cluster without a database", href: guides/cluster.md }
-        - { name: "Scheduling", href: guides/scheduling.md }
-        - { name: "Cold starts", href: guides/warming.md }
     - name: Operate
       items:
         - { name: "Dashboard", href: guides/dashboard.md }
@@ -90,9 +86,7 @@
         - { name: "Middleware", href: guides/middleware.md }
         - { name: "Context and headers", href: guides/context.md }
         - { name: "Calls for a user", href: guides/users.md }
-        - { name: "Runtimes and schedulers", href: guides/extending.md }
-        - { name: "Storage engines", href: guides/storage-engines.md }
-        - { name: "Contract tests", href: guides/contracts.md }
+        - { name: "Sources, runtimes and schedulers", href: guides/extending.md }
 - name: Reference
   items:
     - { name: "Settings", href: reference/settings.md }
@@ -110,6 +104,60 @@
     - { name: "WASI interfaces", href: reference/wasi-interfaces.md }
     - { name: "Guarantees", href: reference/guarantees.md }
     - { name: "Limits", href: reference/limits.md }
+    - name: Special topics
+      items:
+        - { name: "Payloads", href: reference/payloads.md }
+        - { name: "Long work", href: reference/long-work.md }
+        - { name: "Repartitioning", href: reference/repartitioning.md }
+        - { name: "WASI programs", href: reference/wasi.md }
+        - { name: "Snapshots", href: reference/snapshots.md }
+        - { name: "Faster starts", href: reference/checkpoints.md }
+        - { name: "Scheduling", href: reference/scheduling.md }
+        - { name: "Cold starts", href: reference/warming.md }
+        - { name: "Storage engines", href: reference/storage-engines.md }
+        - { name: "Contract tests", href: reference/contracts.md }
+    - name: Details of the guides
+      items:
+        - { name: ".NET functions", href: reference/delegates.md }
+        - { name: "Endpoints", href: reference/endpoints.md }
+        - { name: "Tests", href: reference/testing.md }
+        - { name: "Keys and blobs", href: reference/data.md }
+        - { name: "Entities", href: reference/entities.md }
+        - { name: "Transactions", href: reference/transactions.md }
+        - { name: "Services", href: reference/services.md }
+        - { name: "Tenants", href: reference/tenants.md }
+        - { name: "Partitions", href: reference/partitions.md }
+        - { name: "Entity Framework Core", href: reference/ef-core.md }
+        - { name: "Key triggers", href: reference/events.md }
+        - { name: "Messages", href: reference/messages.md }
+        - { name: "Jobs", href: reference/jobs.md }
+        - { name: "Timers", href: reference/timers.md }
+        - { name: "Workflows", href: reference/workflows.md }
+        - { name: "Flow control", href: reference/flow-control.md }
+        - { name: "Retries and dead letters", href: reference/failures.md }
+        - { name: "Idempotency keys", href: reference/idempotency.md }
+        - { name: "History and replay", href: reference/history.md }
+        - { name: "RabbitMQ", href: reference/rabbitmq.md }
+        - { name: "Tools for agents", href: reference/mcp.md }
+        - { name: "WebAssembly", href: reference/webassembly.md }
+        - { name: "Components", href: reference/components.md }
+        - { name: "Outbound HTTP and secrets", href: reference/outbound-http.md }
+        - { name: "Scripts", href: reference/scripts.md }
+        - { name: "Processes", href: reference/processes.md }
+        - { name: "Upgrade", href: reference/upgrade.md }
+        - { name: "PostgreSQL", href: reference/postgres.md }
+        - { name: "Deploy and remove apps", href: reference/apps.md }
+        - { name: "Confine customers' apps", href: reference/confinement.md }
+        - { name: "Rolling updates", href: reference/updates.md }
+        - { name: "Cluster without a database", href: reference/cluster.md }
+        - { name: "Dashboard", href: reference/dashboard.md }
+        - { name: "Backup", href: reference/backup.md }
+        - { name: "Personal data", href: reference/privacy.md }
+        - { name: "Telemetry", href: reference/telemetry.md }
+        - { name: "Middleware", href: reference/middleware.md }
+        - { name: "Context and headers", href: reference/context.md }
+        - { name: "Calls for a user", href: reference/users.md }
+        - { name: "Sources, runtimes and schedulers", href: reference/extending.md }
 - name: Internals
   items:
     - { name: "Architecture", href: internals/architecture.md }

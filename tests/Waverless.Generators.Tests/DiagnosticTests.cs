@@ -275,7 +275,7 @@ public sealed class DiagnosticTests
     [Fact]
     public void Every_rule_is_documented()
     {
-        var folder = Path.Combine(SnapshotTests.SourceFolder, "../../../docs/guides");
+        var folder = Path.Combine(SnapshotTests.SourceFolder, "../../../docs/reference");
         var guide =
             File.ReadAllText(Path.Combine(folder, "delegates.md"))
             + File.ReadAllText(Path.Combine(folder, "workflows.md"));

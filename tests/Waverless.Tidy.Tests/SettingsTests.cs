@@ -51,7 +51,7 @@ public sealed partial class SettingsTests
         Assert.Equal(
             typeof(WaverlessCompatibilityOptions).GetProperties().Select(one => one.Name).Order(),
             Repository
-                .Text("docs/guides/upgrade.md")
+                .Text("docs/reference/upgrade.md")
                 .Split("\n| `Waverless:Compatibility:")
                 .Skip(1)
                 .Select(row => row.Split('`')[0])

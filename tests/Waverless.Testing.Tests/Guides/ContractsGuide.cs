@@ -11,7 +11,7 @@ using Waverless.Testing.Contracts;
 
 namespace Waverless.Testing.Guides;
 
-/// <summary>The examples of docs/guides/contracts.md and docs/guides/storage-engines.md.</summary>
+/// <summary>The examples of docs/reference/contracts.md and docs/reference/storage-engines.md.</summary>
 public sealed class ContractsGuide
 {
     private static readonly StorageEngineContract Contract = new(() => new PlainPlace());
