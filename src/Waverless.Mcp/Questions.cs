@@ -13,6 +13,9 @@ public static class Questions
     private const string StepPrefix = "mcp question ";
     private const string EventPrefix = "mcp-answer-";
 
+    // A status lists only this many waits.
+    private const int ListedWaitsMax = 10;
+
     /// <summary>Asks the user of the task, and waits for the answer. The wait survives restarts.</summary>
     /// <remarks>The client supplies the answer, so check its values like any other input.</remarks>
     /// <param name="flow">The workflow.</param>
@@ -50,7 +53,10 @@ public static class Questions
         CancellationToken ct
     )
     {
-        if (!workflow.WaitsFor.Any(wait => wait.Contains(EventPrefix, StringComparison.Ordinal)))
+        if (
+            workflow.WaitsFor.Count < ListedWaitsMax
+            && !workflow.WaitsFor.Any(wait => wait.Contains(EventPrefix, StringComparison.Ordinal))
+        )
         {
             return [];
         }

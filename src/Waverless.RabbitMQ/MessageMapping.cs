@@ -2,6 +2,7 @@ using System.Collections;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
 using RabbitMQ.Client;
@@ -21,6 +22,8 @@ internal sealed record MessageMapping(string TenantHeader, string OrderingHeader
     private const string TraceState = "tracestate";
     private const string Json = "application/json";
     private const StringComparison IgnoreCase = StringComparison.OrdinalIgnoreCase;
+
+    private static readonly JsonSerializerOptions _anyDepth = new() { MaxDepth = int.MaxValue };
 
     // Work inherits headers, so these would otherwise route or expire the messages that it publishes.
     private static readonly string[] _brokerHeaders =
@@ -58,8 +61,12 @@ internal sealed record MessageMapping(string TenantHeader, string OrderingHeader
             parent = name == TraceParent ? TextOf(value) : parent;
             state = name == TraceState ? TextOf(value) : state;
             key = name.Equals(OrderingHeader, IgnoreCase) ? TextOf(value) : key;
-            tenant = hasTenants && name.Equals(TenantHeader, IgnoreCase) ? TextOf(value) : tenant;
-            if (!IsOfHop(name))
+            if (hasTenants && name.Equals(TenantHeader, IgnoreCase))
+            {
+                // As a header, it would be inherited by work that runs for no tenant or for another one.
+                tenant = TextOf(value);
+            }
+            else if (!IsOfHop(name))
             {
                 headers[name] = TextOf(value);
             }
@@ -146,7 +153,7 @@ internal sealed record MessageMapping(string TenantHeader, string OrderingHeader
             BinaryTableValue binary => Convert.ToBase64String(binary.Bytes),
             AmqpTimestamp time => TextOf(time.UnixTime),
             bool flag => flag ? "true" : "false",
-            IList or IDictionary<string, object?> => JsonOf(value).ToJsonString(),
+            IList or IDictionary<string, object?> => JsonOf(value).ToJsonString(_anyDepth),
             _ => Convert.ToString(value, CultureInfo.InvariantCulture) ?? "",
         };
 

@@ -35,7 +35,7 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
                     batch.Add(next);
                 }
 
-                await StoreAsync(channel, inbox, batch, ct);
+                await StoreAsync(connection, channel, inbox, batch, ct);
             }
         }
         finally
@@ -153,6 +153,8 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
             buffer.Writer.TryWrite(new(delivery.DeliveryTag, message, delivery.BasicProperties));
             return Task.CompletedTask;
         };
+        // After a lost delivery, the acknowledgement of a later one would include it.
+        channel.CallbackExceptionAsync += (_, failure) => EndAsync(failure.Exception.Message);
         consumer.UnregisteredAsync += (_, _) =>
             EndAsync(
                 channel.CloseReason?.ReplyText ?? "The queue was deleted, or its node has failed."
@@ -172,6 +174,7 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
     }
 
     private async Task StoreAsync(
+        IConnection connection,
         IChannel channel,
         SourceInbox inbox,
         List<Delivery> batch,
@@ -186,17 +189,34 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
             );
         }
 
-        foreach (var index in await inbox.StoreAsync(batch.ConvertAll(one => one.Message), ct))
+        // Nothing may come between storing and acknowledging, or messages without an id would run twice.
+        var oversized = await inbox.StoreAsync(batch.ConvertAll(one => one.Message), ct);
+        if (oversized.Count == 0)
         {
-            await SetAsideAsync(channel, batch[index], ct);
+            await channel.BasicAckAsync(batch[^1].Tag, multiple: true, CancellationToken.None);
+            return;
         }
 
-        // Also after a cancellation, because stored messages without an id would otherwise run twice.
-        await channel.BasicAckAsync(batch[^1].Tag, multiple: true, CancellationToken.None);
+        foreach (
+            var (index, delivery) in batch.Index().OrderBy(one => oversized.Contains(one.Index))
+        )
+        {
+            await (
+                oversized.Contains(index)
+                    ? SetAsideAsync(connection, channel, delivery, ct)
+                    : Task.CompletedTask
+            );
+            await channel.BasicAckAsync(delivery.Tag, multiple: false, CancellationToken.None);
+        }
     }
 
     /// <summary>Moves a message that is too large for the node to a queue of its own.</summary>
-    private async Task SetAsideAsync(IChannel channel, Delivery delivery, CancellationToken ct)
+    private async Task SetAsideAsync(
+        IConnection connection,
+        IChannel channel,
+        Delivery delivery,
+        CancellationToken ct
+    )
     {
         var name = queue + OversizedSuffix;
         var properties = new BasicProperties(delivery.Properties)
@@ -208,14 +228,19 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
                 .Properties.Headers?.Where(one => one.Key is not ("CC" or "BCC"))
                 .ToDictionary(),
         };
-        await channel.QueueDeclareAsync(
-            name,
-            true,
-            false,
-            false,
-            new QueueOptions().Arguments,
-            cancellationToken: ct
-        );
+        if (!await ExistsAsync(connection, one => one.QueueDeclarePassiveAsync(name, ct), ct))
+        {
+            var arguments = new QueueOptions().Arguments;
+            await channel.QueueDeclareAsync(
+                name,
+                true,
+                false,
+                false,
+                arguments,
+                cancellationToken: ct
+            );
+        }
+
         await channel.BasicPublishAsync("", name, true, properties, delivery.Message.Payload, ct);
     }
 

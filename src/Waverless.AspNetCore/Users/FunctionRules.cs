@@ -118,7 +118,7 @@ internal sealed class FunctionRules
         );
 
     /// <summary>Returns whether a workflow of the caller's tenant belongs to the caller.</summary>
-    /// <remarks>Without an owner, the function's policy decides, and the id must be a random one.</remarks>
+    /// <remarks>Only anonymous users start workflows without an owner, and these have random ids.</remarks>
     public async ValueTask<bool> IsOwnerAsync(
         Workflow workflow,
         UserCaller caller,
@@ -130,7 +130,10 @@ internal sealed class FunctionRules
             : null;
         return workflow.Context.Baggage.Owner is { } owner
             ? (caller with { User = user ?? caller.User }).Identify(one => Callers.Owns(one, owner))
-            : user is not null && HasOwners && Guid.TryParseExact(workflow.Id, "N", out _);
+            : user is not null
+                && !user.Identities.Any(one => one.IsAuthenticated)
+                && HasOwners
+                && Guid.TryParseExact(workflow.Id, "N", out _);
     }
 
     private FunctionTarget? Find(FunctionAddress address) =>

@@ -236,6 +236,8 @@ public sealed class UserFunctions
             {
                 Error = rules.Details.AreShownToAll ? found.Error : null,
                 StackTrace = null,
+                // The text after the first sentence can quote an exception.
+                WaitsFor = [.. found.WaitsFor.Select(wait => wait.Split(". ")[0])],
             }
             : null;
     }
@@ -298,6 +300,23 @@ public sealed class UserFunctions
         http.User =
             (target.IsReachableBy(_caller) ? await target.AuthorizeAsync(_caller, http) : null)
             ?? throw target.Denied();
+        if (_mapped.Tenants is { } tenants && http.User != _caller.User)
+        {
+            // The function's schemes have signed in another identity, whose rights end at its own tenant.
+            var own = tenants.OfRequest(_caller.CreateContext(null, scope, ct));
+            var signedIn = tenants.OfRequest(
+                (_caller with { User = http.User }).CreateContext(null, scope, ct)
+            );
+            if (signedIn.Error is not null || signedIn.Key != own.Key)
+            {
+                throw new InvocationRefusedException(
+                    InvocationStatus.PermissionDenied,
+                    $"The schemes of '{function}' identify another tenant than the user of the request. Use "
+                        + "the same schemes for the endpoint."
+                );
+            }
+        }
+
         var refusal = new CallRefusal();
         http.Features.Set(refusal);
         return (_caller with { User = http.User }).Identify(identity =>

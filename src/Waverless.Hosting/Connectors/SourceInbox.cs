@@ -85,9 +85,12 @@ public sealed class SourceInbox
         var converter = new SourceMessages(_source, _node.Commits);
         await Task.WhenAll(
             accepted
-                .Select(converter.Convert)
+                .Select(received => new Arrival(received, converter.Convert(received)))
                 .GroupBy(one =>
-                    (one.PartitionIn(catalog, app), one.Sender!.Value.Baggage.TenantKey)
+                    (
+                        one.Message.PartitionIn(catalog, app),
+                        one.Message.Sender!.Value.Baggage.TenantKey
+                    )
                 )
                 .Select(group => StoreInOrderAsync(group, ct))
         );
@@ -109,10 +112,10 @@ public sealed class SourceInbox
         }
     }
 
-    private async Task StoreInOrderAsync(IEnumerable<Message> messages, CancellationToken ct)
+    private async Task StoreInOrderAsync(IEnumerable<Arrival> arrivals, CancellationToken ct)
     {
-        var (part, bytes) = (new List<Message>(), 0);
-        foreach (var message in messages)
+        var (part, bytes) = (new List<Arrival>(), 0);
+        foreach (var arrival in arrivals)
         {
             if (part.Count == CommitMessagesMax || bytes > CommitBytesMax)
             {
@@ -120,19 +123,24 @@ public sealed class SourceInbox
                 (part, bytes) = ([], 0);
             }
 
-            part.Add(message);
-            bytes += message.Payload.Length + message.Options.Baggage.MemoryBytes;
+            part.Add(arrival);
+            bytes += arrival.Message.Payload.Length + arrival.Message.Options.Baggage.MemoryBytes;
         }
 
         await CommitAsync(part, ct);
     }
 
-    private async Task CommitAsync(List<Message> messages, CancellationToken ct)
+    private async Task CommitAsync(List<Arrival> arrivals, CancellationToken ct)
     {
+        var messages = arrivals.ConvertAll(one => one.Message);
         while (await TryCommitAsync(messages, ct) is { } failure)
         {
             _node.Health.Fail(ConnectorWork.Source, _source, failure);
             await Task.Delay(RetryDelay, ct);
+
+            // A deployment can have changed which of the messages are readable.
+            var converter = new SourceMessages(_source, _node.Commits);
+            messages = arrivals.ConvertAll(one => converter.Convert(one.Received));
         }
 
         _node.Health.Clear(ConnectorWork.Source, _source);
@@ -158,4 +166,6 @@ public sealed class SourceInbox
             return failure.Message;
         }
     }
+
+    private readonly record struct Arrival(ConnectorMessage Received, Message Message);
 }

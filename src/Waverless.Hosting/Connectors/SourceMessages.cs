@@ -11,14 +11,14 @@ namespace Waverless.Hosting.Connectors;
 /// <summary>Converts the messages of a source, so that a commit accepts each one.</summary>
 internal sealed class SourceMessages(Connector source, CommitPipeline commits)
 {
-    private readonly Dictionary<string, WorkContext> _contexts = [];
+    private readonly Dictionary<string, (WorkContext, string? Error)> _contexts = [];
 
     /// <summary>Returns a bound message. An unreadable one has an error, and becomes a dead letter.</summary>
     public Message Convert(ConnectorMessage received)
     {
         var (catalog, app) = (commits.Catalog, source.Function.App);
         var tenantError = received.Tenant is { } text ? FindTenantError(text) : null;
-        var context = ContextOf(tenantError is null ? received.Tenant : null);
+        var (context, hookError) = ContextOf(tenantError is null ? received.Tenant : null);
         var headerError =
             Baggage.FindError(received.Headers)
             ?? Baggage.FindError(
@@ -32,9 +32,14 @@ internal sealed class SourceMessages(Connector source, CommitPipeline commits)
             OrderingKey = OrderingKeyOf(received),
             IsJson = received.IsJson,
         };
-        if (headerError is null && received.Headers.Count > 0)
+        if (received.Headers.Count > 0)
         {
-            options = options with { Headers = received.Headers };
+            options = options with
+            {
+                Headers = headerError is null
+                    ? received.Headers
+                    : ValidOf(received.Headers, context.Baggage),
+            };
         }
 
         context = context with { Trace = TraceRef.From(received.Trace) };
@@ -49,6 +54,7 @@ internal sealed class SourceMessages(Connector source, CommitPipeline commits)
         // A function that is not deployed is no fault of the message, so that commit is repeated.
         var error =
             tenantError
+            ?? hookError
             ?? headerError
             ?? (
                 catalog.TryFind(app, source.Function.Function, out _)
@@ -73,6 +79,24 @@ internal sealed class SourceMessages(Connector source, CommitPipeline commits)
     private static string HashOf(string text) =>
         System.Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 18);
 
+    /// <summary>Returns the headers that a dead letter can keep for its replay.</summary>
+    private static Dictionary<string, string> ValidOf(
+        IReadOnlyDictionary<string, string> headers,
+        Baggage inherited
+    )
+    {
+        var kept = inherited.CopyHeaders();
+        foreach (var header in headers)
+        {
+            if (Baggage.FindError(kept.Append(header)) is null)
+            {
+                kept.Add(header.Key, header.Value);
+            }
+        }
+
+        return kept;
+    }
+
     private static string? OrderingKeyOf(ConnectorMessage message) =>
         message.OrderingKey is not { Length: > 0 } key ? null
         : Encoding.UTF8.GetByteCount(key) > MessageLimits.KeyBytesMax ? HashOf(key)
@@ -87,19 +111,26 @@ internal sealed class SourceMessages(Connector source, CommitPipeline commits)
         );
 
     /// <summary>Returns what host code of a tenant passes on, including the headers of hooks.</summary>
-    private WorkContext ContextOf(string? tenant)
+    private (WorkContext Context, string? Error) ContextOf(string? tenant)
     {
-        if (!_contexts.TryGetValue(tenant ?? "", out var context))
+        if (_contexts.TryGetValue(tenant ?? "", out var known))
         {
-            using var scope = tenant is null ? null : TenantScope.Begin(tenant);
-
-            // As for a request, the payload cannot select a tenant.
-            _contexts[tenant ?? ""] = context = commits.Contexts.OfHost(null) with
-            {
-                Access = TenantAccess.Denied,
-            };
+            return known;
         }
 
-        return context;
+        using var scope = tenant is null ? null : TenantScope.Begin(tenant);
+        var (context, error) = (commits.Contexts.TenantContext, default(string));
+        try
+        {
+            context = commits.Contexts.OfHost(null);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // For example, a hook needs the tenant that the message lacks.
+            error = $"A hook of UseWorkHeaders has failed: {failure.Message}";
+        }
+
+        // As for a request, the payload cannot select a tenant.
+        return _contexts[tenant ?? ""] = (context with { Access = TenantAccess.Denied }, error);
     }
 }

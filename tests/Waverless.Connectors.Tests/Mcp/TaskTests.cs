@@ -14,6 +14,7 @@ namespace Waverless.Connectors.Mcp;
 
 public sealed class TaskTests
 {
+    private const string GuessedId = "0af7651916cd43dd8448eb211c80319c";
     private const string Tea = """{"item":"tea"}""";
     private const string Forever = """{"shelves":100000}""";
 
@@ -56,6 +57,7 @@ public sealed class TaskTests
 
     [Theory]
     [InlineData("stock/discard/INV-1")]
+    [InlineData("stock/discard/" + GuessedId)]
     [InlineData("stock/discard/")]
     [InlineData("x/y/z")]
     [InlineData("//")]
@@ -65,6 +67,8 @@ public sealed class TaskTests
         await using var host = await StartAsync();
         await host.Get<IWorkflows>()
             .StartAsync("stock/discard", "tea", new WorkflowOptions { Id = "INV-1" });
+        await host.Get<IWorkflows>()
+            .StartAsync("stock/discard", "tea", new WorkflowOptions { Id = GuessedId });
         await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme");
 
         var failure = await Assert.ThrowsAsync<McpProtocolException>(async () =>

@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using System.Security.Claims;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -6,10 +7,12 @@ using Microsoft.Extensions.Options;
 using ModelContextProtocol;
 using ModelContextProtocol.Protocol;
 using ModelContextProtocol.Server;
+using Waverless.AspNetCore.Users;
 using Waverless.Connectors.Guides;
 using Waverless.Connectors.Support;
 using Waverless.Functions;
 using Waverless.Hosting;
+using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Tenancy;
@@ -230,6 +233,29 @@ public sealed class ToolTests
         );
 
         Assert.Equal("ä & b=c 2 30 True", result.Text());
+    }
+
+    [Theory]
+    [InlineData("acme", InvocationStatus.Completed)]
+    [InlineData(null, InvocationStatus.PermissionDenied)]
+    public async Task The_identity_that_satisfies_the_policy_must_have_the_tenant(
+        string? tenant,
+        InvocationStatus expected
+    )
+    {
+        await using var host = await StartAsync(waverless =>
+            waverless
+                .UseTenants(tenants => tenants.FromClaim("tid"))
+                .AddFunction("a/f", [Tool, Authorize(AuthenticationSchemes = "partner")] () => 1)
+        );
+        ClaimsIdentity member = new([new("tid", "acme")], "cookie");
+        ClaimsIdentity partner = new(tenant is null ? [] : [new Claim("tid", tenant)], "partner");
+
+        var result = await host.Get<FunctionCatalog>()
+            .For(new ClaimsPrincipal([member, partner]))
+            .CallAsync("a/f");
+
+        Assert.Equal(expected, result.Status);
     }
 
     [Fact]

@@ -142,6 +142,26 @@ public sealed class SourceTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.DeadLetter)]
+    public async Task A_message_that_fails_a_header_hook_is_a_dead_letter_with_its_valid_headers()
+    {
+        await using var host = await StartAsync(waverless =>
+            waverless
+                .UseTenants(_ => { })
+                .UseWorkHeaders(
+                    (services, all) => all["of"] = services.GetRequiredService<ICurrentTenant>().Id
+                )
+        );
+        var headers = new Dictionary<string, string> { ["not valid"] = "1", ["valid"] = "2" };
+
+        await host.DeliverAsync("in", Text("tea") with { Headers = headers });
+
+        var letter = Assert.Single((await host.DeadLetters.ListAsync(new())).Letters);
+        Assert.Contains("UseWorkHeaders", letter.LastError!.Value.Text);
+        Assert.Equal(["valid"], letter.Record.Headers.Keys);
+    }
+
+    [Fact]
     public async Task A_pause_stops_the_source_until_the_resume()
     {
         var source = new Source();
