@@ -1,7 +1,7 @@
 using RabbitMQ.Client;
 using RabbitMQ.Client.Exceptions;
 
-namespace Waverless.RabbitMq;
+namespace Waverless.RabbitMQ;
 
 /// <summary>The settings that all sources and sinks of a broker share.</summary>
 internal sealed record Broker(ConnectionFactory Factory, MessageMapping Mapping)

@@ -2,7 +2,7 @@ using RabbitMQ.Client;
 using RabbitMQ.Client.Exceptions;
 using Waverless.Hosting.Connectors;
 
-namespace Waverless.RabbitMq;
+namespace Waverless.RabbitMQ;
 
 /// <summary>Publishes messages to an exchange, and waits for the broker's confirmations.</summary>
 internal sealed class ExchangeSink(Broker broker, string exchange, string routingKey)

@@ -9,7 +9,7 @@ using RabbitMQ.Client;
 using RabbitMQ.Client.Events;
 using Waverless.Hosting.Connectors;
 
-namespace Waverless.RabbitMq;
+namespace Waverless.RabbitMQ;
 
 /// <summary>Converts between the properties of AMQP and the values that work carries.</summary>
 internal sealed record MessageMapping(string TenantHeader, string OrderingHeader)

@@ -1,4 +1,4 @@
-namespace Waverless.RabbitMq;
+namespace Waverless.RabbitMQ;
 
 /// <summary>Settings of a queue that starts a function.</summary>
 public sealed class QueueOptions

@@ -5,7 +5,7 @@ using RabbitMQ.Client.Events;
 using RabbitMQ.Client.Exceptions;
 using Waverless.Hosting.Connectors;
 
-namespace Waverless.RabbitMq;
+namespace Waverless.RabbitMQ;
 
 /// <summary>Consumes a queue, and acknowledges its messages after the node has stored them.</summary>
 /// <remarks>

@@ -4,7 +4,7 @@ using Waverless.Hosting;
 using Waverless.Hosting.Connectors;
 using Waverless.Runtime.Managed;
 
-namespace Waverless.RabbitMq;
+namespace Waverless.RabbitMQ;
 
 /// <summary>Declares the queues and exchanges of one broker.</summary>
 public sealed class RabbitMqBuilder

@@ -1,6 +1,6 @@
 using RabbitMQ.Client;
 using Waverless.Hosting;
-using Waverless.RabbitMq;
+using Waverless.RabbitMQ;
 
 namespace Microsoft.Extensions.DependencyInjection;
 

@@ -1,6 +1,6 @@
 // A host on PostgreSQL that the tests of the connectors kill. Settings: Database, Broker, Gate.
 using Npgsql;
-using Waverless.RabbitMq;
+using Waverless.RabbitMQ;
 using Waverless.Runtime;
 using Waverless.Tools;
 

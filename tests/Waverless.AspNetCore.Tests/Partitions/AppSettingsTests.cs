@@ -6,6 +6,7 @@ using Waverless.Hosting;
 using Waverless.Permissions;
 using Waverless.Runtime.Managed;
 using Waverless.Tenancy;
+using Waverless.Tools;
 
 namespace Waverless.AspNetCore.Partitions;
 
@@ -89,6 +90,7 @@ public sealed class AppSettingsTests
         ),
         ("timer", nameof(FunctionBuilder.Timer), nameof(TimerAttribute)),
         ("tenants", nameof(FunctionTenantExtensions.EachTenant), nameof(EachTenantAttribute)),
+        ("tool", nameof(FunctionToolExtensions.AsTool), nameof(ToolAttribute)),
     ];
 
     [Fact]

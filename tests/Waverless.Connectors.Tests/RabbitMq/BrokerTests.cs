@@ -9,7 +9,7 @@ using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Hosting;
 using Waverless.Kv;
-using Waverless.RabbitMq;
+using Waverless.RabbitMQ;
 using Waverless.Runtime;
 using Waverless.SampleProcesses;
 using Waverless.Tenancy;

@@ -144,7 +144,7 @@ internal static class Channels
 
     public static Task DeclareAsync(this IChannel channel, string queue, bool isOrdered = false)
     {
-        var arguments = new Waverless.RabbitMq.QueueOptions().Arguments;
+        var arguments = new Waverless.RabbitMQ.QueueOptions().Arguments;
         if (isOrdered)
         {
             arguments["x-single-active-consumer"] = true;
