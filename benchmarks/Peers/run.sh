@@ -183,7 +183,7 @@ measure() {
   value=-
   local name=$1 row=${4:+warm-}$2 n began host0 all0 host1 all1 ok seconds p99 max errors drain hot
   n=$(size "$1" "$2" "$3")
-  case $name/$2 in temporal/spread | temporal/hot | temporal/beside | temporal/burst | hangfire/long | hangfire/burst) return ;; wl*/locked) ;; */locked) return ;; esac
+  case $name/$2 in temporal/spread | temporal/hot | temporal/beside | temporal/burst | hangfire/long | hangfire/burst) return ;; wl*/locked | wl*/shared) ;; */locked | */shared) return ;; esac
   [[ $2 =~ spread|hot|locked|beside ]] && bench "$name" mark 0 >/dev/null
   [ "$2" = flush ] && delay_flushes 1000
   read -r host0 all0 < <(ticks "$name")
