@@ -81,6 +81,11 @@ internal static class Names
     public static bool TakesRequests(this IMethodSymbol method) =>
         (method.Find(Http) ?? method.Find(Tool)) is not null;
 
+    /// <summary>Also true for a method without a trigger, which gets HTTP triggers.</summary>
+    public static bool IsBoundAsRequest(this IMethodSymbol method) =>
+        method.TakesRequests()
+        || TriggerAttributes.All(name => name == Function || method.Find(name) is null);
+
     /// <summary>Returns the full name of a type for generated code.</summary>
     public static string Of(ITypeSymbol type) =>
         type.ToDisplayString(SymbolDisplayFormat.FullyQualifiedFormat);

@@ -31,11 +31,7 @@ internal sealed class ParametersReader
         _all = [.. _declared.SelectMany(one => one.IsGroup ? one.Members : [one])];
         _rules = new()
         {
-            IsHttp =
-                method.TakesRequests()
-                || Names.TriggerAttributes.All(name =>
-                    name == Names.Function || method.Find(name) is null
-                ),
+            IsHttp = method.IsBoundAsRequest(),
             RouteNames = RequestArgument.Of(method, findings).RouteNames,
             HasKeyTriggers = placeholders.HasTriggers,
             IsStartedByKeysOnly =

@@ -36,9 +36,7 @@ internal sealed class PartitionReader(
             tree.GetRoot().DescendantTokens().Any(token => token.Text == "UseTenants")
         );
 
-    private bool IsHttp =>
-        method.TakesRequests()
-        || Names.TriggerAttributes.All(name => name == Names.Function || method.Find(name) is null);
+    private bool IsHttp => method.IsBoundAsRequest();
 
     /// <summary>Returns the keys that a method has or inherits, nearest first.</summary>
     public static IEnumerable<AttributeData> KeysOf(IMethodSymbol method) =>
