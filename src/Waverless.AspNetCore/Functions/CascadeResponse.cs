@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 using Waverless.AspNetCore.Problems;
 using Waverless.Events;
+using Waverless.Hosting;
 
 namespace Waverless.AspNetCore.Functions;
 
@@ -94,7 +95,7 @@ internal static class CascadeResponse
         {
             json.WriteNullValue();
         }
-        else if (MediaType.IsJson(contentType, result) && IsValidJson(result))
+        else if (MediaType.IsJson(contentType, result) && JsonSyntax.IsValid(result, DepthMax))
         {
             json.WriteRawValue(result, skipInputValidation: true);
         }
@@ -102,20 +103,6 @@ internal static class CascadeResponse
         {
             // GetString replaces bytes that are not valid UTF-8. The JSON writer would throw.
             json.WriteStringValue(Encoding.UTF8.GetString(result));
-        }
-    }
-
-    private static bool IsValidJson(ReadOnlySpan<byte> body)
-    {
-        var reader = new Utf8JsonReader(body, new JsonReaderOptions { MaxDepth = DepthMax });
-        try
-        {
-            while (reader.Read()) { }
-            return true;
-        }
-        catch (JsonException)
-        {
-            return false;
         }
     }
 }

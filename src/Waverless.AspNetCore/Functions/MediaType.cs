@@ -1,8 +1,8 @@
 using System.Buffers;
-using System.Text.Json;
 using System.Text.Unicode;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
+using Waverless.Hosting;
 
 namespace Waverless.AspNetCore.Functions;
 
@@ -49,7 +49,7 @@ internal static class MediaType
             return named.AsSpan().ContainsAnyExceptInRange(' ', '~') ? Binary : named;
         }
 
-        return IsJson(body) ? Json
+        return JsonSyntax.IsObjectOrArray(body, DepthMax) ? Json
             : body.StartsWith(PngStart) ? "image/png"
             : body.StartsWith(JpegStart) ? "image/jpeg"
             : body.StartsWith("GIF87a"u8) || body.StartsWith("GIF89a"u8) ? "image/gif"
@@ -64,7 +64,7 @@ internal static class MediaType
     /// </summary>
     public static bool IsJson(string? named, ReadOnlySpan<byte> body) =>
         named is null
-            ? IsJson(body)
+            ? JsonSyntax.IsObjectOrArray(body, DepthMax)
             : named.StartsWith(Json, StringComparison.OrdinalIgnoreCase)
                 || named.Contains("+json", StringComparison.OrdinalIgnoreCase);
 
@@ -76,29 +76,6 @@ internal static class MediaType
         [0x89, (byte)'P', (byte)'N', (byte)'G', (byte)'\r', (byte)'\n', 0x1A, (byte)'\n'];
 
     private static ReadOnlySpan<byte> JpegStart => [0xFF, 0xD8, 0xFF];
-
-    /// <summary>
-    /// Returns whether the body is a JSON object or array. The whole body is parsed, because plain
-    /// text can also begin with a bracket.
-    /// </summary>
-    private static bool IsJson(ReadOnlySpan<byte> body)
-    {
-        if (body.TrimStart(" \t\r\n"u8) is not [(byte)'{' or (byte)'[', ..])
-        {
-            return false;
-        }
-
-        var reader = new Utf8JsonReader(body, new JsonReaderOptions { MaxDepth = DepthMax });
-        try
-        {
-            while (reader.Read()) { }
-            return true;
-        }
-        catch (JsonException)
-        {
-            return false;
-        }
-    }
 
     /// <summary>
     /// Returns whether browsers show content of a media type without running scripts in it. False for

@@ -12,7 +12,9 @@ internal sealed record UserData(ReadOnlyMemory<byte> Bytes, bool IsJson)
 {
     /// <summary>Returns the data as JSON or text. Null if the data is binary.</summary>
     public static UserData? Of(ReadOnlyMemory<byte> bytes, bool mayBeJson = true) =>
-        Utf8.IsValid(bytes.Span) ? new(bytes, mayBeJson && IsValidJson(bytes.Span)) : null;
+        Utf8.IsValid(bytes.Span)
+            ? new(bytes, mayBeJson && JsonSyntax.IsValid(bytes.Span, depthMax: 0))
+            : null;
 
     /// <summary>Decodes UTF-8. Null if the data is binary.</summary>
     public static string? TextOf(ReadOnlySpan<byte> bytes) =>
@@ -27,19 +29,6 @@ internal sealed record UserData(ReadOnlyMemory<byte> Bytes, bool IsJson)
         Utf8.IsValid(bytes) ? null : Convert.ToBase64String(bytes);
 
     public override string ToString() => Encoding.UTF8.GetString(Bytes.Span);
-
-    private static bool IsValidJson(ReadOnlySpan<byte> text)
-    {
-        var reader = new Utf8JsonReader(text);
-        try
-        {
-            return reader.Read() && reader.TrySkip() && !reader.Read();
-        }
-        catch (JsonException)
-        {
-            return false;
-        }
-    }
 
     internal sealed class Converter : JsonConverter<UserData>
     {

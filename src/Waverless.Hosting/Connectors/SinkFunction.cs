@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Concurrency;
 using Waverless.Flow;
@@ -43,22 +42,6 @@ internal sealed class SinkFunction(Connector connector, IServiceProvider service
         return InvocationResult.Completed();
     }
 
-    private static bool IsJson(ReadOnlySpan<byte> payload)
-    {
-        var reader = new Utf8JsonReader(payload, new JsonReaderOptions { MaxDepth = int.MaxValue });
-        try
-        {
-            return payload.TrimStart(" \t\r\n"u8) is [(byte)'{' or (byte)'[', ..]
-                && reader.Read()
-                && reader.TrySkip()
-                && !reader.Read();
-        }
-        catch (JsonException)
-        {
-            return false;
-        }
-    }
-
     private static ConnectorMessage MessageOf(FunctionEvent item, FunctionContext context)
     {
         // Event ids repeat in another store, and a receiver would drop those messages as duplicates.
@@ -69,7 +52,7 @@ internal sealed class SinkFunction(Connector connector, IServiceProvider service
         {
             Id = new Guid(identity.GetHashAndReset().AsSpan(0, 16)).ToString(),
             Payload = item.Payload,
-            IsJson = IsJson(item.Payload.Span),
+            IsJson = JsonSyntax.IsObjectOrArray(item.Payload.Span, int.MaxValue),
             Tenant = context.GetSenderTenant(),
             OrderingKey = item.Record.OrderingKey is { IsEmpty: false } key
                 ? Encoding.UTF8.GetString(key.Span)
