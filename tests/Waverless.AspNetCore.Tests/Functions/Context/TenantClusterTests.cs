@@ -32,7 +32,8 @@ public sealed class TenantClusterTests
     {
         await using var cluster = await WebCluster.StartAsync(
             3,
-            w => Configure(w).ConfigureApp("office", app => app.Partitions(partitions))
+            w => Configure(w).ConfigureApp("office", app => app.Partitions(partitions)),
+            ("Waverless:Http:DetailedErrors", "true")
         );
 
         for (var node = 1; node <= 3; node++)
