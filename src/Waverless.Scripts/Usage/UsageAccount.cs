@@ -1,23 +1,30 @@
 namespace Waverless.Scripts.Usage;
 
 /// <summary>The usage of a recently used app, as far as this node has seen it. Thread-safe.</summary>
-internal sealed class UsageAccount
+/// <param name="app">Name of the app.</param>
+/// <param name="journal">Receives each change. Null without a data folder.</param>
+internal sealed class UsageAccount(string app, UsageJournal? journal)
 {
     private readonly Lock _lock = new();
     private ScriptUsage _stored;
-    private ScriptUsage _pending;
+    private UsageEntry _entry = new() { App = app };
+    private long? _place;
+    private bool _isSaved = true;
     private bool _isUsed = true;
     private bool _isClosed;
 
     /// <summary>The first read of the stored total. Null unless a quota has needed it.</summary>
     public Task? Loading { get; set; }
 
+    /// <summary>Whether the account has usage that is neither in the store nor in the journal.</summary>
+    public bool IsAtRisk => Read().Pending != default && (journal is null || !_isSaved);
+
     /// <summary>The total in the store, and the usage that is still to be added to it.</summary>
     public (ScriptUsage Stored, ScriptUsage Pending) Read()
     {
         lock (_lock)
         {
-            return (_stored, _pending);
+            return (_stored, _entry.Pending);
         }
     }
 
@@ -28,7 +35,7 @@ internal sealed class UsageAccount
         {
             if (!_isClosed)
             {
-                _pending += usage;
+                Save(_entry with { Pending = _entry.Pending + usage });
                 _isUsed = true;
             }
 
@@ -36,11 +43,21 @@ internal sealed class UsageAccount
         }
     }
 
+    /// <summary>Records a commit before it is sent. Returns false if the journal has failed.</summary>
+    public bool TrySetSent(long sequence, in ScriptUsage sent)
+    {
+        lock (_lock)
+        {
+            return Save(_entry with { Sent = sent, Sequence = sequence });
+        }
+    }
+
     public void SetStored(in ScriptUsage total, in ScriptUsage added)
     {
         lock (_lock)
         {
-            (_stored, _pending) = (total, _pending - added);
+            _stored = total;
+            Save(_entry with { Pending = _entry.Pending - added, Sent = default });
         }
     }
 
@@ -49,9 +66,26 @@ internal sealed class UsageAccount
     {
         lock (_lock)
         {
-            _isClosed = !_isUsed && _pending == default;
+            _isClosed = !_isUsed && _entry.Pending == default && _isSaved;
             _isUsed = false;
+            if (_isClosed && _place is { } place)
+            {
+                journal!.Release(place);
+                _place = null;
+            }
+
             return _isClosed;
         }
+    }
+
+    private bool Save(in UsageEntry entry)
+    {
+        if (entry != _entry || !_isSaved)
+        {
+            _entry = entry;
+            _isSaved = journal?.TryWrite(ref _place, entry) != false;
+        }
+
+        return _isSaved;
     }
 }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Waverless.Concurrency;
@@ -9,7 +8,7 @@ using Waverless.Nodes;
 
 namespace Waverless.Scripts.Usage;
 
-/// <summary>Counts usage in memory, and adds it to the stored totals at intervals. Thread-safe.</summary>
+/// <summary>Counts usage, and adds it to the stored totals at intervals. Thread-safe.</summary>
 internal sealed class UsageLedger(
     IServiceProvider services,
     IOptions<ScriptOptions> options,
@@ -19,7 +18,6 @@ internal sealed class UsageLedger(
     TimeProvider time
 ) : IScriptUsage, IDisposable
 {
-    private const int AppsPerCommit = 64;
     private const string Subject = "scripts";
 
     private static readonly TimeSpan LoadTimeout = TimeSpan.FromSeconds(2);
@@ -32,16 +30,10 @@ internal sealed class UsageLedger(
 
     private readonly ConcurrentDictionary<string, UsageAccount> _accounts = new();
     private readonly Gate _gate = new(concurrency: 1, queueMax: int.MaxValue);
-    private readonly UnwrittenUsage? _unwritten = folders.ScriptUsage is { } folder
-        ? new(folder)
+    private readonly UsageJournal? _journal = folders.ScriptUsage is { } folder
+        ? new(folder, Guid.NewGuid())
         : null;
 
-    [SuppressMessage(
-        "Usage",
-        "CA2213",
-        Justification = "Has no timer, and is used after disposal."
-    )]
-    private readonly CancellationTokenSource _abandon = new();
     private UsageStore? _store;
     private (string App, ScriptUsage Usage)[]? _unconfirmed;
     private long _sequence;
@@ -55,7 +47,13 @@ internal sealed class UsageLedger(
     private Node Node => _node ??= services.GetRequiredService<Node>();
 
     private UsageStore Store =>
-        _store ?? Interlocked.CompareExchange(ref _store, new(Node.Engine, time), null) ?? _store;
+        _store
+        ?? Interlocked.CompareExchange(
+            ref _store,
+            new(Node.Engine, time, _journal?.WriterId ?? Guid.NewGuid()),
+            null
+        )
+        ?? _store;
 
     public void Start()
     {
@@ -139,68 +137,33 @@ internal sealed class UsageLedger(
         try
         {
             await StoreAsync(_accounts.Keys, limit.Token);
-            await ConfirmAndRunAsync(() => Store.CloseAsync(limit.Token), limit.Token);
+            await ConfirmAndRunAsync(() => CloseAsync(limit.Token), limit.Token);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            if (
-                _accounts.Values.Any(account => account.Read().Pending != default)
-                && !await TrySaveAsync()
-            )
+            if (_accounts.Values.Any(account => account.IsAtRisk))
             {
                 Running.Log.UsageLost(loggers.CreateLogger("Waverless.Scripts"), failure);
             }
         }
     }
 
-    public void Dispose() => _timer?.Dispose();
-
-    /// <summary>Moves all pending usage to the disk. Returns false if there is no usable disk.</summary>
-    private async Task<bool> TrySaveAsync()
+    public void Dispose()
     {
-        if (_unwritten is null)
+        _timer?.Dispose();
+        if (_accounts.Values.All(account => account.Read().Pending == default))
         {
-            return false;
+            _journal?.Delete();
         }
 
-        await _abandon.CancelAsync();
-        using var limit = new CancellationTokenSource(StopTimeout);
-        try
-        {
-            await _gate.EnterAsync(limit.Token);
-            try
-            {
-                Save(_unconfirmed ?? []);
-                foreach (var chunk in _accounts.Keys.Chunk(AppsPerCommit))
-                {
-                    Save(NextBatch(chunk));
-                }
+        _journal?.Dispose();
+    }
 
-                return true;
-            }
-            finally
-            {
-                _gate.Exit();
-            }
-        }
-        catch (Exception e)
-            when (e is IOException or UnauthorizedAccessException or OperationCanceledException)
-        {
-            return false;
-        }
-
-        void Save((string App, ScriptUsage Usage)[] batch)
-        {
-            _unwritten.Save(Store.WriterId, _sequence, batch);
-
-            // The writer now belongs to the file.
-            (_store, _unconfirmed) = (new(Node.Engine, time), null);
-            foreach (var (app, saved) in batch)
-            {
-                var account = _accounts.GetValueOrDefault(app);
-                account?.SetStored(account.Read().Stored + saved, saved);
-            }
-        }
+    /// <summary>Deletes the writer's key, unless the journal can still name a commit.</summary>
+    private Task CloseAsync(CancellationToken ct)
+    {
+        _journal?.Flush();
+        return _journal?.Failure is null ? Store.CloseAsync(ct) : Task.CompletedTask;
     }
 
     private (string App, ScriptUsage Usage)[] NextBatch(string[] apps)
@@ -216,7 +179,7 @@ internal sealed class UsageLedger(
     {
         while (true)
         {
-            var account = _accounts.GetOrAdd(app, static _ => new());
+            var account = _accounts.GetOrAdd(app, static (app, into) => new(app, into), _journal);
             if (account.TryAdd(usage))
             {
                 return account;
@@ -244,7 +207,7 @@ internal sealed class UsageLedger(
             _accounts.TryRemove(entry);
         }
 
-        await TryStoreAsync(_accounts.Keys, _abandon.Token);
+        await TryStoreAsync(_accounts.Keys, CancellationToken.None);
         Volatile.Write(ref _isStoring, false);
     }
 
@@ -265,12 +228,16 @@ internal sealed class UsageLedger(
     private async Task StoreAsync(IEnumerable<string> apps, CancellationToken ct)
     {
         await Node.Readiness.EnsureOpen().WaitAsync(ct);
-        if (_unwritten is { IsEmpty: false })
+        if (_journal is not null)
         {
-            await ConfirmAndRunAsync(() => _unwritten.StoreAsync(Node.Engine, time, ct), ct);
+            var recovery = new JournalRecovery(folders.ScriptUsage!, Node.Engine, time);
+            foreach (var path in recovery.FindOthers(_journal))
+            {
+                await ConfirmAndRunAsync(() => recovery.RecoverAsync(path, ct), ct);
+            }
         }
 
-        foreach (var chunk in apps.Where(_accounts.ContainsKey).Chunk(AppsPerCommit))
+        foreach (var chunk in apps.Where(_accounts.ContainsKey).Chunk(UsageStore.AppsPerCommit))
         {
             await ConfirmAndRunAsync(
                 () =>
@@ -302,6 +269,7 @@ internal sealed class UsageLedger(
     {
         if (_unconfirmed is { } batch)
         {
+            Record(batch);
             foreach (
                 var ((app, added), total) in batch.Zip(await Store.AddAsync(_sequence, batch, ct))
             )
@@ -311,5 +279,22 @@ internal sealed class UsageLedger(
 
             _unconfirmed = null;
         }
+    }
+
+    /// <summary>Makes a batch durable in the journal, which is required before its commit.</summary>
+    private void Record((string App, ScriptUsage Usage)[] batch)
+    {
+        var used = Array.FindAll(batch, one => one.Usage != default);
+        if (_journal is null || used is [])
+        {
+            return;
+        }
+
+        if (!used.All(one => _accounts[one.App].TrySetSent(_sequence, one.Usage)))
+        {
+            throw _journal.NotWritten();
+        }
+
+        _journal.Flush();
     }
 }

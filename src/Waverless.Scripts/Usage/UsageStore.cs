@@ -10,18 +10,17 @@ namespace Waverless.Scripts.Usage;
 /// Each commit also stores its sequence number under the writer's own key. A commit whose outcome is unknown
 /// can therefore be repeated without counting twice.
 /// </remarks>
-internal sealed class UsageStore(IStorageEngine engine, TimeProvider time, Guid? writerId = null)
+internal sealed class UsageStore(IStorageEngine engine, TimeProvider time, Guid writerId)
 {
     private const string Prefix = "scripts/usage/";
     private const string SeriesPrefix = "scripts/series/";
     private const byte Format = 1;
+    public const int AppsPerCommit = 64;
     public const int RecordBytes = 1 + (10 * sizeof(long));
 
     private static readonly PartitionId Partition = new(PartitionId.MetadataApp, 0);
 
-    public Guid WriterId { get; } = writerId ?? Guid.NewGuid();
-
-    private KvKey WriterKey => $"scripts/writers/{WriterId:N}";
+    private KvKey WriterKey => $"scripts/writers/{writerId:N}";
 
     public async Task<ScriptUsage> ReadAsync(string app, CancellationToken ct)
     {
@@ -74,7 +73,9 @@ internal sealed class UsageStore(IStorageEngine engine, TimeProvider time, Guid?
             {
                 if (added[index].Usage != default)
                 {
-                    records[index].Replace(commit, Encode(totals[index] += added[index].Usage));
+                    var total = new byte[RecordBytes];
+                    Encode(totals[index] += added[index].Usage, total);
+                    records[index].Replace(commit, total);
                     if (!records[index].Read.Found)
                     {
                         KvKey series = SeriesPrefix + added[index].App;
@@ -97,7 +98,7 @@ internal sealed class UsageStore(IStorageEngine engine, TimeProvider time, Guid?
     /// <summary>Deletes the writer's key. No commit may be in doubt.</summary>
     public Task CloseAsync(CancellationToken ct) => DeleteKeysAsync([WriterKey], ct);
 
-    public static byte[] Encode(in ScriptUsage usage)
+    public static void Encode(in ScriptUsage usage, Span<byte> bytes)
     {
         ReadOnlySpan<long> values =
         [
@@ -112,17 +113,14 @@ internal sealed class UsageStore(IStorageEngine engine, TimeProvider time, Guid?
             usage.LogBytes,
             usage.CallBytes,
         ];
-        var bytes = new byte[RecordBytes];
         bytes[0] = Format;
         for (var index = 0; index < values.Length; index++)
         {
             BinaryPrimitives.WriteInt64LittleEndian(
-                bytes.AsSpan(1 + (index * sizeof(long))),
+                bytes[(1 + (index * sizeof(long)))..],
                 values[index]
             );
         }
-
-        return bytes;
     }
 
     public static ScriptUsage Decode(ReadOnlySpan<byte> bytes) =>

@@ -64,7 +64,7 @@ public sealed class ScriptUsageTests : IDisposable
             4,
             async (_, ct) =>
             {
-                var store = new UsageStore(engine, TimeProvider.System);
+                var store = new UsageStore(engine, TimeProvider.System, Guid.NewGuid());
                 for (var commit = 0; commit < 100; commit++)
                 {
                     await store.AddAsync(sequence: commit / 2, [("a", new() { Calls = 1 })], ct);
@@ -129,7 +129,7 @@ public sealed class ScriptUsageTests : IDisposable
     [ExpectsLog(Faults.Peers)]
     public async Task A_cluster_checks_deployments_and_adds_up_the_usage_of_its_nodes()
     {
-        var ports = FreePorts.Find(2);
+        var pair = new ScriptPair(_folder);
         await using var one = await StartAsync(1);
         await using (var two = await StartAsync(2))
         {
@@ -151,29 +151,11 @@ public sealed class ScriptUsageTests : IDisposable
 
         Assert.Equal(3, (await UsageOf(one).GetAsync("a", Ct)).Calls);
 
-        Task<ScriptTestHost> StartAsync(int id)
-        {
-            Dictionary<string, string?> settings = new()
-            {
-                ["Waverless:NodeId"] = $"{id}",
-                ["Waverless:Transport"] = "Tcp",
-                ["Waverless:PeerTimeout"] = "00:01:00",
-                ["Waverless:CertificateFolder"] = _folder,
-                ["Waverless:Scripts:UsageInterval"] = "01:00:00",
-                ["Waverless:Nodes:1:Spec:1"] = "master",
-            };
-            for (var node = 1; node <= 2; node++)
-            {
-                settings[$"Waverless:Nodes:{node}:Addr"] = $"127.0.0.1:{ports[node - 1]}";
-                settings[$"Waverless:Nodes:{node}:Spec:0"] = "worker";
-                settings[$"Waverless:Nodes:{node}:Tags:0"] = $"n{node}";
-            }
-
-            return _language.StartHostAsync(
+        Task<ScriptTestHost> StartAsync(int id) =>
+            _language.StartHostAsync(
                 folder: Path.Combine(_folder, $"{id}"),
-                settings: settings
+                settings: pair.SettingsOf(id)
             );
-        }
     }
 
     [Fact]
