@@ -108,14 +108,16 @@ internal sealed class ScriptTypes(AppPackage package, TrapWarnings traps) : IScr
             && (++_results < WatchedResults || _results % WatchedResults == 0)
         )
         {
-            var rounded = ScriptValues.FromScript(result.Body.Span, output, out var missing);
-            if (missing is not null || rounded != result.Body.Span)
+            var rounded = ScriptValues.FromScript(result.Body.Span, output, out var error);
+            if (error is not null || rounded != result.Body.Span)
             {
                 traps.Report(
                     nameof(Behaviors.TypedScripts),
-                    missing is null
-                        ? $"'{function}' returned a decimal with the rounding error of a JavaScript number."
-                        : $"'{function}' returned no value for '{missing}', so the caller got the default."
+                    error is null
+                            ? $"'{function}' returned a decimal with the rounding error of a JavaScript number."
+                        : error.UndefinedIn is null
+                            ? $"'{function}' returned no value for '{error.Path}', so the caller got the default."
+                        : $"'{function}' returned a result in which {error.Clause}."
                 );
             }
         }

@@ -26,6 +26,8 @@ internal ref struct ScriptValues
     private Utf8JsonReader _reader;
     private ArrayBufferWriter<byte>? _edited;
     private int _copied;
+    private bool _hasError;
+    private Type? _undefinedIn;
 
     private ScriptValues(ReadOnlySpan<byte> json, JsonTypeInfo type, bool isFromScript)
     {
@@ -52,26 +54,26 @@ internal ref struct ScriptValues
     /// <summary>Rounds the computed numbers that become decimals, as a cast from double does.</summary>
     /// <param name="json">JSON that a script has written. Invalid JSON is returned unchanged.</param>
     /// <param name="type">Contract as which the JSON is read.</param>
-    /// <param name="missing">Path of the first required value that is absent. Null if there is none.</param>
+    /// <param name="error">The first missing or undefined value. Null if there is none.</param>
     public static ReadOnlySpan<byte> FromScript(
         ReadOnlySpan<byte> json,
         JsonTypeInfo type,
-        out string? missing
+        out ScriptValueError? error
     )
     {
         if (json.IsEmpty)
         {
-            missing =
+            error =
                 (type.Type.IsValueType || type.Kind != JsonTypeInfoKind.None)
                 && Nullable.GetUnderlyingType(type.Type) is null
-                    ? "$"
+                    ? new("$")
                     : null;
             return default;
         }
 
         var walk = new ScriptValues(json, type, isFromScript: true);
-        missing = walk.Run(JsonCodec.Of(type).ContractFor(json), null) is { } path
-            ? "$" + path
+        error = walk.Run(JsonCodec.Of(type).ContractFor(json), null) is { } path
+            ? new("$" + path, walk._undefinedIn)
             : null;
         return walk._edited is { } edited ? edited.WrittenSpan : json;
     }
@@ -84,12 +86,12 @@ internal ref struct ScriptValues
         JsonTypeInfo<T> type
     )
     {
-        var json = FromScript(body, type, out var missing);
+        var json = FromScript(body, type, out var error);
         try
         {
-            return missing is null
+            return error is null
                 ? WebJson.Read(json, contentType, type)
-                : throw new JsonException(DescribeMissing(missing));
+                : throw new JsonException(error.OfResult);
         }
         catch (NotSupportedException failure)
         {
@@ -108,11 +110,11 @@ internal ref struct ScriptValues
             ? ((decimal)computed).ToString(CultureInfo.InvariantCulture)
             : null;
 
-    private static string DescribeMissing(string path) =>
-        path == "$"
-            ? "The script returned undefined. Return a value, or null if the type is nullable."
-            : $"The required member '{path.TrimStart('$', '.')}' is missing or null. Return the member from "
-                + "the script, or make it nullable or optional.";
+    /// <summary>Returns whether a number fits an enum, but is none of its values or of their flags.</summary>
+    private static bool IsUndefined(Type type, ReadOnlySpan<byte> number) =>
+        Enum.TryParse(type, Encoding.UTF8.GetString(number), out var value)
+        && $"{value}" is ['-' or (>= '0' and <= '9'), ..] name
+        && !(name == "0" && type.IsDefined(typeof(FlagsAttribute), inherit: false));
 
     /// <summary>Returns whether a number has the 16 or 17 digits with which doubles are printed.</summary>
     private static bool ResemblesDouble(ReadOnlySpan<byte> number)
@@ -153,7 +155,7 @@ internal ref struct ScriptValues
         }
     }
 
-    /// <summary>Reads one value, and returns the path of its first missing member.</summary>
+    /// <summary>Reads one value, and returns the path of its first error.</summary>
     private string? Visit(Shape? shape, object? value)
     {
         if (shape?.Contract.Type == typeof(object))
@@ -167,6 +169,13 @@ internal ref struct ScriptValues
                 when shape!.Contract.Converter is IWrapperConverter wrapper:
                 VisitWrapper(wrapper.ValueType);
                 return null;
+            case (JsonTokenType.Number, JsonTypeInfoKind.None)
+                when _isFromScript
+                    && !_hasError
+                    && shape!.Contract.Type.IsEnum
+                    && IsUndefined(shape.Contract.Type, _reader.ValueSpan):
+                (_hasError, _undefinedIn) = (true, shape.Contract.Type);
+                return "";
             case (JsonTokenType.Number, JsonTypeInfoKind.None):
                 VisitNumber(
                     (shape!.Contract.Converter as IWrapperConverter)?.ValueType
@@ -317,6 +326,7 @@ internal ref struct ScriptValues
                 members[at].IsRequired && !isPresent[at] ? $".{members[at].Info.Name}" : null;
         }
 
+        _hasError |= missing is not null;
         return missing;
     }
 

@@ -88,14 +88,10 @@ internal static class PayloadJson
 
             if (IsFromScript(context, whole))
             {
-                ScriptValues.FromScript(whole, type, out var missing);
-                if (missing is not null)
+                ScriptValues.FromScript(whole, type, out var error);
+                if (error is not null)
                 {
-                    throw InvalidPayload(
-                        context,
-                        type.Type,
-                        $"the required member '{missing.TrimStart('$', '.')}' is missing or null."
-                    );
+                    throw InvalidPayload(context, type.Type, $"{error.Clause}.");
                 }
             }
 
