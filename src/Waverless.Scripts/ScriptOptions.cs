@@ -30,7 +30,7 @@ public sealed class ScriptOptions
     public int ResultBytesMax { get; set; } = 16 << 20;
 
     /// <summary>
-    /// Maximum total size in bytes of the payloads in an app's waiting events and timers on a node.
+    /// Maximum total size in bytes of the payloads in an app's waiting events and timers.
     /// Above the limit, a script cannot send the message, start the job or set the timer.
     /// </summary>
     /// <value>Default: 1 GiB. At least 1 MiB.</value>

@@ -201,6 +201,13 @@ internal sealed class CallRequests(
             settings?.Compare(wire.HttpSettings);
         }
 
+        if (wire.Sensitive.Count > 0)
+        {
+            (version ?? inService(wire.App))
+                ?.Functions.GetValueOrDefault(wire.Function)
+                ?.AddSensitive([.. wire.Sensitive]);
+        }
+
         if (CallCodec.Decode(wire, payload, timeout, sink: sink) is not { } request)
         {
             return new ValueTask<InvocationResult>(

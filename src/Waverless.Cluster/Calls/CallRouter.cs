@@ -173,7 +173,7 @@ internal sealed class CallRouter(
             var outcome = request.Exchange is null
                 ? await remote.CallAsync(
                     node,
-                    function.App.CurrentGeneration,
+                    function,
                     caller,
                     request,
                     left,

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics;
 using System.IO.Pipelines;
+using Waverless.Apps;
 using Waverless.Cluster.Locking;
 using Waverless.Cluster.Messages;
 using Waverless.Cluster.Messages.Wire;
@@ -24,7 +25,7 @@ internal sealed class RemoteCalls(
 
     /// <summary>Calls a function on a node, without retries.</summary>
     /// <param name="node">The node to call.</param>
-    /// <param name="generation">The <see cref="Waverless.Apps.AppGeneration"/> of the called app.</param>
+    /// <param name="function">The called function, as this node has deployed it.</param>
     /// <param name="caller">The calling function. Null for a root call.</param>
     /// <param name="request">The call.</param>
     /// <param name="left">
@@ -35,7 +36,7 @@ internal sealed class RemoteCalls(
     /// <param name="ct">Cancelled when the caller disconnects.</param>
     public async ValueTask<CallOutcome> CallAsync(
         NodeId node,
-        long generation,
+        DeployedFunction function,
         Caller? caller,
         InvocationRequest request,
         TimeSpan? left,
@@ -45,7 +46,12 @@ internal sealed class RemoteCalls(
     )
     {
         var wire = CallCodec.Encode(request, caller, TraceRef.From(trace));
-        wire.Generation = generation;
+        wire.Generation = function.App.CurrentGeneration;
+        if (function is { Sensitive: not null, App.Traits.Script: not null })
+        {
+            wire.Sensitive.AddRange(function.UndeclaredSensitive);
+        }
+
         var chain = caller?.Invocation?.CallChain(bootId) ?? caller?.RemoteChain ?? [];
         wire.Callers.AddRange(chain.Select(LockWaitCodec.Encode));
         if (

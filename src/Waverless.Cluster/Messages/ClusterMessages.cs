@@ -144,6 +144,9 @@ internal static class ClusterMessages
     /// <summary>Reports the sender's largest backlogs of fairness keys, and needs no reply.</summary>
     public const ushort Backlogs = 88;
 
+    /// <summary>Asks for the size of an app's waiting events and timers on the receiver.</summary>
+    public const ushort BacklogSize = 89;
+
     /// <summary>
     /// Commits to a partition in a database transaction of the sender. Nodes before 1.2.0 refuse this kind,
     /// whereas they would apply a <see cref="Commit"/> without its transaction.

@@ -64,6 +64,9 @@ internal interface IClusterMember : IDisposable
     /// </summary>
     bool MayArrive(string app);
 
+    /// <summary>Returns an app's backlog on each other node. Null for a node that does not respond.</summary>
+    Task<BacklogSize?[]> MeasureOtherBacklogsAsync(string app, TimeSpan timeout);
+
     /// <summary>Joins the cluster and loads its current state.</summary>
     /// <exception cref="IOException">The node cannot listen on its address.</exception>
     Task StartAsync(CancellationToken ct);

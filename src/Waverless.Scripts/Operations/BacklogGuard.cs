@@ -1,32 +1,26 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Options;
 using Waverless.Apps;
-using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Nodes;
-using Waverless.Repartitioning;
-using Waverless.Timers;
 
 namespace Waverless.Scripts.Operations;
 
 /// <summary>Limits the size of the messages, jobs and timers that scripts leave in the store.</summary>
 /// <remarks>
 /// The store does not count these bytes. The guard adds each payload to the last measured size, which gives
-/// an upper bound, and measures again only when that bound reaches the limit. Thread-safe.
+/// an upper bound, and measures again only when that bound reaches the limit. In a cluster, each node
+/// fills only its share of the measured room. Thread-safe.
 /// </remarks>
 internal sealed class BacklogGuard(Node node, IOptions<ScriptOptions> options, TimeProvider time)
 {
     /// <summary>A measurement is reused for a second per this many bytes that it has read.</summary>
     private const int BytesPerSecond = 32 << 20;
 
-    // In the order in which events move, so that a measurement misses none.
-    private static readonly EventState[] States =
-    [
-        EventState.Delayed,
-        EventState.Ready,
-        EventState.Due,
-    ];
+    // An app's first message waits for the first measurement, so a frozen node must not delay it for long.
+    private static readonly TimeSpan FirstPeerTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PeerTimeout = TimeSpan.FromMinutes(1);
 
     private readonly ConcurrentDictionary<string, Account> _accounts = new();
 
@@ -87,66 +81,25 @@ internal sealed class BacklogGuard(Node node, IOptions<ScriptOptions> options, T
     private async Task MeasureAsync(Account account, string app, long added)
     {
         await Task.Yield();
-        var (stored, read) = (0L, 0L);
-        await foreach (var (payload, record) in ReadSizesAsync(app))
-        {
-            node.Stopping.ThrowIfCancellationRequested();
-            (stored, read) = (stored + payload, read + record);
-        }
-
+        var timeout = account.StoredBytes is null ? FirstPeerTimeout : PeerTimeout;
+        var asking = node.Member?.MeasureOtherBacklogsAsync(app, timeout);
+        BacklogSize?[] sizes =
+        [
+            await BacklogSize.MeasureAsync(node.Engine, node.Foundation.Tasks, app, node.Stopping),
+            .. asking is null ? [] : await asking,
+        ];
+        var stored = sizes.Sum(size => size?.PayloadBytes ?? 0);
+        var seconds = sizes.Max(size => size?.ReadBytes ?? 0) / BytesPerSecond;
         lock (account.Lock)
         {
-            account.StoredBytes = stored;
-            account.AddedBytes -= added;
-            account.ReusedUntil =
-                time.GetTimestamp() + (read / BytesPerSecond * time.TimestampFrequency);
+            // A node that has not responded can still have all earlier payloads.
+            var isComplete = sizes.All(size => size is not null);
+            account.StoredBytes = isComplete ? stored : Math.Max(stored, account.StoredBytes ?? 0);
+            account.AddedBytes -= isComplete ? added : 0;
+            account.Nodes = sizes.Length;
+            account.ReusedUntil = time.GetTimestamp() + (seconds * time.TimestampFrequency);
         }
     }
-
-    private async IAsyncEnumerable<(int Payload, int Record)> ReadSizesAsync(string app)
-    {
-        var (engine, ct) = (node.Engine, node.Stopping);
-        foreach (var partition in engine.Partitions)
-        {
-            await foreach (var item in ReadAsync(partition, new("", EventState.Outbox)))
-            {
-                yield return (
-                    item.Target?.Partition.App == app ? PayloadOf(item) : 0,
-                    item.Record.Length
-                );
-            }
-        }
-
-        foreach (var partition in engine.PartitionsOf(app))
-        {
-            await foreach (var entry in TimerScan.ReadAsync(engine, partition, "timer/"))
-            {
-                yield return (
-                    TimerRecord.Decode(entry.Value.Span)?.Payload.Length ?? 0,
-                    entry.Value.Length
-                );
-            }
-
-            foreach (var state in States)
-            {
-                foreach (var function in await engine.ReadEventFunctionsAsync(partition, state, ct))
-                {
-                    await foreach (var item in ReadAsync(partition, new(function, state)))
-                    {
-                        yield return (PayloadOf(item), item.Record.Length);
-                    }
-                }
-            }
-        }
-
-        static int PayloadOf(StoredEvent item) =>
-            EventRecord.Decode(item.Record.Span)?.Payload.Length ?? 0;
-    }
-
-    private IAsyncEnumerable<StoredEvent> ReadAsync(PartitionId partition, EventQuery query) =>
-        new LayoutStore(partition.App, node.Engine, node.Foundation.Tasks, node.Stopping)
-            .EventsAsync(partition.Number, LayoutStore.PageMax, query)
-            .SelectMany(page => page);
 
     private sealed class Account
     {
@@ -161,6 +114,8 @@ internal sealed class BacklogGuard(Node node, IOptions<ScriptOptions> options, T
         /// <summary>Payloads that may have been committed since the last measurement began.</summary>
         public long AddedBytes { get; set; }
 
+        public int Nodes { get; set; } = 1;
+
         public Task? Measuring { get; set; }
 
         public long ReusedUntil { get; set; }
@@ -169,7 +124,8 @@ internal sealed class BacklogGuard(Node node, IOptions<ScriptOptions> options, T
         {
             lock (Lock)
             {
-                var fits = bytes == 0 || StoredBytes + AddedBytes + _openBytes + bytes <= bytesMax;
+                var (room, held) = (bytesMax - StoredBytes, AddedBytes + _openBytes);
+                var fits = bytes == 0 || held + bytes <= (held == 0 ? room : room / Nodes);
                 _openBytes += fits ? bytes : 0;
                 return fits;
             }

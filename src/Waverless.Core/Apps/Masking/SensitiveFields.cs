@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Frozen;
 using System.Collections.Immutable;
+using Waverless.Binary;
 
 namespace Waverless.Apps;
 
@@ -47,6 +48,10 @@ internal sealed class SensitiveFields
     /// </summary>
     public static SensitiveFields? Of(CatalogSnapshot catalog, FunctionAddress function) =>
         catalog.TryFind(function.App, function.Function, out var found) ? found.Sensitive : All;
+
+    /// <summary>Adds the fields that a .NET sender has named in the payload for a script.</summary>
+    public static SensitiveFields? WithMarks(SensitiveFields? fields, ReadOnlySpan<byte> payload) =>
+        Union(fields, ScriptMarks.ReadSensitive(payload));
 
     /// <summary>Adds names to a set. Returns the same set if it already contains the names.</summary>
     public static SensitiveFields? Union(SensitiveFields? fields, ImmutableArray<string> names)

@@ -23,9 +23,9 @@ internal static class SensitiveInput
         EventRecord? cause,
         CatalogSnapshot? catalog
     ) =>
-        FailureIn(cause, catalog) is null
-            ? own
-            : SensitiveFields.Union(own, ["payload", "payloadBase64"]);
+        cause is null ? own
+        : FailureIn(cause, catalog) is null ? SensitiveFields.WithMarks(own, cause.Payload.Span)
+        : SensitiveFields.Union(own, ["payload", "payloadBase64"]);
 
     /// <summary>Collects the sensitive values of an invocation.</summary>
     public static void Collect(
@@ -178,7 +178,10 @@ internal static class SensitiveInput
             var fields = catalog is null
                 ? SensitiveFields.All
                 : SensitiveFields.Union(
-                    SensitiveFields.Of(catalog, failed.Function),
+                    SensitiveFields.WithMarks(
+                        SensitiveFields.Of(catalog, failed.Function),
+                        failed.Payload.Span
+                    ),
                     SensitiveNote.Read(failed.StackTrace)
                 );
             return fields is null ? null : (failed.Payload, fields);

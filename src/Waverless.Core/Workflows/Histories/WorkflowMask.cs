@@ -74,7 +74,7 @@ internal static class WorkflowMask
     {
         var called =
             step.Kind == "call" && FunctionAddress.TryParse(step.Name, out var address)
-                ? SensitiveFields.Of(catalog, address)
+                ? SensitiveFields.WithMarks(SensitiveFields.Of(catalog, address), step.Input.Span)
                 : null;
         return step with
         {

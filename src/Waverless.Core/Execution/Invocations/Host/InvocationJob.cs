@@ -46,7 +46,8 @@ internal sealed class InvocationJob(InvocationRun run)
 
     /// <summary>
     /// Marks a whole result as sensitive if it repeats a sensitive input outside the marked fields. The
-    /// input is no longer known when an operator reads the result.
+    /// input is no longer known when an operator reads the result. A script's result also names the fields
+    /// that its callers have marked, because other nodes have not seen those callers.
     /// </summary>
     private InvocationResult HideIfSecret(in InvocationResult result)
     {
@@ -63,13 +64,15 @@ internal sealed class InvocationJob(InvocationRun run)
             int.MaxValue
         );
         var text = Encoding.UTF8.GetString((masked?.Bytes ?? result.Body).Span);
-        return run.Log.WithoutSecrets(text) == text
+        string[] names =
+            run.Log.WithoutSecrets(text) != text ? [FunctionManifest.WholeResponse]
+            : run.Function.App.Traits.Script is null || result.Body.IsEmpty ? []
+            : [.. run.Function.UndeclaredSensitive];
+        return names is []
             ? result
             : result with
             {
-                Head = (result.Head ?? new ResponseHead(200, [])).WithSensitive([
-                    FunctionManifest.WholeResponse,
-                ]),
+                Head = (result.Head ?? new ResponseHead(200, [])).WithSensitive(names),
             };
     }
 }

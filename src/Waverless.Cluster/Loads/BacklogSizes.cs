@@ -1,0 +1,56 @@
+using Waverless.Cluster.Messages;
+using Waverless.Cluster.Messages.Wire;
+using Waverless.Cluster.Peers;
+using Waverless.Cluster.Routing;
+using Waverless.Kv;
+using Waverless.Messaging;
+using Waverless.Nodes;
+using Refusal = Waverless.Cluster.Messages.Wire.Refusal;
+
+namespace Waverless.Cluster.Loads;
+
+/// <summary>Asks nodes for the size of an app's waiting work, which only an owner can read.</summary>
+internal sealed class BacklogSizes(NodeServices node, PeerClient peers)
+{
+    public void Serve(PeerRequests requests) =>
+        requests.OnRequest(
+            ClusterMessages.BacklogSize,
+            BacklogSizeRequest.Parser,
+            (_, request, _, ct) => ReplyAsync(request.App, ct)
+        );
+
+    /// <summary>Returns null if the node does not respond, and zero for a node before 1.2.0.</summary>
+    public async Task<BacklogSize?> MeasureAsync(NodeId other, string app, TimeSpan timeout)
+    {
+        var response = await peers.RequestAsync(
+            other,
+            ClusterMessages.BacklogSize,
+            new BacklogSizeRequest { App = app },
+            BacklogSizeReply.Parser,
+            timeout,
+            node.Stopping
+        );
+        return response.Reply is { } reply ? new BacklogSize(reply.PayloadBytes, reply.ReadBytes)
+            : response.Refusal?.Code == Refusal.Types.Code.Malformed ? default(BacklogSize)
+            : null;
+    }
+
+    private async ValueTask<TransportReply> ReplyAsync(string app, CancellationToken ct)
+    {
+        try
+        {
+            var size = await BacklogSize.MeasureAsync(node.Parts.Engine, node.Tasks, app, ct);
+            return PeerCodec.Reply(
+                new BacklogSizeReply
+                {
+                    PayloadBytes = size.PayloadBytes,
+                    ReadBytes = size.ReadBytes,
+                }
+            );
+        }
+        catch (StorageException failure)
+        {
+            return PeerCodec.Fail(PartitionCodec.Failure(failure));
+        }
+    }
+}
