@@ -4,6 +4,7 @@ using Waverless.Apps;
 using Waverless.Entities;
 using Waverless.Functions;
 using Waverless.Invocations;
+using Waverless.Permissions;
 using Waverless.Runtime;
 
 namespace Waverless.Experiments.Notes;
@@ -26,7 +27,7 @@ internal sealed class NoteFunctions(TimeProvider time)
         return FunctionResponse.Created($"/content/notes/{id}", note);
     }
 
-    [HttpTrigger("notes/{id:guid}", HttpVerb.Get), Reads<Note>]
+    [HttpTrigger("notes/{id:guid}", HttpVerb.Get), Reads<Note>, Calls("markdown/render")]
     public static async Task<FunctionResponse> ReadAsync(
         Guid id,
         ClaimsPrincipal user,
