@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Waverless.Compatibility;
 using Waverless.Events;
@@ -261,6 +262,7 @@ public sealed class KvBatch
     /// Messages with the same ordering key run one after the other, in the order of their commits.
     /// </param>
     /// <exception cref="ArgumentException">The address, a key or the delay is invalid.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public KvBatch Enqueue(
         string function,
         ReadOnlySpan<byte> payload,
