@@ -100,6 +100,9 @@ public static class Bench
             "messages" => MessagesAsync(n, p.SendAsync, p.CountItemsAsync),
             "sql" => MessagesAsync(n, p.SendSqlAsync, p.CountRowsAsync),
             "shared" => MessagesAsync(n, p.SendSharedAsync, p.CountRowsAsync),
+#if BROKER
+            "broker" => MessagesAsync(n, Broker.Client.SendAsync, p.CountItemsAsync),
+#endif
             "flow" => MedianAsync(n, () => TimeAsync(() => p.StepsAsync(10), 10)),
             "flows" => FlowsAsync(p, n),
             "long" => TimeAsync(() => p.StepsAsync(n), n),

@@ -13,7 +13,7 @@ TEMPORAL=${TEMPORAL:-temporal}
 ROUNDS=${ROUNDS:-3}
 BUDGET=${BUDGET:-480} # seconds; a round that would end later is left out
 SHRINK=${SHRINK:-1} # divides all sizes, for a smoke test
-ROWS=${ROWS:-start chain messages sql shared flush flow flows long fan calls burst spread hot locked} # also: beside
+ROWS=${ROWS:-start chain messages sql shared flush flow flows long fan calls burst spread hot locked} # also: beside, broker
 FAST=${FAST-wl wl-disk wl-pg wolverine orleans npgsql} # up together, measured in turns
 SLOW=${SLOW-hangfire temporal}                         # they poll, so each runs alone, one round
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 TEMPORAL_VERSION_CHECK_DISABLED=1 LC_ALL=C
@@ -37,26 +37,28 @@ pack() {
 
 # Builds in a copy, because Wolverine generates source files.
 build() (
-  local name names=("$@") project version cache=${NUGET_PACKAGES:-$HOME/.nuget/packages}
+  local name names=("$@") project options version cache=${NUGET_PACKAGES:-$HOME/.nuget/packages}
   (($#)) || for name in $(printf '%s\n' ${FAST/wl-disk/wl} $SLOW | sort -u); do
     [[ $name != wl* && -f $WORK/bin/$name/host.dll ]] || names+=("$name")
   done
   [[ " ${names[*]}" == *" wl"* ]] && pack
   rm -rf "$WORK/src" && mkdir -p "$WORK/src" "$cache" && cp -r "$here"/. "$WORK/src" && cd "$WORK/src" || exit 1
   for name in "${names[@]}"; do
-    project=("$name")
+    project=("${name%-mq}") options=()
+    [[ $name == *-mq ]] && options=(-p:Broker=true)
     case $name in
-      wl | wl-pg)
+      wl | wl-pg*)
         project=(waverless -p:WaverlessVersion="$version" -p:RestoreAdditionalProjectSources="$FEED"
           -p:RestorePackagesPath="$WORK/packages" -p:RestoreFallbackFolders="$cache")
-        [ "$name" = wl-pg ] && project+=(-p:Postgres=true)
+        [[ $name == wl-pg* ]] && project+=(-p:Postgres=true)
         ;;
-      wolverine) # generates its handlers ahead of time, as its manual recommends for production
-        (cd wolverine && ASPNETCORE_ENVIRONMENT=Development dotnet run -c Debug -- codegen write) || exit 1
+      wolverine*) # generates its handlers ahead of time, as its manual recommends for production
+        rm -rf wolverine/Internal
+        (cd wolverine && ASPNETCORE_ENVIRONMENT=Development dotnet run -c Debug "${options[@]}" -- codegen write) || exit 1
         ;;
     esac
     rm -rf "$WORK/bin/$name"
-    dotnet publish "${project[@]}" -v q -o "$WORK/bin/$name" || exit 1
+    dotnet publish "${project[@]}" "${options[@]}" -v q -o "$WORK/bin/$name" || exit 1
   done
 ) >&2
 
@@ -67,6 +69,7 @@ case ${1:-} in
 esac
 tools=(dotnet curl wrk "$PGBIN/initdb")
 [[ $SLOW == *temporal* ]] && tools+=("$TEMPORAL")
+[[ $FAST == *-mq* ]] && tools+=(rabbitmq-server epmd)
 for tool in "${tools[@]}"; do
   command -v "$tool" >/dev/null || { echo "$tool is not installed. See $here/README.md." >&2; exit 1; }
 done
@@ -81,8 +84,27 @@ wanted() { [[ " $ROWS " == *" $1 "* ]]; }
 bench() { curl -s -X POST "http://127.0.0.1:${port[$1]}/bench/$2?n=$3" || echo FAILED:connection; }
 stop() { local name; for name; do [ "${pid[$name]:-}" ] && kill "${pid[$name]}" && wait "${pid[$name]}"; unset "pid[$name]"; done 2>/dev/null; }
 cleanup() {
-  stop $FAST $SLOW temporal-server
+  stop $FAST $SLOW temporal-server broker epmd
   as_postgres "$PGBIN/pg_ctl" -s -D "$data/pg" -m immediate stop
+}
+
+start_broker() {
+  local began=$SECONDS
+  mkdir "$data/broker" && echo '[].' >"$data/broker/plugins" || exit 1
+  printf 'listeners.tcp.1 = 127.0.0.1:%s\ndistribution.listener.interface = 127.0.0.1\n' $((PORT + 1)) >"$data/broker/rabbitmq.conf"
+  epmd -port $((PORT + 2)) -address 127.0.0.1 &
+  pid[epmd]=$!
+  # Idle schedulers would otherwise spin, and take processor time from the hosts.
+  HOME=$data/broker ERL_EPMD_PORT=$((PORT + 2)) ERL_EPMD_ADDRESS=127.0.0.1 RABBITMQ_DIST_PORT=$((PORT + 3)) \
+    RABBITMQ_NODENAME=peers@localhost RABBITMQ_CONFIG_FILE=$data/broker/rabbitmq.conf \
+    RABBITMQ_ENABLED_PLUGINS_FILE=$data/broker/plugins RABBITMQ_MNESIA_BASE=$data/broker/data RABBITMQ_LOG_BASE=$data/broker/log \
+    RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='+sbwt none +sbwtdcpu none +sbwtdio none' rabbitmq-server >"$data/broker/output" 2>&1 &
+  pid[broker]=$!
+  until (: <>"/dev/tcp/127.0.0.1/$((PORT + 1))") 2>/dev/null; do
+    ((SECONDS - began < 120)) || { echo "RabbitMQ did not start: $data/broker/output" >&2; exit 1; }
+    sleep 0.2
+  done
+  export BENCH_BROKER=amqp://guest:guest@127.0.0.1:$((PORT + 1))
 }
 
 # Starts a host and waits for the response to its first deposit. Sets $took.
@@ -107,7 +129,7 @@ start() {
     cd "$WORK/bin/${name/wl-disk/wl}" || exit 1
     export BENCH_PORT=$((port[$name] + 1)) Logging__LogLevel__Default=Warning
     # All products get the settings that Waverless uses for its own connections.
-    export BENCH_DB="Host=127.0.0.1;Port=$PORT;Username=postgres;Database=${name/-/_};Max Auto Prepare=50;Auto Prepare Min Usages=2;No Reset On Close=true"
+    export BENCH_DB="Host=127.0.0.1;Port=$PORT;Username=postgres;Database=${name//-/_};Max Auto Prepare=50;Auto Prepare Min Usages=2;No Reset On Close=true"
     export Waverless__DataFolder=$data/$name
     [ "$name" = wl-disk ] && export Waverless__Durability=Disk
     [[ $name == wl-pg* ]] && export Waverless__Postgres__Address=127.0.0.1:$BENCH_PORT
@@ -125,7 +147,7 @@ start() {
 # The first start creates the tables. The second start, on these tables, is measured.
 prepare() {
   local name=$1 bin=$WORK/bin/${1/wl-disk/wl} all
-  sql -c "create database ${name/-/_}" && sql -d "${name/-/_}" -f "$here/schema.sql"
+  sql -c "create database ${name//-/_}" && sql -d "${name//-/_}" -f "$here/schema.sql"
   start "$name"
   wanted start || return
   record first "$name" "$took"
@@ -157,6 +179,7 @@ size() { # of row $2 for product $1: a count, or seconds
     hangfire/messages) n=640 ;;
     */chain) n=5 ;;
     */messages) n=20000 ;;
+    */broker) n=8000 ;;
     */sql | */shared | */flush) n=5000 ;;
     */flow) n=51 ;;
     wl/flows | wl-disk/flows) n=3000 ;;
@@ -183,6 +206,7 @@ measure() {
   value=-
   local name=$1 row=${4:+warm-}$2 n began host0 all0 host1 all1 ok seconds p99 max errors drain hot
   n=$(size "$1" "$2" "$3")
+  [[ $2 == broker && $name != *-mq ]] && return
   case $name/$2 in temporal/spread | temporal/hot | temporal/beside | temporal/burst | hangfire/long | hangfire/burst) return ;; wl*/locked | wl*/shared) ;; */locked | */shared) return ;; esac
   [[ $2 =~ spread|hot|locked|beside ]] && bench "$name" mark 0 >/dev/null
   [ "$2" = flush ] && delay_flushes 1000
@@ -269,6 +293,7 @@ table() {
       line("sql", "messages/s, own SQL row")
       line("flush", "  with 1 ms more per flush")
       line("shared", "  with Batch(32), which is not the default")
+      line("broker", "messages/s from and to RabbitMQ")
       line("flow", "workflow of 10 steps, ms")
       line("flows", "workflows/s, 64 at once")
       line("long", "workflow of 1,000 steps, ms")
@@ -303,6 +328,7 @@ as_postgres "$PGBIN/initdb" -A trust -U postgres -E UTF8 --no-locale -D "$data/p
 as_postgres "$PGBIN/pg_ctl" -s -w -D "$data/pg" -l "$data/pg/log" -o "-p $PORT -c listen_addresses=127.0.0.1 -k '' \
   -c fsync=on -c synchronous_commit=on -c max_connections=500 -c shared_buffers=512MB -c max_wal_size=8GB -c checkpoint_timeout=30min \
   ${PG_OPTIONS:-}" start || exit 1
+[[ $FAST == *-mq* ]] && start_broker
 for slow in $SLOW; do group 1 "$slow"; done
 [ "$FAST" ] && group "$ROUNDS" $FAST
 echo "ROWS='$ROWS' FAST='$FAST' SLOW='$SLOW' ROUNDS=$ROUNDS BUDGET=$BUDGET SHRINK=$SHRINK" \

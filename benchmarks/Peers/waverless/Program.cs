@@ -16,6 +16,13 @@ builder.Services.AddWaverless(waverless =>
 #if POSTGRES
     waverless.UsePostgres(Bench.Database);
 #endif
+#if BROKER
+    waverless.AddRabbitMq(
+        Broker.Address,
+        rabbit =>
+            rabbit.Consume(Broker.Input, "shop/accept").Publish("shop/accepted", "", Broker.Output)
+    );
+#endif
     waverless.AddGeneratedFunctions();
     waverless.AddWorkflow(
         "flows/steps",
@@ -59,6 +66,9 @@ app.MapBench(() =>
         app.Services.GetRequiredService<IWorkflows>()
     )
 );
+#if BROKER
+await Broker.Client.ConnectAsync();
+#endif
 app.Run();
 
 public sealed record Item(int Run, int N);
@@ -120,6 +130,15 @@ public static class Shop
                 sql
             )
         );
+#endif
+
+#if BROKER
+    [QueueTrigger, Writes("item_{}_{}"), Sends("accepted")]
+    public static async Task AcceptAsync(Item item, FunctionContext context)
+    {
+        await context.SetJsonAsync($"item_{item.Run}_{item.N}", item, ShopJson.Default.Item);
+        await context.EnqueueJsonAsync("accepted", item, ShopJson.Default.Item);
+    }
 #endif
 
     [HttpTrigger("/accounts/{id:int}", HttpVerb.Post), Writes<Account>, Sends("notify")]

@@ -6,6 +6,9 @@ using Wolverine;
 using Wolverine.Marten;
 using Wolverine.Runtime;
 using Wolverine.Transports;
+#if BROKER
+using Wolverine.RabbitMQ;
+#endif
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.CritterStackDefaults(x => x.Production.GeneratedCodeMode = TypeLoadMode.Static);
@@ -43,6 +46,24 @@ builder.Host.UseWolverine(wolverine =>
         .LocalQueueFor<BranchDone>()
         .UseDurableInbox(new BufferingLimits(100_000, 50_000))
         .Sequential();
+#if BROKER
+    // Confirmations and the prefetch count are not the defaults. They are those of Waverless.
+    wolverine
+        .UseRabbitMq(new Uri(Broker.Address))
+        .DisableDeadLetterQueueing()
+        .ConfigureChannelCreation(channel =>
+        {
+            channel.PublisherConfirmationsEnabled = true;
+            channel.PublisherConfirmationTrackingEnabled = true;
+        });
+    wolverine
+        .ListenToRabbitQueue(Broker.Input)
+        .PreFetchCount(500)
+        .DefaultIncomingMessage<Placed>()
+        .UseDurableInbox(new BufferingLimits(100_000, 50_000))
+        .MaximumParallelMessages(Bench.Number("BENCH_WORKERS", 32));
+    wolverine.PublishMessage<Accepted>().ToRabbitQueue(Broker.Output).UseDurableOutbox();
+#endif
 });
 var app = builder.Build();
 app.MapPost(
@@ -65,6 +86,10 @@ app.MapBench(() =>
         app.Services.GetRequiredService<IDocumentStore>()
     )
 );
+#if BROKER
+if (args is [])
+    await Broker.Client.ConnectAsync();
+#endif
 return await app.RunJasperFxCommands(args);
 
 // Marten reads the id 0 as "not assigned", so account n has the id n + 1.
@@ -118,6 +143,14 @@ public static class ShopHandler
         session.QueueSqlCommand("insert into own_rows values (?, ?)", insert.Run, insert.N);
         Bench.Handled(insert.Run);
     }
+
+#if BROKER
+    public static Accepted Handle(Placed placed, IDocumentSession session)
+    {
+        session.Store(Item.Of(placed.Run, placed.N));
+        return new(placed.Run, placed.N);
+    }
+#endif
 
     public static void Handle(Notify notify) => Bench.Notified();
 
