@@ -9,7 +9,7 @@ namespace Waverless.Crash;
 public sealed class CrashTests(ITestOutputHelper output) : IDisposable
 {
     private const int RoundsThatMustHit = 24;
-    private const string Left = "that an earlier run left";
+    private const string Resumed = "Resuming the stored events";
 
     private readonly TemporaryFolder _folder = new();
     private readonly Ledger _ledger = new();
@@ -45,14 +45,17 @@ public sealed class CrashTests(ITestOutputHelper output) : IDisposable
         for (var round = 0; round < rounds; round++)
         {
             await KillWhileStartingAsync(random);
-            await using var node = await QuickStartProcess.StartAsync(_folder.Path);
+            await using var node = await QuickStartProcess.StartAsync(
+                _folder.Path,
+                logsEvents: true
+            );
             await VerifyAsync(node, words);
             var load = loads[round % loads.Length];
             var story = await KillDuringAsync(node, load, random);
             output.WriteLine($"round {round + 1}: killed during {load.Name}, {story}");
         }
 
-        await using var last = await QuickStartProcess.StartAsync(_folder.Path);
+        await using var last = await QuickStartProcess.StartAsync(_folder.Path, logsEvents: true);
         await VerifyAsync(last, words);
         Assert.True(
             _lanesTakenUp > 0 || rounds < RoundsThatMustHit,
@@ -84,7 +87,7 @@ public sealed class CrashTests(ITestOutputHelper output) : IDisposable
 
     private async Task VerifyAsync(QuickStartProcess node, WordCount words)
     {
-        foreach (var line in node.Child.Output.Split('\n').Where(line => line.Contains(Left)))
+        foreach (var line in node.Child.Output.Split('\n').Where(line => line.Contains(Resumed)))
         {
             _lanesTakenUp++;
             output.WriteLine(line);

@@ -17,11 +17,19 @@ public sealed class QuickStartProcess : IAsyncDisposable
 
     /// <summary>Starts the sample on a free port and waits until it is ready.</summary>
     /// <param name="dataFolder">Data folder.</param>
-    public static async Task<QuickStartProcess> StartAsync(string dataFolder)
+    /// <param name="logsEvents">Whether the output has the information messages about events.</param>
+    public static async Task<QuickStartProcess> StartAsync(
+        string dataFolder,
+        bool logsEvents = false
+    )
     {
         var child = ChildProcess.Start(
             "QuickStart",
-            ["--urls", "http://127.0.0.1:0", "--data", dataFolder, "--words", "1"]
+            ["--urls", "http://127.0.0.1:0", "--data", dataFolder, "--words", "1"],
+            new Dictionary<string, string>
+            {
+                ["Logging__LogLevel__Waverless.Events"] = logsEvents ? "Information" : "Warning",
+            }
         );
         try
         {
