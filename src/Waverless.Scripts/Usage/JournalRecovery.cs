@@ -1,22 +1,33 @@
+using System.Runtime.InteropServices;
 using Waverless.Kv;
 
 namespace Waverless.Scripts.Usage;
 
 /// <summary>Adds the usage in the journals of ended processes to the store.</summary>
-/// <remarks>
-/// The commits use the writer of the journal, and depend only on the file. An interrupted recovery can
-/// therefore be repeated.
-/// </remarks>
+/// <remarks>The commits depend only on the file, so an interrupted recovery can be repeated.</remarks>
 internal sealed class JournalRecovery(string folder, IStorageEngine engine, TimeProvider time)
 {
-    // Above all sequence numbers of a running writer.
-    private const long FirstSequence = 1L << 62;
+    private static readonly TimeSpan CreationTimeout = TimeSpan.FromMinutes(1);
 
-    /// <summary>Returns the journals of other writers, which can still be running.</summary>
-    public string[] FindOthers(UsageJournal own) =>
-        Directory.Exists(folder)
-            ? [.. Directory.GetFiles(folder, $"*{UsageJournal.Extension}").Except([own.FilePath])]
-            : [];
+    /// <summary>Recovers all journals that no process uses. Returns the first failure, or null.</summary>
+    public async Task<StorageException?> RecoverOthersAsync(UsageJournal own, CancellationToken ct)
+    {
+        StorageException? first = null;
+        foreach (var path in List(ref first).Except([own.FilePath]))
+        {
+            try
+            {
+                await RecoverAsync(path, ct);
+            }
+            catch (Exception e)
+                when (e is StorageException or IOException or UnauthorizedAccessException)
+            {
+                first ??= NotRecovered(path, e);
+            }
+        }
+
+        return first;
+    }
 
     /// <summary>Recovers and deletes a journal. Does nothing while another process uses the file.</summary>
     public async Task RecoverAsync(string path, CancellationToken ct)
@@ -26,16 +37,25 @@ internal sealed class JournalRecovery(string folder, IStorageEngine engine, Time
             return;
         }
 
-        var store = new UsageStore(engine, time, writerId);
+        // The original of a copied journal can still run, so its sequence numbers are left alone.
+        var heirId = new Guid(Array.ConvertAll(writerId.ToByteArray(), one => (byte)~one));
+        UsageStore writer = new(engine, time, writerId),
+            heir = new(engine, time, heirId);
         await using (var file = TryLock(path))
         {
-            // The writer of an empty file can be about to lock it.
-            if (file is not { Length: > 0 })
+            // The writer of a new file can be about to lock it.
+            if (file is null || (file.Length == 0 && IsNew(path)))
             {
                 return;
             }
 
-            await StoreAsync(store, Read(file), ct);
+            var bytes = new byte[UsageEntry.Bytes];
+            await file.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);
+            var (head, entries) = (MemoryMarshal.Read<JournalHead>(bytes), ReadEntries(file));
+            if (!head.IsOutdated(await writer.ReadSequenceAsync(ct)))
+            {
+                await StoreAsync(writer, heir, head, entries, ct);
+            }
 
             // Another host can have opened the file, and must find no usage without the writer's key.
             file.SetLength(0);
@@ -43,8 +63,15 @@ internal sealed class JournalRecovery(string folder, IStorageEngine engine, Time
         }
 
         File.Delete(path);
-        await store.CloseAsync(ct);
+        await Task.WhenAll(writer.CloseAsync(ct), heir.CloseAsync(ct));
     }
+
+    private static StorageException NotRecovered(string path, Exception failure) =>
+        new(
+            (failure as StorageException)?.Error ?? StorageError.Unavailable,
+            $"The usage of scripts in '{path}' was not added. If the file is damaged, delete it to "
+                + $"discard that usage. {failure.Message}"
+        );
 
     private static FileStream? TryLock(string path)
     {
@@ -58,56 +85,62 @@ internal sealed class JournalRecovery(string folder, IStorageEngine engine, Time
         }
     }
 
-    private static List<UsageEntry> Read(FileStream file)
+    private static List<UsageEntry> ReadEntries(FileStream file)
     {
         var (entries, bytes) = (new List<UsageEntry>(), new byte[UsageEntry.Bytes]);
-        try
+        while (file.ReadAtLeast(bytes, bytes.Length, false) is > 0 and var length)
         {
-            while (file.ReadAtLeast(bytes, bytes.Length, false) is > 0 and var length)
+            if (UsageEntry.Read(bytes.AsSpan(0, length)) is { } entry)
             {
-                if (UsageEntry.Read(bytes.AsSpan(0, length)) is { } entry)
-                {
-                    entries.Add(entry);
-                }
+                entries.Add(entry);
             }
-        }
-        catch (StorageException failure)
-        {
-            throw new StorageException(
-                failure.Error,
-                $"The usage of scripts in '{file.Name}' is damaged or from a later release. Update this node, "
-                    + "or delete the file to discard that usage."
-            );
         }
 
         return entries;
     }
 
     private static async Task StoreAsync(
-        UsageStore store,
+        UsageStore writer,
+        UsageStore heir,
+        JournalHead head,
         List<UsageEntry> entries,
         CancellationToken ct
     )
     {
-        var sent = entries.Where(entry => entry.Sent != default).OrderBy(entry => entry.Sequence);
-        foreach (var commit in sent.GroupBy(entry => entry.Sequence))
-        {
-            await store.AddAsync(commit.Key, [.. commit.Select(one => (one.App, one.Sent))], ct);
-        }
+        // Commits before the last one were confirmed, and a later one was not sent.
+        var last = entries.FindAll(entry =>
+            entry.Sequence == head.Sequence && entry.Sent != default
+        );
+        await writer.AddAsync(head.Sequence, [.. last.Select(one => (one.App, one.Sent))], ct);
 
         // After a power failure, an app can have an earlier entry too.
         var unsent = entries.AggregateBy(
             entry => entry.App,
             default(ScriptUsage),
-            (sum, entry) => sum + (entry.Pending - entry.Sent)
+            (sum, entry) =>
+                sum + (entry.Sequence > head.Sequence ? entry.Pending : entry.Pending - entry.Sent)
         );
         foreach (var (index, chunk) in unsent.Chunk(UsageStore.AppsPerCommit).Index())
         {
-            await store.AddAsync(
-                FirstSequence + index,
-                [.. chunk.Select(one => (one.Key, one.Value))],
-                ct
-            );
+            await heir.AddAsync(index, [.. chunk.Select(one => (one.Key, one.Value))], ct);
+        }
+    }
+
+    private bool IsNew(string path) =>
+        time.GetUtcNow() - File.GetLastWriteTimeUtc(path) < CreationTimeout;
+
+    private string[] List(ref StorageException? failure)
+    {
+        try
+        {
+            return Directory.Exists(folder)
+                ? Directory.GetFiles(folder, $"*{UsageJournal.Extension}")
+                : [];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            failure = NotRecovered(folder, e);
+            return [];
         }
     }
 }

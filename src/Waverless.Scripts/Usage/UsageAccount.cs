@@ -9,15 +9,11 @@ internal sealed class UsageAccount(string app, UsageJournal? journal)
     private ScriptUsage _stored;
     private UsageEntry _entry = new() { App = app };
     private long? _place;
-    private bool _isSaved = true;
     private bool _isUsed = true;
     private bool _isClosed;
 
     /// <summary>The first read of the stored total. Null unless a quota has needed it.</summary>
     public Task? Loading { get; set; }
-
-    /// <summary>Whether the account has usage that is neither in the store nor in the journal.</summary>
-    public bool IsAtRisk => Read().Pending != default && (journal is null || !_isSaved);
 
     /// <summary>The total in the store, and the usage that is still to be added to it.</summary>
     public (ScriptUsage Stored, ScriptUsage Pending) Read()
@@ -43,12 +39,12 @@ internal sealed class UsageAccount(string app, UsageJournal? journal)
         }
     }
 
-    /// <summary>Records a commit before it is sent. Returns false if the journal has failed.</summary>
-    public bool TrySetSent(long sequence, in ScriptUsage sent)
+    /// <summary>Records a commit before it is sent.</summary>
+    public void SetSent(long sequence, in ScriptUsage sent)
     {
         lock (_lock)
         {
-            return Save(_entry with { Sent = sent, Sequence = sequence });
+            Save(_entry with { Sent = sent, Sequence = sequence });
         }
     }
 
@@ -61,12 +57,24 @@ internal sealed class UsageAccount(string app, UsageJournal? journal)
         }
     }
 
+    /// <summary>Writes the entry again after a failure of the journal.</summary>
+    public void Rewrite()
+    {
+        lock (_lock)
+        {
+            if (_place is not null || _entry.Pending != default)
+            {
+                journal?.Write(ref _place, _entry);
+            }
+        }
+    }
+
     /// <summary>Closes the account if all is stored and it was not used since the last attempt.</summary>
     public bool TryClose()
     {
         lock (_lock)
         {
-            _isClosed = !_isUsed && _entry.Pending == default && _isSaved;
+            _isClosed = !_isUsed && _entry.Pending == default && journal?.Failure is null;
             _isUsed = false;
             if (_isClosed && _place is { } place)
             {
@@ -78,14 +86,12 @@ internal sealed class UsageAccount(string app, UsageJournal? journal)
         }
     }
 
-    private bool Save(in UsageEntry entry)
+    private void Save(in UsageEntry entry)
     {
-        if (entry != _entry || !_isSaved)
+        if (entry != _entry)
         {
             _entry = entry;
-            _isSaved = journal?.TryWrite(ref _place, entry) != false;
+            journal?.Write(ref _place, entry);
         }
-
-        return _isSaved;
     }
 }

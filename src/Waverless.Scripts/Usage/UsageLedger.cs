@@ -4,6 +4,7 @@ using Microsoft.Extensions.Options;
 using Waverless.Concurrency;
 using Waverless.Hosting;
 using Waverless.Hosting.Logs;
+using Waverless.Kv;
 using Waverless.Nodes;
 
 namespace Waverless.Scripts.Usage;
@@ -37,6 +38,7 @@ internal sealed class UsageLedger(
     private UsageStore? _store;
     private (string App, ScriptUsage Usage)[]? _unconfirmed;
     private long _sequence;
+    private long _confirmed;
     private Node? _node;
     private ITimer? _timer;
     private bool _isStoring;
@@ -54,6 +56,8 @@ internal sealed class UsageLedger(
             null
         )
         ?? _store;
+
+    private bool HasPending => _accounts.Values.Any(account => account.Read().Pending != default);
 
     public void Start()
     {
@@ -141,7 +145,7 @@ internal sealed class UsageLedger(
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            if (_accounts.Values.Any(account => account.IsAtRisk))
+            if (_journal is not { Failure: null } && HasPending)
             {
                 Running.Log.UsageLost(loggers.CreateLogger("Waverless.Scripts"), failure);
             }
@@ -151,7 +155,7 @@ internal sealed class UsageLedger(
     public void Dispose()
     {
         _timer?.Dispose();
-        if (_accounts.Values.All(account => account.Read().Pending == default))
+        if (!HasPending)
         {
             _journal?.Delete();
         }
@@ -159,10 +163,10 @@ internal sealed class UsageLedger(
         _journal?.Dispose();
     }
 
-    /// <summary>Deletes the writer's key, unless the journal can still name a commit.</summary>
+    /// <summary>Deletes the writer's key, unless an outdated journal needs it.</summary>
     private Task CloseAsync(CancellationToken ct)
     {
-        _journal?.Flush();
+        _journal?.Flush(new(_sequence, _confirmed = 0));
         return _journal?.Failure is null ? Store.CloseAsync(ct) : Task.CompletedTask;
     }
 
@@ -216,6 +220,12 @@ internal sealed class UsageLedger(
         try
         {
             await StoreAsync(apps, ct);
+            if (_journal?.Failure is { } ofDisk)
+            {
+                health.Fail(Storing, Subject, $"'{_journal.FilePath}': {ofDisk.Message}");
+                return;
+            }
+
             health.Clear(Storing, Subject);
         }
         catch (Exception failure)
@@ -228,13 +238,18 @@ internal sealed class UsageLedger(
     private async Task StoreAsync(IEnumerable<string> apps, CancellationToken ct)
     {
         await Node.Readiness.EnsureOpen().WaitAsync(ct);
+        StorageException? unrecovered = null;
         if (_journal is not null)
         {
             var recovery = new JournalRecovery(folders.ScriptUsage!, Node.Engine, time);
-            foreach (var path in recovery.FindOthers(_journal))
-            {
-                await ConfirmAndRunAsync(() => recovery.RecoverAsync(path, ct), ct);
-            }
+            await ConfirmAndRunAsync(
+                async () =>
+                {
+                    _journal.Repair(_accounts.Select(one => one.Value));
+                    unrecovered = await recovery.RecoverOthersAsync(_journal, ct);
+                },
+                ct
+            );
         }
 
         foreach (var chunk in apps.Where(_accounts.ContainsKey).Chunk(UsageStore.AppsPerCommit))
@@ -247,6 +262,11 @@ internal sealed class UsageLedger(
                 },
                 ct
             );
+        }
+
+        if (unrecovered is not null)
+        {
+            throw unrecovered;
         }
     }
 
@@ -269,7 +289,12 @@ internal sealed class UsageLedger(
     {
         if (_unconfirmed is { } batch)
         {
-            Record(batch);
+            var hasUsage = batch.Any(one => one.Usage != default);
+            if (hasUsage)
+            {
+                Record(batch);
+            }
+
             foreach (
                 var ((app, added), total) in batch.Zip(await Store.AddAsync(_sequence, batch, ct))
             )
@@ -277,24 +302,18 @@ internal sealed class UsageLedger(
                 _accounts.GetValueOrDefault(app)?.SetStored(total, added);
             }
 
-            _unconfirmed = null;
+            (_unconfirmed, _confirmed) = (null, hasUsage ? _sequence : _confirmed);
         }
     }
 
-    /// <summary>Makes a batch durable in the journal, which is required before its commit.</summary>
+    /// <summary>Makes a batch durable in the journal before its commit.</summary>
     private void Record((string App, ScriptUsage Usage)[] batch)
     {
-        var used = Array.FindAll(batch, one => one.Usage != default);
-        if (_journal is null || used is [])
+        foreach (var (app, usage) in batch.Where(one => one.Usage != default))
         {
-            return;
+            _accounts[app].SetSent(_sequence, usage);
         }
 
-        if (!used.All(one => _accounts[one.App].TrySetSent(_sequence, one.Usage)))
-        {
-            throw _journal.NotWritten();
-        }
-
-        _journal.Flush();
+        _journal?.Flush(new(_sequence, _confirmed));
     }
 }

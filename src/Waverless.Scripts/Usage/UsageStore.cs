@@ -92,6 +92,12 @@ internal sealed class UsageStore(IStorageEngine engine, TimeProvider time, Guid 
         }
     }
 
+    /// <summary>Returns the writer's last number. Null if there is none, or after closing.</summary>
+    public async Task<long?> ReadSequenceAsync(CancellationToken ct) =>
+        await GetAsync(WriterKey, ct) is { Read.Found: true } writer
+            ? BitConverter.ToInt64(writer.Value.Span)
+            : null;
+
     public Task DeleteAsync(string app, CancellationToken ct) =>
         DeleteKeysAsync([Prefix + app, SeriesPrefix + app], ct);
 

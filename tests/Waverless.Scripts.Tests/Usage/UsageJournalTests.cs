@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Nodes;
 using Waverless.Scripts.Running;
@@ -27,7 +28,7 @@ public sealed class UsageJournalTests : IDisposable
             var (path, calls) = await RunUntilCrashAsync(engine, apps, steps);
             for (var attempt = 0; File.Exists(path); attempt++)
             {
-                Assert.InRange(attempt, 0, 2);
+                Assert.InRange(attempt, 0, 3);
                 await Record.ExceptionAsync(() => recovery.RecoverAsync(path, Ct));
             }
 
@@ -53,18 +54,59 @@ public sealed class UsageJournalTests : IDisposable
     }
 
     [Fact]
-    public async Task A_damaged_journal_fails_a_reading_and_is_named()
+    public async Task A_damaged_journal_fails_a_reading_but_no_quota()
     {
-        await using var host = await new EchoLanguage().StartHostAsync(folder: _folder);
+        await using var host = await new EchoLanguage().StartHostAsync(
+            scripts => scripts.AddQuota((_, used) => used.Calls < 1),
+            _folder
+        );
+        await host.DeployEchoAsync("a");
+        await host.CallAsync("a/echo");
         var folder = Directory.CreateDirectory(Path.Combine(_folder, "script-usage")).FullName;
         var path = Path.Combine(folder, $"{Guid.NewGuid():N}{UsageJournal.Extension}");
-        await File.WriteAllTextAsync(path, new string('x', UsageEntry.Bytes), Ct);
+        await File.WriteAllTextAsync(path, new string('x', 2 * UsageEntry.Bytes), Ct);
 
         var failure = await Assert.ThrowsAsync<StorageException>(() =>
             host.Services.GetRequiredService<IScriptUsage>().GetAsync("a", Ct)
         );
 
         Assert.Contains(path, failure.Message, StringComparison.Ordinal);
+        var engine = host.Services.GetRequiredService<Node>().Engine;
+        var store = new UsageStore(engine, TimeProvider.System, Guid.NewGuid());
+        Assert.Equal(1, (await store.ReadAsync("a", Ct)).Calls);
+        Assert.Equal(InvocationStatus.Throttled, (await host.InvokeAsync("a/echo")).Status);
+    }
+
+    [Fact]
+    public async Task Usage_reaches_the_store_if_the_journal_cannot_be_written()
+    {
+        await File.WriteAllTextAsync(Path.Combine(_folder, "script-usage"), "no folder", Ct);
+        await using var host = await new EchoLanguage().StartHostAsync(folder: _folder);
+        await host.DeployEchoAsync("a");
+        await host.CallAsync("a/echo");
+
+        var usage = await host.Services.GetRequiredService<IScriptUsage>().GetAsync("a", Ct);
+
+        Assert.Equal(1, usage.Calls);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_old_copy_of_a_journal_adds_nothing(bool isClosed)
+    {
+        await using var host = await new EchoLanguage().StartHostAsync();
+        var engine = host.Services.GetRequiredService<Node>().Engine;
+        var (path, calls) = await RunUntilCrashAsync(engine, ["a"], steps: 9);
+        var writerId = Guid.Parse(Path.GetFileNameWithoutExtension(path));
+        var original = new UsageStore(engine, TimeProvider.System, writerId);
+        var rest = calls[0] - (await original.ReadAsync("a", Ct)).Calls;
+        await original.AddAsync(100, [("a", new() { Calls = rest })], Ct);
+        await (isClosed ? original.CloseAsync(Ct) : Task.CompletedTask);
+
+        await new JournalRecovery(_folder, engine, TimeProvider.System).RecoverAsync(path, Ct);
+
+        Assert.Equal((4, 4), (calls[0], (await original.ReadAsync("a", Ct)).Calls));
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -84,7 +126,8 @@ public sealed class UsageJournalTests : IDisposable
         {
             Each(Call);
             var batch = apps.Select((app, at) => (app, accounts[at].Read().Pending)).ToArray();
-            Each(at => accounts[at].TrySetSent(sequence, batch[at].Pending));
+            Each(at => accounts[at].SetSent(sequence, batch[at].Pending));
+            journal.Flush(steps-- >= 0 ? new(sequence, sequence - 1) : null);
             Each(Call);
             var totals = steps-- >= 0 ? await store.AddAsync(sequence, batch, Ct) : [];
             Each(at => accounts[at].SetStored(totals[at], batch[at].Pending));
