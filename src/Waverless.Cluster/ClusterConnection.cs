@@ -232,6 +232,19 @@ internal sealed class ClusterConnection : IClusterConnection
     /// <inheritdoc/>
     public IClusterMember Join(NodeServices services) => new ClusterMember(this, services);
 
+    /// <inheritdoc/>
+    public Task<(NodeId Node, BacklogSize? Size)[]> MeasureOtherBacklogsAsync(
+        string app,
+        TimeSpan timeout
+    ) =>
+        Task.WhenAll(
+            Members
+                .Current.Members.Where(one => one.IsPresent && one.Id != Self)
+                .Select(async one =>
+                    (one.Id, await BacklogSizes.MeasureAsync(Peers, one.Id, app, timeout, Stopping))
+                )
+        );
+
     /// <summary>Starts to report the load of this node to the other nodes.</summary>
     public void StartReports()
     {

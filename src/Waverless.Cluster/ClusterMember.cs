@@ -166,13 +166,6 @@ internal sealed class ClusterMember : IClusterMember
     /// <inheritdoc/>
     public bool MayArrive(string app) => Catalog?.MayBePending(app) == true;
 
-    /// <inheritdoc/>
-    public Task<BacklogSize?[]> MeasureOtherBacklogsAsync(string app, TimeSpan timeout) =>
-        Task.WhenAll(
-            from other in PresentNodes().Except([Self])
-            select new BacklogSizes(_services, Peers).MeasureAsync(other, app, timeout)
-        );
-
     /// <summary>Returns whether an uploaded app arrives when this node replaces an unreachable one.</summary>
     public bool Inherits(string app) => Leases?.Handover.IsUploaded(app) == true && MayArrive(app);
 
@@ -341,7 +334,7 @@ internal sealed class ClusterMember : IClusterMember
         new CascadeRequests(_services.Cascades).Serve(_requests);
         new DeadLetterRequests(_services.DeadLetters).Serve(_requests);
         new BacklogReports(_services, Peers, Self, PresentNodes).Serve(_requests);
-        new BacklogSizes(_services, Peers).Serve(_requests);
+        BacklogSizes.Serve(_services, _requests);
         new WarmRequests(warming.Chains, Peers, _connection.Picker).Serve(_requests);
         _requests.OnRequest(
             ClusterMessages.View,

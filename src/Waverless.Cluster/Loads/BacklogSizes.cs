@@ -10,17 +10,23 @@ using Refusal = Waverless.Cluster.Messages.Wire.Refusal;
 namespace Waverless.Cluster.Loads;
 
 /// <summary>Asks nodes for the size of an app's waiting work, which only an owner can read.</summary>
-internal sealed class BacklogSizes(NodeServices node, PeerClient peers)
+internal static class BacklogSizes
 {
-    public void Serve(PeerRequests requests) =>
+    public static void Serve(NodeServices node, PeerRequests requests) =>
         requests.OnRequest(
             ClusterMessages.BacklogSize,
             BacklogSizeRequest.Parser,
-            (_, request, _, ct) => ReplyAsync(request.App, ct)
+            (_, request, _, ct) => ReplyAsync(node, request.App, ct)
         );
 
     /// <summary>Returns null if the node does not respond, and zero for a node before 1.2.0.</summary>
-    public async Task<BacklogSize?> MeasureAsync(NodeId other, string app, TimeSpan timeout)
+    public static async Task<BacklogSize?> MeasureAsync(
+        PeerClient peers,
+        NodeId other,
+        string app,
+        TimeSpan timeout,
+        CancellationToken ct
+    )
     {
         var response = await peers.RequestAsync(
             other,
@@ -28,14 +34,18 @@ internal sealed class BacklogSizes(NodeServices node, PeerClient peers)
             new BacklogSizeRequest { App = app },
             BacklogSizeReply.Parser,
             timeout,
-            node.Stopping
+            ct
         );
         return response.Reply is { } reply ? new BacklogSize(reply.PayloadBytes, reply.ReadBytes)
             : response.Refusal?.Code == Refusal.Types.Code.Malformed ? default(BacklogSize)
             : null;
     }
 
-    private async ValueTask<TransportReply> ReplyAsync(string app, CancellationToken ct)
+    private static async ValueTask<TransportReply> ReplyAsync(
+        NodeServices node,
+        string app,
+        CancellationToken ct
+    )
     {
         try
         {

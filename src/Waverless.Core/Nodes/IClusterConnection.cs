@@ -1,3 +1,4 @@
+using Waverless.Cluster;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -44,6 +45,12 @@ internal interface IClusterConnection : ILayoutPeers, IOutboxPeers, IDisposable
     /// <summary>Returns whether this node owns a partition.</summary>
     bool IsLocal(PartitionId partition);
 
+    /// <summary>Returns an app's backlog on each other node. Null for a node that does not respond.</summary>
+    Task<(NodeId Node, BacklogSize? Size)[]> MeasureOtherBacklogsAsync(
+        string app,
+        TimeSpan timeout
+    );
+
     /// <summary>
     /// Offers this node's services to the other nodes. Called once. The services become available
     /// when the returned <see cref="IClusterMember"/> is started.
@@ -63,9 +70,6 @@ internal interface IClusterMember : IDisposable
     /// Returns whether an app that is not deployed on this node may still arrive from the cluster.
     /// </summary>
     bool MayArrive(string app);
-
-    /// <summary>Returns an app's backlog on each other node. Null for a node that does not respond.</summary>
-    Task<BacklogSize?[]> MeasureOtherBacklogsAsync(string app, TimeSpan timeout);
 
     /// <summary>Joins the cluster and loads its current state.</summary>
     /// <exception cref="IOException">The node cannot listen on its address.</exception>

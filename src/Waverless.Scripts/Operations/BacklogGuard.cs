@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Options;
 using Waverless.Apps;
+using Waverless.Cluster;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Nodes;
@@ -11,7 +12,7 @@ namespace Waverless.Scripts.Operations;
 /// <remarks>
 /// The store does not count these bytes. The guard adds each payload to the last measured size, which gives
 /// an upper bound, and measures again only when that bound reaches the limit. In a cluster, each node
-/// fills only its share of the measured room. Thread-safe.
+/// measures again when it has filled its share of the room. Thread-safe.
 /// </remarks>
 internal sealed class BacklogGuard(Node node, IOptions<ScriptOptions> options, TimeProvider time)
 {
@@ -82,21 +83,26 @@ internal sealed class BacklogGuard(Node node, IOptions<ScriptOptions> options, T
     {
         await Task.Yield();
         var timeout = account.StoredBytes is null ? FirstPeerTimeout : PeerTimeout;
-        var asking = node.Member?.MeasureOtherBacklogsAsync(app, timeout);
-        BacklogSize?[] sizes =
-        [
-            await BacklogSize.MeasureAsync(node.Engine, node.Foundation.Tasks, app, node.Stopping),
-            .. asking is null ? [] : await asking,
-        ];
-        var stored = sizes.Sum(size => size?.PayloadBytes ?? 0);
-        var seconds = sizes.Max(size => size?.ReadBytes ?? 0) / BytesPerSecond;
+        var asking = node.Connection?.MeasureOtherBacklogsAsync(app, timeout);
+        var own = await BacklogSize.MeasureAsync(
+            node.Engine,
+            node.Foundation.Tasks,
+            app,
+            node.Stopping
+        );
+
+        // A node that does not respond keeps its last size.
+        var others = (asking is null ? [] : await asking).ToDictionary(
+            one => one.Node,
+            one => one.Size ?? account.Others.GetValueOrDefault(one.Node)
+        );
+        var sizes = others.Values.Append(own);
+        var seconds = sizes.Max(size => size.ReadBytes) / BytesPerSecond;
         lock (account.Lock)
         {
-            // A node that has not responded can still have all earlier payloads.
-            var isComplete = sizes.All(size => size is not null);
-            account.StoredBytes = isComplete ? stored : Math.Max(stored, account.StoredBytes ?? 0);
-            account.AddedBytes -= isComplete ? added : 0;
-            account.Nodes = sizes.Length;
+            account.StoredBytes = sizes.Sum(size => size.PayloadBytes);
+            account.AddedBytes -= added;
+            account.Others = others;
             account.ReusedUntil = time.GetTimestamp() + (seconds * time.TimestampFrequency);
         }
     }
@@ -114,7 +120,7 @@ internal sealed class BacklogGuard(Node node, IOptions<ScriptOptions> options, T
         /// <summary>Payloads that may have been committed since the last measurement began.</summary>
         public long AddedBytes { get; set; }
 
-        public int Nodes { get; set; } = 1;
+        public Dictionary<NodeId, BacklogSize> Others { get; set; } = [];
 
         public Task? Measuring { get; set; }
 
@@ -124,8 +130,9 @@ internal sealed class BacklogGuard(Node node, IOptions<ScriptOptions> options, T
         {
             lock (Lock)
             {
-                var (room, held) = (bytesMax - StoredBytes, AddedBytes + _openBytes);
-                var fits = bytes == 0 || held + bytes <= (held == 0 ? room : room / Nodes);
+                var room = bytesMax - StoredBytes;
+                var isCurrent = AddedBytes <= room / (Others.Count + 1);
+                var fits = bytes == 0 || (isCurrent && AddedBytes + _openBytes + bytes <= room);
                 _openBytes += fits ? bytes : 0;
                 return fits;
             }

@@ -111,14 +111,14 @@ internal sealed class ScriptTypes(AppPackage package, TrapWarnings traps) : IScr
             var rounded = ScriptValues.FromScript(result.Body.Span, output, out var error);
             if (error is not null || rounded != result.Body.Span)
             {
-                traps.Report(
-                    nameof(Behaviors.TypedScripts),
-                    error is null
-                            ? $"'{function}' returned a decimal with the rounding error of a JavaScript number."
-                        : error.UndefinedIn is null
-                            ? $"'{function}' returned no value for '{error.Path}', so the caller got the default."
-                        : $"'{function}' returned a result in which {error.Clause}."
-                );
+                var what = error switch
+                {
+                    null => "a decimal with the rounding error of a JavaScript number",
+                    { UndefinedIn: null } =>
+                        $"no value for '{error.Path}', so the caller got the default",
+                    _ => $"a result in which {error.Clause}",
+                };
+                traps.Report(nameof(Behaviors.TypedScripts), $"'{function}' returned {what}.");
             }
         }
 

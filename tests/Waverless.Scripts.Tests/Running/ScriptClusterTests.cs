@@ -31,7 +31,9 @@ public sealed class ScriptClusterTests : IDisposable
               sink: {messages: }
             """;
         const string Source = """
-            export const one = (_, { send }) => send("sink", new Uint8Array(250000), { delay: 1e8 });
+            export async function one(count, { send }) {
+              while (count-- > 0) await send("sink", new Uint8Array(250000), { delay: 1e8 });
+            }
             export const two = one, sink = () => {};
             """;
         var pair = new ScriptPair(_folder);
@@ -42,14 +44,11 @@ public sealed class ScriptClusterTests : IDisposable
         foreach (var (app, sender, other) in new[] { ("a", "one", "two"), ("b", "two", "one") })
         {
             await first.DeployAsync(app, Manifest, ("app.js", Source));
-            for (var sent = 0; sent < 4; sent++)
-            {
-                await first.CallAsync($"{app}/{sender}");
-            }
-
+            await first.CallAsync($"{app}/{sender}", "3");
+            await first.CallAsync($"{app}/{sender}", "1");
             foreach (var function in new[] { sender, other })
             {
-                var result = await first.InvokeAsync($"{app}/{function}");
+                var result = await first.InvokeAsync($"{app}/{function}", "1");
                 Assert.Equal(InvocationStatus.QuotaExceeded, result.Status);
             }
         }

@@ -24,8 +24,14 @@ internal static class SensitiveInput
         CatalogSnapshot? catalog
     ) =>
         cause is null ? own
-        : FailureIn(cause, catalog) is null ? SensitiveFields.WithMarks(own, cause.Payload.Span)
-        : SensitiveFields.Union(own, ["payload", "payloadBase64"]);
+        : FailureIn(cause, catalog) is not null
+            ? SensitiveFields.Union(own, ["payload", "payloadBase64"])
+        // The client of an HTTP request must not hide its payload from operators.
+        : SensitiveFields.WithMarks(own, cause.Payload.Span) is var marked
+        && marked != own
+        && IncomingRequest.Of(cause) is null
+            ? marked
+        : own;
 
     /// <summary>Collects the sensitive values of an invocation.</summary>
     public static void Collect(

@@ -255,9 +255,7 @@ public sealed class KvBatch
     /// Priority among the ready messages of the function. With normal, the sending function's priority
     /// applies. To override that priority with normal, pass <see cref="MessageOptions"/>.
     /// </param>
-    /// <param name="idempotencyKey">
-    /// Key that prevents duplicates: a second message with the same key is dropped.
-    /// </param>
+    /// <param name="idempotencyKey">A second message with the same key is dropped.</param>
     /// <param name="orderingKey">
     /// Messages with the same ordering key run one after the other, in the order of their commits.
     /// </param>
