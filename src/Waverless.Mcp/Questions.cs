@@ -6,6 +6,9 @@ using Waverless.Workflows;
 
 namespace Waverless.Mcp;
 
+/// <summary>A question, and the workflow that waits for its answer.</summary>
+internal sealed record OpenQuestion(Workflow Workflow, InputRequest Request);
+
 /// <summary>Lets a workflow that runs as a task ask its user a question.</summary>
 public static class Questions
 {
@@ -46,24 +49,21 @@ public static class Questions
             : null;
     }
 
-    /// <summary>Returns the questions that wait for an answer, by their keys.</summary>
-    internal static async Task<Dictionary<string, InputRequest>> FindOpenAsync(
+    /// <summary>Returns the questions of a workflow and its children that wait, by their keys.</summary>
+    internal static async Task<Dictionary<string, OpenQuestion>> FindOpenAsync(
         IWorkflows workflows,
         Workflow workflow,
         CancellationToken ct
     )
     {
-        if (
-            workflow.WaitsFor.Count < ListedWaitsMax
-            && !workflow.WaitsFor.Any(wait => wait.Contains(EventPrefix, StringComparison.Ordinal))
-        )
+        if (workflow.WaitsFor.Count < ListedWaitsMax && !workflow.WaitsFor.Any(MayBeQuestion))
         {
             return [];
         }
 
         var steps =
             await workflows.ReadHistoryAsync(workflow.Function.ToString(), workflow.Id, ct) ?? [];
-        var open =
+        var open = (
             from wait in steps
             where
                 wait.EndedAt is null && wait.Name.StartsWith(EventPrefix, StringComparison.Ordinal)
@@ -73,15 +73,30 @@ public static class Questions
                 step.Result.Span,
                 ToolResults.TypeOf<ElicitRequestParams>()
             )
-            select (key, InputRequest.ForElicitation(question));
-        return open.ToDictionary();
+            select (key, new OpenQuestion(workflow, InputRequest.ForElicitation(question)))
+        ).ToDictionary();
+        foreach (var call in steps.Where(step => step is { EndedAt: null, Child: not null }))
+        {
+            if (await workflows.FindAsync(call.Name, call.Child!, ct) is { HasEnded: false } child)
+            {
+                foreach (var (key, question) in await FindOpenAsync(workflows, child, ct))
+                {
+                    open[key] = question;
+                }
+            }
+        }
+
+        return open;
+
+        static bool MayBeQuestion(string wait) =>
+            wait.Contains(EventPrefix, StringComparison.Ordinal)
+            || wait.StartsWith("call of ", StringComparison.Ordinal);
     }
 
     /// <exception cref="McpProtocolException">The response is not the answer to a question.</exception>
     internal static async Task AnswerAsync(
         IWorkflows workflows,
-        string function,
-        string id,
+        Workflow asking,
         string key,
         InputResponse response,
         CancellationToken ct
@@ -91,8 +106,12 @@ public static class Questions
         try
         {
             var answer =
-                response.Deserialize(InputResponse.ElicitResultJsonTypeInfo)
-                ?? throw new JsonException();
+                (
+                    response.RawValue is { ValueKind: JsonValueKind.Object } raw
+                    && raw.TryGetProperty("action", out _)
+                        ? response.Deserialize(InputResponse.ElicitResultJsonTypeInfo)
+                        : null
+                ) ?? throw new JsonException();
             json = JsonSerializer.SerializeToUtf8Bytes(answer, ToolResults.TypeOf<ElicitResult>());
         }
         catch (JsonException failure)
@@ -104,6 +123,12 @@ public static class Questions
             );
         }
 
-        await workflows.RaiseEventAsync(function, id, EventPrefix + key, json, ct);
+        await workflows.RaiseEventAsync(
+            asking.Function.ToString(),
+            asking.Id,
+            EventPrefix + key,
+            json,
+            ct
+        );
     }
 }

@@ -97,7 +97,7 @@ internal sealed class TaskRequests : IMcpTaskStore
             PollIntervalMs = PollIntervalMs,
             TimeToLive = state.ChangedAt - state.CreatedAt + _current.Value.Retention,
             StatusMessage = state.Message,
-            InputRequests = state.Questions,
+            InputRequests = state.Questions?.ToDictionary(one => one.Key, one => one.Value.Request),
             Result = state.Result is { } result ? ElementOf(result) : null,
             Error = state.Status == McpTaskStatus.Failed ? ElementOf(error) : null,
         };

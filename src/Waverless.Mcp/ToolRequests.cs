@@ -9,6 +9,7 @@ using ModelContextProtocol.Protocol;
 using ModelContextProtocol.Server;
 using Waverless.AspNetCore.Users;
 using Waverless.Invocations;
+using Waverless.Kv;
 using Waverless.Tools;
 
 namespace Waverless.Mcp;
@@ -160,9 +161,23 @@ internal sealed class ToolRequests
             delay = delay < PollInterval ? delay * 2 : delay
         )
         {
-            var state =
-                await Tasks.FindAsync(id, ct)
-                ?? throw new McpException("The work has been deleted.");
+            TaskState? state;
+            try
+            {
+                state = await Tasks.FindAsync(id, ct);
+            }
+            catch (StorageException outage) when (outage.Error == StorageError.Unavailable)
+            {
+                // The work continues after an outage, a move or an import.
+                await Task.Delay(PollInterval, ct);
+                continue;
+            }
+
+            if (state is null)
+            {
+                return ToolResults.Error("The work has been deleted.");
+            }
+
             if (state.Progress > reported && request.Params.ProgressToken is { } token)
             {
                 reported = state.Progress.Value;

@@ -24,7 +24,7 @@ internal sealed record TaskState(
 
     public CallToolResult? Result { get; init; }
 
-    public IReadOnlyDictionary<string, InputRequest>? Questions { get; init; }
+    public IReadOnlyDictionary<string, OpenQuestion>? Questions { get; init; }
 }
 
 /// <summary>The jobs and workflows of one user's tools.</summary>
@@ -92,11 +92,11 @@ internal sealed class ToolTasks(
     )
     {
         var state = await FindAsync(id, ct);
-        if (state?.Questions is { } open && id.Split('/', 3) is [var app, var function, var own])
+        if (state?.Questions is { } open)
         {
             foreach (var (key, answer) in answers.Where(one => open.ContainsKey(one.Key)))
             {
-                await Questions.AnswerAsync(Workflows, $"{app}/{function}", own, key, answer, ct);
+                await Questions.AnswerAsync(Workflows, open[key].Workflow, key, answer, ct);
             }
         }
 
@@ -137,7 +137,7 @@ internal sealed class ToolTasks(
     private static TaskState StateOf(
         FunctionTool tool,
         Workflow workflow,
-        Dictionary<string, InputRequest> questions
+        Dictionary<string, OpenQuestion> questions
     )
     {
         var state = new TaskState(McpTaskStatus.Completed, workflow.CreatedAt, workflow.ChangedAt);

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Reflection;
 using System.Text;
 using System.Text.Json;
@@ -9,6 +10,7 @@ using Microsoft.Extensions.Primitives;
 using Waverless.Apps;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Functions;
+using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
@@ -138,7 +140,7 @@ internal sealed class NamedArguments
 
             if (argument.Parameter.Part == RequestPart.Route)
             {
-                SetRouteValue(request, name, isGiven ? TextOf(name, value) : null);
+                SetRouteValue(request, name, isGiven ? TextOf(argument, value) : null);
             }
             else if (isGiven && argument.Parameter.Part is null)
             {
@@ -153,7 +155,7 @@ internal sealed class NamedArguments
                         ? [.. value.EnumerateArray()]
                         : [value];
                 query.AddRange(
-                    items.Select(item => KeyValuePair.Create(name, (string?)TextOf(name, item)))
+                    items.Select(item => KeyValuePair.Create(name, (string?)TextOf(argument, item)))
                 );
             }
         }
@@ -177,13 +179,33 @@ internal sealed class NamedArguments
             _ => ((RoutePatternSeparatorPart)part).Content,
         };
 
-    private static string TextOf(string name, JsonElement value) =>
-        value.ValueKind switch
+    /// <summary>Returns the text for a query or route, whose parsers have other rules than JSON.</summary>
+    private static string TextOf(NamedArgument argument, JsonElement value)
+    {
+        var type = argument.Type.GetElementType() ?? argument.Type;
+        type = Nullable.GetUnderlyingType(type) ?? type;
+        var code = Type.GetTypeCode(type);
+        var isNumeric = !type.IsEnum && code is >= TypeCode.SByte and <= TypeCode.Decimal;
+        var text = value.ValueKind switch
         {
             JsonValueKind.String => value.GetString()!,
+            JsonValueKind.Number
+                when isNumeric
+                    && code is not (TypeCode.Single or TypeCode.Double)
+                    && value.TryGetDecimal(out var number) => (
+                code != TypeCode.Decimal && decimal.IsInteger(number)
+                    ? decimal.Truncate(number)
+                    : number
+            ).ToString(CultureInfo.InvariantCulture),
             JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False => value.GetRawText(),
-            _ => throw Invalid(name, "is not a string, a number or a boolean"),
+            _ => throw Invalid(argument.Name, "is not a string, a number or a boolean"),
         };
+        return isNumeric && text.Contains(',', StringComparison.Ordinal)
+                ? throw Invalid(argument.Name, "has a comma; expected a number such as 1.5")
+            : type.IsEnum && ScriptValues.IsUndefined(type, Encoding.UTF8.GetBytes(text))
+                ? throw Invalid(argument.Name, $"is not a value of {type.Name}")
+            : text;
+    }
 
     private static Payload BodyOf(NamedArgument argument, JsonElement value) =>
         !argument.IsBinary

@@ -146,7 +146,11 @@ public sealed class UserFunctions
             return null;
         }
 
-        job = JobStatusRoute.ForCaller(job, rules.Details.AreShownToAll);
+        // As for a call, the user may learn why the arguments were rejected.
+        var isRejected =
+            job.Error?.StartsWith($"{InvocationStatus.BadPayload}: ", StringComparison.Ordinal)
+            == true;
+        job = JobStatusRoute.ForCaller(job, rules.Details.AreShownToAll || isRejected);
         return job.Result is { } result
             ? job with
             {

@@ -8,6 +8,7 @@ using Waverless.Flow;
 using Waverless.Jobs;
 using Waverless.SampleProcesses;
 using Waverless.Tenancy;
+using Waverless.Tools;
 using Waverless.Workflows;
 
 namespace Waverless.Connectors.Mcp;
@@ -78,12 +79,17 @@ public sealed class TaskTests
         Assert.Equal(McpErrorCode.InvalidParams, failure.ErrorCode);
     }
 
-    [Fact]
-    public async Task A_workflow_asks_its_user_and_continues_with_the_answer()
+    [Theory]
+    [InlineData("stock_discard", Tea)]
+    [InlineData("flows_parent", """{"item":{"name":"tea"}}""")]
+    public async Task A_workflow_or_its_child_asks_the_user_and_continues_with_the_answer(
+        string tool,
+        string arguments
+    )
     {
         await using var host = await StartAsync(hasTenants: true);
         await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme");
-        var task = await ann.StartAsync("stock_discard", Tea);
+        var task = await ann.StartAsync(tool, arguments);
 
         var (key, question) = Assert.Single(
             (await ann.WaitAsync<InputRequiredTaskResult>(task)).InputRequests!
@@ -162,9 +168,16 @@ public sealed class TaskTests
         WebHost.StartAsync(waverless =>
         {
             waverless.AddStockFunctions().Services.AddMcpServer().WithWaverlessTasks();
+            waverless.AddWorkflow(
+                "flows/parent",
+                (WorkflowContext flow, Item item) => flow.Call<string>("stock/discard", item.Name),
+                f => f.Sends("stock/discard").AsTool(new())
+            );
             if (hasTenants)
             {
                 waverless.UseTenants(tenants => tenants.FromClaim("tid"));
             }
         });
+
+    private sealed record Item(string Name);
 }

@@ -111,7 +111,7 @@ internal ref struct ScriptValues
             : null;
 
     /// <summary>Returns whether a number fits an enum, but is none of its values or of their flags.</summary>
-    private static bool IsUndefined(Type type, ReadOnlySpan<byte> number) =>
+    public static bool IsUndefined(Type type, ReadOnlySpan<byte> number) =>
         Enum.TryParse(type, Encoding.UTF8.GetString(number), out var value)
         && $"{value}" is ['-' or (>= '0' and <= '9'), ..] name
         && !(name == "0" && type.IsDefined(typeof(FlagsAttribute), inherit: false));
