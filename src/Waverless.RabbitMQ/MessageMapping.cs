@@ -117,7 +117,10 @@ internal sealed record MessageMapping(string TenantHeader, string OrderingHeader
             headers[name] = value;
         }
 
-        Set(OrderingHeader, message.OrderingKey);
+        Set(
+            OrderingHeader,
+            message.OrderingKey ?? message.Headers.GetValueOrDefault(OrderingHeader)
+        );
         Set(TenantHeader, message.Tenant ?? message.Headers.GetValueOrDefault(TenantHeader));
         if (message.Trace is var trace && trace != default)
         {

@@ -1,7 +1,9 @@
+using System.Buffers;
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Binary;
 using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Invocations;
@@ -51,7 +53,7 @@ internal sealed class SinkFunction(Connector connector, IServiceProvider service
         return new()
         {
             Id = new Guid(identity.GetHashAndReset().AsSpan(0, 16)).ToString(),
-            Payload = item.Payload,
+            Payload = ScriptMarks.IdentityOf(new ReadOnlySequence<byte>(item.Payload)).First,
             IsJson = JsonSyntax.IsObjectOrArray(item.Payload.Span, int.MaxValue),
             Tenant = context.GetSenderTenant(),
             OrderingKey = item.Record.OrderingKey is { IsEmpty: false } key

@@ -28,6 +28,7 @@ public static class WaverlessConnectorExtensions
         ArgumentNullException.ThrowIfNull(create);
         var source = Add(builder, name, function, isSink: false);
         builder.Services.AddKeyedSingleton(source, (services, _) => create(services));
+        builder.Services.AddSingleton(new SourceTarget(source.Function));
         builder.Services.AddHostedService<SourceRunner>();
         return builder;
     }
@@ -57,7 +58,14 @@ public static class WaverlessConnectorExtensions
             (FunctionContext context) =>
                 context.Services.GetRequiredKeyedService<SinkFunction>(sink).RunAsync(context),
             // The function writes nothing, so its completion can wait for the partition's next commit.
-            (settings => settings.OnMessage().Commit(CommitMode.Immediate)) + configure
+            // Its payloads have no type that could name their sensitive fields.
+            (
+                settings =>
+                    settings
+                        .OnMessage()
+                        .Commit(CommitMode.Immediate)
+                        .Sensitive(FunctionManifest.WholePayload)
+            ) + configure
         );
     }
 

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Invocations;
 
@@ -24,6 +25,9 @@ internal sealed record ManagedEnvironment(
     /// registered service.
     /// </summary>
     public bool HasTransactions { get; init; }
+
+    /// <summary>The functions that receive messages from other systems.</summary>
+    public SourceTarget[] SourceTargets { get; init; } = [];
 
     /// <summary>Null if functions see the <c>TransactionScope</c> of a local caller.</summary>
     public AmbientSuppression? LeaveAmbient { get; init; }
@@ -71,3 +75,6 @@ internal sealed record ManagedEnvironment(
         }
     }
 }
+
+/// <summary>Registered for each function that a source of messages starts.</summary>
+internal sealed record SourceTarget(FunctionAddress Function);

@@ -45,6 +45,7 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
             Behaviors = services.GetService<Behaviors>() ?? new(),
             Results = services.GetService<HostResults>() ?? new HostResults(),
             Contexts = services.GetService<Invocations.ContextRule>() ?? new(new()),
+            SourceTargets = [.. services.GetService<IEnumerable<SourceTarget>>() ?? []],
             HasClients = _knownServices?.IsService(typeof(Invocations.FunctionCaller)) == true,
             HasTransactions = _knownServices?.IsService(typeof(ITransactionScope)) == true,
             LeaveAmbient = services.GetService<Behaviors>() is { CompleteContexts: true }

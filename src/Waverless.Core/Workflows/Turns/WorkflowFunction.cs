@@ -152,7 +152,16 @@ internal static class WorkflowFunction
         if (!WebPayload.IsRequest(context))
         {
             var sent = context.Payload.Bytes.ToArray();
-            if (
+            if (IsFromSource(context))
+            {
+                // A body that the workflow cannot use must become a dead letter, as for a function.
+                var input = sent is [] && isOptional ? default : PayloadJson.Read(context, type);
+                if (input is null && !isOptional)
+                {
+                    throw PayloadJson.InvalidPayload(context, typeof(T), "it is null.");
+                }
+            }
+            else if (
                 type.Kind != JsonTypeInfoKind.None
                 && sent is not []
                 && PayloadJson.IsFromScript(context, sent)
@@ -190,6 +199,11 @@ internal static class WorkflowFunction
         bool AcceptsMissing() =>
             isOptional || !StrictBinding.Prevents(context, "started a workflow without its input");
     }
+
+    /// <summary>Returns whether a message can come from another system.</summary>
+    private static bool IsFromSource(FunctionContext context) =>
+        context.Call.Event?.Kind == EventKind.Message
+        && context.Resources.Environment.SourceTargets.Any(one => one.Function == context.Address);
 
     /// <summary>
     /// Starts a workflow in response to a request, a key change, a timer or an ordinary message. The
