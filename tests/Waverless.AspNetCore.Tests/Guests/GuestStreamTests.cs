@@ -90,7 +90,8 @@ public sealed class GuestStreamTests
         Assert.Equal("/a;", await client.AskAsync("POST /app/old/a?variable=PATH_INFO"));
         await ConverseAsync(client.BaseAddress!, "/app/web?echo");
         using var response = await client.CallAsync("POST /app/web?echo", body);
-        Assert.True((await response.Content.ReadAsByteArrayAsync()).AsSpan().SequenceEqual(body));
+        var echo = await response.Content.ReadAsByteArrayAsync();
+        Assert.True(echo.AsSpan().SequenceEqual(body), $"{response.StatusCode}, {echo.Length} B");
         Assert.Equal("500", await client.AskAsync("GET /app/cgi?fill=300000"));
         using var unfinished = new RawRequest(client.BaseAddress!, "/app/web?once=9");
         await unfinished.SendAsync("a\n");
