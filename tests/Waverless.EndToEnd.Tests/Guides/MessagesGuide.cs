@@ -43,8 +43,7 @@ public sealed class MessagesGuide
                     .Enqueue(
                         "mail/send",
                         order,
-                        delay: TimeSpan.FromSeconds(1),
-                        idempotencyKey: $"mail-{id}"
+                        new MessageOptions { IdempotencyKey = $"mail-{id}" }
                     )
             )
             .EnsureCommittedAsync();
