@@ -61,7 +61,7 @@ internal sealed class NodeLifetime(
         {
             node.StartEvents();
             replays.Start();
-            settings.CheckFeatures();
+            settings.CheckFeatures(node.Catalog);
         }
     }
 

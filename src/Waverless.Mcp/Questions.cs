@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
-using ModelContextProtocol;
 using ModelContextProtocol.Protocol;
 using Waverless.Workflows;
 
@@ -20,7 +19,7 @@ public static class Questions
     private const int ListedWaitsMax = 10;
 
     /// <summary>Asks the user of the task, and waits for the answer. The wait survives restarts.</summary>
-    /// <remarks>The client supplies the answer, so check its values like any other input.</remarks>
+    /// <remarks>The question stays open until the client sends an answer that matches the schema.</remarks>
     /// <param name="flow">The workflow.</param>
     /// <param name="question">The message, and the schema of the answer.</param>
     /// <param name="timeout">The longest wait. Null for no limit.</param>
@@ -93,42 +92,18 @@ public static class Questions
             || wait.StartsWith("call of ", StringComparison.Ordinal);
     }
 
-    /// <exception cref="McpProtocolException">The response is not the answer to a question.</exception>
     internal static async Task AnswerAsync(
         IWorkflows workflows,
         Workflow asking,
         string key,
-        InputResponse response,
+        ElicitResult answer,
         CancellationToken ct
-    )
-    {
-        byte[] json;
-        try
-        {
-            var answer =
-                (
-                    response.RawValue is { ValueKind: JsonValueKind.Object } raw
-                    && raw.TryGetProperty("action", out _)
-                        ? response.Deserialize(InputResponse.ElicitResultJsonTypeInfo)
-                        : null
-                ) ?? throw new JsonException();
-            json = JsonSerializer.SerializeToUtf8Bytes(answer, ToolResults.TypeOf<ElicitResult>());
-        }
-        catch (JsonException failure)
-        {
-            throw new McpProtocolException(
-                $"The response '{key}' is not the result of an elicitation.",
-                failure,
-                McpErrorCode.InvalidParams
-            );
-        }
-
+    ) =>
         await workflows.RaiseEventAsync(
             asking.Function.ToString(),
             asking.Id,
             EventPrefix + key,
-            json,
+            JsonSerializer.SerializeToUtf8Bytes(answer, ToolResults.TypeOf<ElicitResult>()),
             ct
         );
-    }
 }

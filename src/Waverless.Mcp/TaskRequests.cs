@@ -3,7 +3,6 @@ using ModelContextProtocol;
 using ModelContextProtocol.Extensions.Tasks;
 using ModelContextProtocol.Protocol;
 using ModelContextProtocol.Server;
-using Waverless.Invocations;
 
 namespace Waverless.Mcp;
 
@@ -37,41 +36,27 @@ internal sealed class TaskRequests : IMcpTaskStore
         server.Filters.Request.CallToolWithAlternateFilters.Add(
             async (request, next, ct) =>
             {
-                if (
-                    !SupportsTasks(request.JsonRpcRequest)
-                    || request.MatchedPrimitive is not null
-                    || await tools.FindAsync(request.Params.Name, server, ct)
-                        is not { IsBackground: true } tool
-                )
+                // The handler starts the task, so that the server's other filters run first.
+                tools.ReturnsTasks = SupportsTasks(request.JsonRpcRequest);
+                var result = await next(request, ct);
+                if (tools.StartedTask is not { } id)
                 {
-                    return await next(request, ct);
+                    return result;
                 }
 
-                try
-                {
-                    var id = await tools.Tasks.StartAsync(
-                        tool,
-                        ToolRequests.ArgumentsOf(request.Params),
-                        ct
-                    );
-                    var state = await tools.Tasks.FindAsync(id, ct) ?? throw Unknown(id);
-                    return ResultOrAlternate<CallToolResult>.FromAlternate(
-                        new CreateTaskResult
-                        {
-                            TaskId = id,
-                            Status = McpTaskStatus.Working,
-                            CreatedAt = state.CreatedAt,
-                            LastUpdatedAt = state.CreatedAt,
-                            TimeToLive = tools.Tasks.Retention,
-                            PollIntervalMs = PollIntervalMs,
-                        },
-                        McpTasksJsonContext.Default.CreateTaskResult
-                    );
-                }
-                catch (InvocationRefusedException refused)
-                {
-                    return ToolResults.Error(refused.Message);
-                }
+                var state = await tools.Tasks.FindAsync(id, ct) ?? throw Unknown(id);
+                return ResultOrAlternate<CallToolResult>.FromAlternate(
+                    new CreateTaskResult
+                    {
+                        TaskId = id,
+                        Status = McpTaskStatus.Working,
+                        CreatedAt = state.CreatedAt,
+                        LastUpdatedAt = state.CreatedAt,
+                        TimeToLive = tools.Tasks.Retention,
+                        PollIntervalMs = PollIntervalMs,
+                    },
+                    McpTasksJsonContext.Default.CreateTaskResult
+                );
             }
         );
 #pragma warning restore MCPEXP002

@@ -34,14 +34,11 @@ internal sealed class ToolRequests
 
     public ToolTasks Tasks { get; }
 
-    /// <summary>Returns the arguments of a call as one JSON object.</summary>
-    public static JsonElement ArgumentsOf(CallToolRequestParams call) =>
-        call.Arguments is { } arguments
-            ? JsonSerializer.SerializeToElement(
-                arguments,
-                ToolResults.TypeOf<IDictionary<string, JsonElement>>()
-            )
-            : default;
+    /// <summary>Whether a call starts a job or workflow without waiting for it.</summary>
+    public bool ReturnsTasks { get; set; }
+
+    /// <summary>Id of the task that replaces the result of the call. Null if there is none.</summary>
+    public string? StartedTask { get; private set; }
 
     /// <summary>Adds the functions to the handlers of the request's server.</summary>
     public void AddTo(McpServerOptions server)
@@ -68,9 +65,18 @@ internal sealed class ToolRequests
         _services.GetService<TaskRequests>()?.AddTo(server, this);
     }
 
+    /// <summary>Returns the arguments of a call as one JSON object.</summary>
+    private static JsonElement ArgumentsOf(CallToolRequestParams call) =>
+        call.Arguments is { } arguments
+            ? JsonSerializer.SerializeToElement(
+                arguments,
+                ToolResults.TypeOf<IDictionary<string, JsonElement>>()
+            )
+            : default;
+
     /// <summary>Returns null if no function has the name.</summary>
     /// <exception cref="McpProtocolException">The tool cannot be served.</exception>
-    public async Task<FunctionTool?> FindAsync(
+    private async Task<FunctionTool?> FindAsync(
         string name,
         McpServerOptions server,
         CancellationToken ct
@@ -109,7 +115,7 @@ internal sealed class ToolRequests
             return ToolResults.Of(tool, await _user.CallAsync(tool.Address, arguments, ct: ct));
         }
 
-        if (tool.Declared.Task == ToolTask.Required)
+        if (tool.Declared.Task == ToolTask.Required && !ReturnsTasks)
         {
             throw new MissingRequiredClientCapabilityException(
                 new()
@@ -131,6 +137,12 @@ internal sealed class ToolRequests
         catch (InvocationRefusedException refused)
         {
             return ToolResults.Error(refused.Message);
+        }
+
+        if (ReturnsTasks)
+        {
+            StartedTask = id;
+            return new();
         }
 
         try

@@ -94,7 +94,15 @@ internal sealed class ToolTasks(
         var state = await FindAsync(id, ct);
         if (state?.Questions is { } open)
         {
-            foreach (var (key, answer) in answers.Where(one => open.ContainsKey(one.Key)))
+            // An invalid answer rejects the whole request.
+            var valid = answers
+                .Where(one => open.ContainsKey(one.Key))
+                .ToDictionary(
+                    one => one.Key,
+                    one =>
+                        Answers.Read(one.Key, one.Value, open[one.Key].Request.ElicitationParams!)
+                );
+            foreach (var (key, answer) in valid)
             {
                 await Questions.AnswerAsync(Workflows, open[key].Workflow, key, answer, ct);
             }

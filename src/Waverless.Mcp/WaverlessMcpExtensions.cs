@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using ModelContextProtocol.AspNetCore;
 using ModelContextProtocol.Extensions.Tasks;
 using Waverless.Mcp;
+using Waverless.Tools;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -21,7 +22,7 @@ public static class WaverlessMcpExtensions
             return builder;
         }
 
-        services.AddTransient<ToolHealth>();
+        services.AddSingleton<ToolServer>().AddTransient<ToolHealth>();
         services.AddHealthChecks().AddCheck<ToolHealth>("waverless_tools", tags: ["ready"]);
         services
             .AddOptions<HttpServerTransportOptions>()

@@ -80,6 +80,9 @@ internal sealed class FunctionRules
             .OrderBy(function => function.Address.ToString(), StringComparer.Ordinal)
             .Select(TargetOf);
 
+    public FunctionTarget? Find(FunctionAddress address) =>
+        Node.Catalog.TryFind(address.App, address.Function, out var found) ? TargetOf(found) : null;
+
     /// <exception cref="InvocationRefusedException">The function does not exist.</exception>
     public FunctionTarget Get(FunctionAddress address) =>
         Find(address)
@@ -135,9 +138,6 @@ internal sealed class FunctionRules
                 && HasOwners
                 && Guid.TryParseExact(workflow.Id, "N", out _);
     }
-
-    private FunctionTarget? Find(FunctionAddress address) =>
-        Node.Catalog.TryFind(address.App, address.Function, out var found) ? TargetOf(found) : null;
 
     private FunctionTarget TargetOf(DeployedFunction function) =>
         _targets.GetOrAdd(function, added => new(added, Endpoints, _services));

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text.Json;
@@ -18,15 +17,11 @@ namespace Waverless.AspNetCore.Users;
 /// <param name="options">The options that read and write its JSON. Null for the web defaults.</param>
 internal sealed class FunctionSchemas(JsonSerializerOptions? options)
 {
-    private static readonly JsonSchemaExporterOptions _exporter = new()
-    {
-        TreatNullObliviousAsNonNullable = true,
-        TransformSchemaNode = (context, schema) =>
-            Describe(
-                Describe(schema, context.PropertyInfo?.AssociatedParameter?.AttributeProvider),
-                context.PropertyInfo?.AttributeProvider
-            ),
-    };
+    // Results are not validated, so a client could reject them for the constraints of their types.
+    private static readonly JsonSchemaExporterOptions _output = ExporterOf(
+        SchemaKeywords.AddDescription
+    );
+    private static readonly JsonSchemaExporterOptions _input = ExporterOf(DescribeInput);
 
     [UnconditionalSuppressMessage(
         "Trimming",
@@ -55,10 +50,10 @@ internal sealed class FunctionSchemas(JsonSerializerOptions? options)
                         ["type"] = "array",
                         ["items"] = OfText(one.Type.GetElementType() ?? typeof(string)),
                     }
-                : one.Parameter.IsJson ? OfJson(one.Type) ?? []
+                : one.Parameter.IsJson ? OfJson(one.Type, _input) ?? []
                 : OfText(one.Type);
             MoveReferences(schema, $"#/properties/{one.Name}");
-            properties[one.Name] = Describe(schema, one.Declaration);
+            properties[one.Name] = DescribeInput(schema, one.Declaration);
         }
 
         return ElementOf(
@@ -76,12 +71,14 @@ internal sealed class FunctionSchemas(JsonSerializerOptions? options)
 
     public JsonElement? OutputOf(OwnRoute? route, EndpointMetadataCollection metadata)
     {
-        if (route is null || route.Declared.IsWorkflow)
+        if (route is null)
         {
             return null;
         }
 
-        var type = ReturnTypes.ValueOf(route.Declared.Method);
+        var type = route.Declared.IsWorkflow
+            ? route.Declared.WorkflowResult?.Type ?? typeof(void)
+            : ReturnTypes.ValueOf(route.Declared.Method);
         if (route.MayStream || type == typeof(FunctionResponse) || type == typeof(InvocationResult))
         {
             type =
@@ -95,7 +92,10 @@ internal sealed class FunctionSchemas(JsonSerializerOptions? options)
                 ?? typeof(void);
         }
 
-        return type != typeof(void) && !PayloadTypes.IsPlain(type) && OfJson(type) is { } schema
+        return
+            type != typeof(void)
+            && !PayloadTypes.IsPlain(type)
+            && OfJson(type, _output) is { } schema
             ? ElementOf(schema)
             : null;
     }
@@ -121,19 +121,28 @@ internal sealed class FunctionSchemas(JsonSerializerOptions? options)
                 },
             };
 
-    private static JsonNode Describe(JsonNode schema, ICustomAttributeProvider? member)
-    {
-        if (
-            schema is JsonObject
-            && member?.GetCustomAttributes(typeof(DescriptionAttribute), true)
-                is [DescriptionAttribute found, ..]
-        )
-        {
-            schema["description"] = found.Description;
-        }
+    private static JsonNode DescribeInput(JsonNode schema, ICustomAttributeProvider? member) =>
+        SchemaKeywords.AddConstraints(SchemaKeywords.AddDescription(schema, member), member);
 
-        return schema;
-    }
+    private static JsonSchemaExporterOptions ExporterOf(
+        Func<JsonNode, ICustomAttributeProvider?, JsonNode> describe
+    ) =>
+        new()
+        {
+            TreatNullObliviousAsNonNullable = true,
+            TransformSchemaNode = (context, schema) =>
+            {
+                if (context.TypeInfo.Type == typeof(byte[]) && schema is JsonObject)
+                {
+                    schema["contentEncoding"] = "base64";
+                }
+
+                return describe(
+                    describe(schema, context.PropertyInfo?.AssociatedParameter?.AttributeProvider),
+                    context.PropertyInfo?.AttributeProvider
+                );
+            },
+        };
 
     /// <summary>Corrects the references of a schema that becomes part of another schema.</summary>
     private static void MoveReferences(JsonNode? schema, string root)
@@ -158,11 +167,11 @@ internal sealed class FunctionSchemas(JsonSerializerOptions? options)
     }
 
     /// <summary>Returns null if the type accepts any JSON, or if the serializer cannot describe it.</summary>
-    private JsonObject? OfJson(Type type)
+    private JsonObject? OfJson(Type type, JsonSchemaExporterOptions exporter)
     {
         try
         {
-            return (options ?? Defaults())?.GetJsonSchemaAsNode(type, _exporter) as JsonObject;
+            return (options ?? Defaults())?.GetJsonSchemaAsNode(type, exporter) as JsonObject;
         }
         catch (Exception e) when (e is NotSupportedException or InvalidOperationException)
         {

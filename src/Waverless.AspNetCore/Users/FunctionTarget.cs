@@ -13,6 +13,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Management;
+using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Hosting;
 using Waverless.Invocations;
@@ -98,6 +99,30 @@ internal sealed class FunctionTarget
     public NamedArguments Arguments => field ??= new(Route, Trigger, Pattern);
 
     public FunctionDescription Description => field ??= new(this, new(_json()));
+
+    /// <summary>Converts a workflow's stored result to the JSON of a response.</summary>
+    public InvocationResult ToResponse(InvocationResult stored)
+    {
+        if (Route?.Declared.WorkflowResult is not { } type || stored.Body.IsEmpty)
+        {
+            return stored;
+        }
+
+        try
+        {
+            var value = JsonCodec.Of(type).Read<object>(stored.Body.Span);
+            var contract = _services.GetRequiredService<HostJson>().ContractOf(type);
+            return InvocationResult.Completed(
+                JsonSerializer.SerializeToUtf8Bytes(value, contract),
+                stored.ContentType
+            );
+        }
+        catch (Exception failure) when (failure is JsonException or NotSupportedException)
+        {
+            // An earlier version of the workflow can have returned another type.
+            return stored;
+        }
+    }
 
     /// <summary>Returns why no user can call the function, or start it as a job. Otherwise null.</summary>
     public string? FindObstacle(bool isJob)

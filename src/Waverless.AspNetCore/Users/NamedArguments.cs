@@ -192,7 +192,7 @@ internal sealed class NamedArguments
             JsonValueKind.Number
                 when isNumeric
                     && code is not (TypeCode.Single or TypeCode.Double)
-                    && value.TryGetDecimal(out var number) => (
+                    && ExactDecimalOf(value) is { } number => (
                 code != TypeCode.Decimal && decimal.IsInteger(number)
                     ? decimal.Truncate(number)
                     : number
@@ -206,6 +206,14 @@ internal sealed class NamedArguments
                 ? throw Invalid(argument.Name, $"is not a value of {type.Name}")
             : text;
     }
+
+    /// <summary>Returns null if the number is too large or too small for a decimal.</summary>
+    private static decimal? ExactDecimalOf(JsonElement value) =>
+        value.TryGetDecimal(out var number)
+        && double.Parse(number.ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture)
+            == value.GetDouble()
+            ? number
+            : null;
 
     private static Payload BodyOf(NamedArgument argument, JsonElement value) =>
         !argument.IsBinary

@@ -209,7 +209,10 @@ public sealed class UserFunctions
     }
 
     /// <summary>Returns a workflow. Null if it does not exist, or if it is not the user's.</summary>
-    /// <remarks>After this check, <see cref="IWorkflows"/> can cancel it or raise its events.</remarks>
+    /// <remarks>
+    /// Its result has the JSON options of a response. After this check, <see cref="IWorkflows"/> can cancel
+    /// the workflow or raise its events.
+    /// </remarks>
     /// <param name="function">Address of the workflow's function.</param>
     /// <param name="id">Id of the workflow.</param>
     /// <param name="ct">Cancels the operation.</param>
@@ -240,6 +243,10 @@ public sealed class UserFunctions
             {
                 Error = rules.Details.AreShownToAll ? found.Error : null,
                 StackTrace = null,
+                Result =
+                    found.Result is { } result && rules.Find(found.Function) is { } target
+                        ? target.ToResponse(result)
+                        : found.Result,
                 // The text after the first sentence can quote an exception.
                 WaitsFor = [.. found.WaitsFor.Select(wait => wait.Split(". ")[0])],
             }

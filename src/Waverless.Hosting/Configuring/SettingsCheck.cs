@@ -8,6 +8,7 @@ using Waverless.Apps.Reading;
 using Waverless.Compatibility;
 using Waverless.Hosting.Logs;
 using Waverless.Processes;
+using Waverless.Tools;
 using Waverless.Wasm.Outbound;
 
 namespace Waverless.Hosting;
@@ -116,7 +117,7 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
     /// Logs the settings of features that the started host lacks. Hosts can share a file, so none stops the
     /// host.
     /// </summary>
-    public void CheckFeatures()
+    public void CheckFeatures(AppCatalog catalog)
     {
         var isStrict = services.GetRequiredService<Behaviors>().StrictStartup;
         var found = (
@@ -130,6 +131,7 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
             )
         )
             .Distinct()
+            .Concat(FindUnservedTools(catalog))
             .ToList();
         _problems = [.. _problems, .. found];
         Report(found);
@@ -145,6 +147,19 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
         _problems
             .Concat(ConfiguredNames.FindUnmatched(options.Value, catalog))
             .OrderByDescending(one => one.Level);
+
+    // A host without endpoints can run the tools that other hosts serve.
+    private IEnumerable<SettingProblem> FindUnservedTools(AppCatalog catalog) =>
+        (
+            from app in catalog.Current.Apps.Values
+            from function in app.Functions.Values
+            where function.Manifest.Tool is not null && services.GetService<ToolServer>() is null
+            select new SettingProblem(
+                $"The function '{function.Address}' is a tool, but this host serves no tools. Add the "
+                    + "package Waverless.Mcp, and call AddMcpServer().WithWaverlessTools().",
+                _unread.ContainsKey("Http") ? LogLevel.Information : LogLevel.Warning
+            )
+        ).Take(1);
 
     private void Report(IEnumerable<SettingProblem> problems)
     {

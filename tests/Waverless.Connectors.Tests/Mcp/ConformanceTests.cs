@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using ModelContextProtocol.Protocol;
+using ModelContextProtocol.Server;
 using Waverless.Connectors.Support;
 using Waverless.Hosting;
 using Waverless.Mcp;
@@ -27,10 +28,12 @@ public sealed class ConformanceTests
         "tasks-lifecycle",
         "tasks-capability-negotiation",
         "tasks-dispatch-and-envelope",
+        "tasks-mrtr-composition",
         "tasks-mrtr-input",
         "tasks-request-headers",
         "tasks-request-state-removal",
         "tasks-required-task-error",
+        "tasks-status-notifications",
         "tasks-wire-fields",
     ];
 
@@ -67,7 +70,10 @@ public sealed class ConformanceTests
 
     private static void Add(IWaverlessBuilder waverless)
     {
-        waverless.Services.AddMcpServer().WithWaverlessTasks();
+        waverless
+            .Services.AddMcpServer()
+            .WithWaverlessTasks()
+            .WithRequestFilters(filters => filters.AddCallToolFilter(AskForName));
         byte[] bytes = [137, 80, 78, 71];
         Tool("test_simple_text", () => "text");
         Tool("test_image_content", () => Results.Bytes(bytes, "image/png"));
@@ -92,6 +98,7 @@ public sealed class ConformanceTests
         Tool("test_error_handling", string () => throw new IOException());
         Tool("test_tool_with_progress", ReportAsync, ToolTask.Optional);
         Tool("greet", (string name) => $"Hello, {name}!");
+        Tool("test_tool_with_task", (string name) => $"Hello, {name}!", ToolTask.Required);
         Tool("slow_compute", ComputeAsync, ToolTask.Optional);
         Tool("failing_job", string () => throw new IOException(), ToolTask.Required);
         Workflow<object?>(
@@ -131,6 +138,30 @@ public sealed class ConformanceTests
         void Workflow<T>(string name, Func<WorkflowContext, T, Task<string>> code) =>
             waverless.AddWorkflow($"t/{name}", code, f => f.AsTool(new() { Name = name }));
     }
+
+    /// <summary>Asks for an argument before the task starts.</summary>
+    private static McpRequestHandler<CallToolRequestParams, CallToolResult> AskForName(
+        McpRequestHandler<CallToolRequestParams, CallToolResult> next
+    ) =>
+        (request, ct) =>
+        {
+            if (request.Params is { Name: "test_tool_with_task" } call)
+            {
+                call.Arguments =
+                    call.InputResponses?.TryGetValue("user_name", out var answer) == true
+                        ? answer.Deserialize(InputResponse.ElicitResultJsonTypeInfo)!.Content
+                        : throw new InputRequiredException(
+                            new Dictionary<string, InputRequest>
+                            {
+                                ["user_name"] = InputRequest.ForElicitation(
+                                    new() { Message = "Name?", RequestedSchema = new() }
+                                ),
+                            }
+                        );
+            }
+
+            return next(request, ct);
+        };
 
     private static Task<ElicitResult?> AskAsync(WorkflowContext flow) =>
         flow.AskUser(new() { Message = "Continue?", RequestedSchema = new() });

@@ -1,3 +1,5 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using Microsoft.Extensions.DependencyInjection;
 using ModelContextProtocol;
 using ModelContextProtocol.Extensions.Tasks;
@@ -109,6 +111,60 @@ public sealed class TaskTests
         Assert.Equal("discarded", await ann.ResultOfAsync(task));
     }
 
+    [Theory]
+    [InlineData("stock_audit", Forever)]
+    [InlineData("stock_discard", Tea)]
+    public async Task A_filter_of_the_server_can_prevent_a_task(string tool, string arguments)
+    {
+        await using var host = await WebHost.StartAsync(waverless =>
+            waverless
+                .AddStockFunctions()
+                .Services.AddMcpServer()
+                .WithWaverlessTasks()
+                .WithRequestFilters(filters =>
+                    filters.AddCallToolFilter(_ =>
+                        (_, _) => new(new CallToolResult { IsError = true })
+                    )
+                )
+        );
+        await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme");
+
+        var answer = await ann.CallToolAsTaskAsync(Calls.Of(tool, arguments));
+
+        Assert.Null(answer.TaskCreated);
+        Assert.Empty((await host.Get<IJobs>().ListAsync()).Jobs);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("2025-06-18")]
+    public async Task The_result_of_a_workflow_has_the_JSON_options_of_the_host_and_a_schema(
+        string? version
+    )
+    {
+        await using var host = await WebHost.StartAsync(waverless =>
+            waverless
+                .AddWorkflow<Plan, Plan>("a/plan", EchoAsync, f => f.AsTool(new()))
+                .Services.ConfigureHttpJsonOptions(json =>
+                {
+                    json.SerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower;
+                    json.SerializerOptions.Converters.Add(new JsonStringEnumConverter());
+                })
+                .AddMcpServer()
+                .WithWaverlessTasks()
+        );
+        await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme", version);
+        const string Friday = """{"due_day":"Friday"}""";
+        const string Arguments = $$"""{"plan":{{Friday}}}""";
+
+        var result = version is null
+            ? await ann.ResultOfAsync(await ann.StartAsync("a_plan", Arguments))
+            : (await ann.RunAsync("a_plan", Arguments)).Text();
+
+        Assert.Equal(Friday, result);
+        Assert.Contains("due_day", $"{Assert.Single(await ann.ListToolsAsync()).ReturnJsonSchema}");
+    }
+
     [FullRunFact]
     public async Task A_client_without_tasks_waits_with_progress_and_its_cancellation_ends_the_job()
     {
@@ -179,5 +235,9 @@ public sealed class TaskTests
             }
         });
 
+    private static Task<Plan> EchoAsync(WorkflowContext flow, Plan plan) => Task.FromResult(plan);
+
     private sealed record Item(string Name);
+
+    private sealed record Plan(DayOfWeek DueDay);
 }

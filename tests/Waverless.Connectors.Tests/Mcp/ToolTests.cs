@@ -259,6 +259,21 @@ public sealed class ToolTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.SettingDoubtful)]
+    public async Task A_web_host_that_serves_no_tools_reports_a_tool()
+    {
+        await using var host = await WebHost.StartAsync(waverless =>
+            waverless.AddFunction("a/f", [Tool] () => 1)
+        );
+        using var http = new HttpClient { BaseAddress = new(host.Url, "/_waverless/api/v1/") };
+
+        Assert.Contains(
+            "is a tool, but this host serves no tools",
+            await http.GetStringAsync("doctor")
+        );
+    }
+
+    [Fact]
     public async Task Sessions_are_refused() =>
         await Assert.ThrowsAsync<OptionsValidationException>(() =>
             StartAsync(waverless =>

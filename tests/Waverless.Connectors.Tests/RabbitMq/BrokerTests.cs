@@ -62,6 +62,7 @@ public sealed class BrokerTests(RabbitServer server) : IClassFixture<RabbitServe
             ("tenant-id", "acme"),
             ("traceparent", $"00-{Trace}-b7ad6b7169203331-01"),
             ("count", 1.5),
+            ("ordering-key", "k1"),
             ("list", new List<object> { 1, "ä" }),
             ("CC", new List<object> { "other" })
         );
@@ -72,6 +73,7 @@ public sealed class BrokerTests(RabbitServer server) : IClassFixture<RabbitServe
             ("acme", "1.5", null),
             (sent.HeaderOf("tenant-id"), sent.HeaderOf("count"), sent.HeaderOf("CC"))
         );
+        Assert.Equal("k1", sent.HeaderOf("ordering-key"));
         Assert.StartsWith($"00-{Trace}-", sent.HeaderOf("traceparent"));
         Assert.True(sent.BasicProperties.Persistent);
         Assert.NotEqual("m1", sent.BasicProperties.MessageId);

@@ -44,7 +44,12 @@ internal static class WorkflowFunction
                             + $"{WorkflowLimits.ResultBytesMax}."
                     );
             },
-            SensitiveMembers.Declare(WithInput<TIn>(code, configure), code, input, output),
+            SensitiveMembers.Declare(
+                WithInput<TIn>(code, configure + WithResult(output)),
+                code,
+                input,
+                output
+            ),
             readRequest: context => ReadRequest(context, input, IsInputOptional(code)),
             inputType: input
         );
@@ -115,6 +120,15 @@ internal static class WorkflowFunction
     ) =>
         FunctionRegistration.WithCode(code, configure)
         + (builder => builder.Binds(null, "", typeof(TIn), IsInputOptional(code)));
+
+    private static Action<FunctionBuilder> WithResult(JsonTypeInfo type) =>
+        builder =>
+            builder.Change(declared =>
+                declared with
+                {
+                    Endpoint = declared.Endpoint with { WorkflowResult = type },
+                }
+            );
 
     /// <summary>Returns whether a workflow's input is nullable, or is a discard.</summary>
     private static bool IsInputOptional(Delegate code) =>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Reflection;
+using System.Text.Json.Serialization.Metadata;
 
 namespace Waverless.Runtime.Managed;
 
@@ -30,6 +31,9 @@ internal sealed record EndpointDeclaration
     /// Whether a request starts a workflow, so that the method's result is not the response.
     /// </summary>
     public bool IsWorkflow { get; init; }
+
+    /// <summary>The contract of a workflow's result. Null if it has none.</summary>
+    public JsonTypeInfo? WorkflowResult { get; init; }
 
     /// <summary>Whether all HTTP triggers of the function have the method GET.</summary>
     public bool HasOnlyGet { get; init; }

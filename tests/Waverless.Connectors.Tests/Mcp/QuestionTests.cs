@@ -1,0 +1,107 @@
+using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using ModelContextProtocol;
+using ModelContextProtocol.Extensions.Tasks;
+using ModelContextProtocol.Protocol;
+using Waverless.Connectors.Support;
+using Waverless.Mcp;
+using Waverless.Tools;
+using Waverless.Workflows;
+
+namespace Waverless.Connectors.Mcp;
+
+public sealed class QuestionTests
+{
+    private const string Question = """
+        {"message":"Order?","requestedSchema":{"type":"object","required":["count"],"properties":{
+          "count":{"type":"integer","minimum":1,"maximum":9},
+          "note":{"type":"string","maxLength":2},
+          "mail":{"type":"string","format":"email"},
+          "link":{"type":"string","format":"uri"},
+          "day":{"type":"string","format":"date"},
+          "isGift":{"type":"boolean"},
+          "size":{"type":"string","oneOf":[{"const":"s","title":"Small"}]},
+          "extras":{"type":"array","maxItems":1,"items":{"type":"string","enum":["milk","lemon"]}}}}}
+        """;
+
+    private const string Valid = """
+        {"count":2.0,"note":"😀😀","mail":"a@example.com","link":"https://example.com","day":"2026-02-28",
+         "isGift":false,"size":"s","extras":["milk"]}
+        """;
+
+    private static readonly (string Content, string Error)[] Invalid =
+    [
+        ("null", "'count' is missing"),
+        ("""{"count":"2"}""", "'count' does not"),
+        ("""{"count":null}""", "'count' does not"),
+        ("""{"count":1.5}""", "'count' does not"),
+        ("""{"count":0}""", "'count' does not"),
+        ("""{"count":1e400}""", "'count' does not"),
+        ("""{"count":1,"note":"abc"}""", "'note' does not"),
+        ("""{"count":1,"mail":"Ann <a@example.com>"}""", "'mail' does not"),
+        ("""{"count":1,"link":"/etc"}""", "'link' does not"),
+        ("""{"count":1,"day":"2026-02-30"}""", "'day' does not"),
+        ("""{"count":1,"isGift":"no"}""", "'isGift' does not"),
+        ("""{"count":1,"size":"Small"}""", "'size' does not"),
+        ("""{"count":1,"extras":["sugar"]}""", "'extras' does not"),
+        ("""{"count":1,"extras":["milk","lemon"]}""", "'extras' does not"),
+    ];
+
+    [Fact]
+    public async Task A_question_stays_open_until_an_answer_matches_its_schema()
+    {
+        await using var host = await WebHost.StartAsync(waverless =>
+            waverless
+                .AddWorkflow<object?, string>("a/order", OrderAsync, f => f.AsTool(new()))
+                .Services.AddMcpServer()
+                .WithWaverlessTasks()
+        );
+        await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme");
+        var task = await ann.StartAsync("a_order");
+        var open = await ann.WaitAsync<InputRequiredTaskResult>(task);
+
+        await RefusesAsync("yes", Valid, "not the result of an elicitation");
+        foreach (var (content, error) in Invalid)
+        {
+            await RefusesAsync("accept", content, error);
+        }
+
+        await AnswerAsync("accept", Valid);
+        Assert.Equal("2.0", await ann.ResultOfAsync(task));
+
+        async Task RefusesAsync(string action, string content, string error) =>
+            Assert.Contains(
+                error,
+                (
+                    await Assert.ThrowsAsync<McpProtocolException>(() =>
+                        AnswerAsync(action, content)
+                    )
+                ).Message
+            );
+
+        async Task AnswerAsync(string action, string content) =>
+            await ann.UpdateTaskAsync(
+                new()
+                {
+                    TaskId = task,
+                    InputResponses = new Dictionary<string, InputResponse>
+                    {
+                        [open.InputRequests!.Keys.Single()] = InputResponse.FromElicitResult(
+                            new()
+                            {
+                                Action = action,
+                                Content = JsonSerializer.Deserialize<
+                                    Dictionary<string, JsonElement>
+                                >(content),
+                            }
+                        ),
+                    },
+                }
+            );
+    }
+
+    private static async Task<string> OrderAsync(WorkflowContext flow, object? _) =>
+        (await flow.AskUser(JsonSerializer.Deserialize<ElicitRequestParams>(Question)!))!
+            .Content!["count"]
+            .ToString();
+}
