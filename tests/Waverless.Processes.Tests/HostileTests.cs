@@ -191,6 +191,29 @@ public sealed class HostileTests
         Assert.Equal("x", (await calling.WaitAsync(TimeSpan.FromSeconds(10))).Text);
     }
 
+    [Fact]
+    public async Task A_refused_write_that_the_function_has_not_awaited_fails_the_call()
+    {
+        await using var raw = await RawProcess.StartAsync();
+        var calling = raw.Node.CallAsync("echo", "x");
+        var (path, secret) = await raw.ListenAsync();
+        using var socket = await IntroduceAsync(path, secret);
+        var call = (await RawProcess.ReadAsync(socket))!;
+
+        // The write waits behind a call that the process never answers.
+        var invoke = new InvokeRequest { Call = call.Id, Function = "echo" };
+        var write = new Operation { Set = new Set { Key = ByteString.CopyFromUtf8("undeclared") } };
+        var commit = new CommitRequest { Call = call.Id, Operations = { write } };
+        await socket.SendAsync(RawProcess.Bytes(new Frame { Id = 5, Invoke = invoke }));
+        await socket.SendAsync(RawProcess.Bytes(new Frame { Id = 6, Commit = commit }));
+        Assert.NotNull((await RawProcess.ReadAsync(socket))!.Call);
+        await RespondAsync(socket, call);
+
+        var result = await calling;
+        Assert.Equal(InvocationStatus.PermissionDenied, result.Status);
+        Assert.Contains("did not await", result.Error);
+    }
+
     private static async Task<Socket> IntroduceAsync(string path, string secret)
     {
         var socket = await RawProcess.ConnectAsync(path);

@@ -6,8 +6,10 @@ export class Response extends Payload {
     if (!Number.isInteger(status) || status < 200 || status > 599) {
       throw new RangeError(`The HTTP status is ${status}; expected 200 to 599.`);
     }
-    if (value === undefined || value === null) super('', contentType ?? '');
-    else super(value, contentType);
+    const named = Object.entries(headers).find(([name]) => name.toLowerCase() === 'content-type');
+    const type = contentType ?? named?.[1].toString();
+    if (value === undefined || value === null) super('', type ?? '');
+    else super(value, type);
     this.status = status;
     this.headers = Object.entries(headers).flatMap(([name, values]) =>
       [values].flat().map((text) => ({ name, value: String(text) })),

@@ -209,3 +209,12 @@ test('A ping is answered while functions run', async () => {
   host.send(id, 'cancel', {});
   await result;
 });
+
+test('A call waits for the reads and writes that its function has not awaited', async () => {
+  assert.equal(await text('unawaited'), 'returned');
+  assert.ok(['a', 'b', 'c'].every((name) => host.store.has(`unawaited_${name}`)));
+});
+
+test('A refusal that the function has not awaited fails the call', async () => {
+  assert.equal((await host.call('unawaitedRefusal')).status, 7);
+});

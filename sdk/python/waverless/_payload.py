@@ -70,10 +70,13 @@ class Response(Payload):
     ) -> None:
         if not 200 <= status <= 599:
             raise ValueError(f"The HTTP status is {status}; expected 200 to 599.")
+        pairs = headers.items() if isinstance(headers, Mapping) else headers
+        self.headers = [(name, str(header)) for name, header in pairs]
+        if content_type is None:
+            types = (text for name, text in self.headers if name.lower() == "content-type")
+            content_type = next(types, None)
         if value is None:
             super().__init__(b"", content_type or "")
         else:
             super().__init__(value, content_type)
         self.status = status
-        pairs = headers.items() if isinstance(headers, Mapping) else headers
-        self.headers = [(name, str(header)) for name, header in pairs]

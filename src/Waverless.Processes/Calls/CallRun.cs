@@ -74,6 +74,18 @@ internal sealed class CallRun(
                 throw new OperationCanceledException();
             }
 
+            if (
+                result.Status == Status.Completed
+                && await running.Requests.FinishWritesAsync() is { } refusal
+            )
+            {
+                result = new()
+                {
+                    Status = refusal.Status,
+                    Error = $"a write that it did not await was refused. {refusal.Error}",
+                };
+            }
+
             return ConvertResult(result, running);
         }
         catch (ConnectionLostException e)

@@ -18,6 +18,7 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
     private List<PendingRequest>? _requests;
     private List<InvocationStatus>? _rejections;
     private TaskCompletionSource? _idle;
+    private Refusal? _lateRefusal;
     private bool _isClosed;
 
     /// <summary>Delay of the last call that was throttled. Null if there is none.</summary>
@@ -70,7 +71,19 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
     /// <summary>
     /// Cancels all requests and rejects new ones. The task completes when no request is running.
     /// </summary>
-    public Task CloseAsync()
+    public Task CloseAsync() => CloseAsync(keepsWrites: false);
+
+    /// <summary>
+    /// Closes the queue of a function that has returned, but executes the writes that it has not awaited.
+    /// </summary>
+    /// <returns>The refusal of such a write. Null if there is none.</returns>
+    public async ValueTask<Refusal?> FinishWritesAsync()
+    {
+        await CloseAsync(keepsWrites: true);
+        return _lateRefusal;
+    }
+
+    private Task CloseAsync(bool keepsWrites)
     {
         lock (_gate)
         {
@@ -85,7 +98,10 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
             // request, which must already be cancelled by then.
             for (var last = _requests.Count - 1; last >= 0; last--)
             {
-                _requests[last].Cancel();
+                if (!keepsWrites || !_requests[last].IsWrite)
+                {
+                    _requests[last].Cancel();
+                }
             }
 
             return _idle.Task;
@@ -123,7 +139,16 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
         {
             try
             {
-                connection.Respond(request.Frame, await ExecuteAsync(request));
+                var reply = await ExecuteAsync(request);
+                if (
+                    Volatile.Read(ref _isClosed)
+                    && request is { IsWrite: true, Token.IsCancellationRequested: false }
+                )
+                {
+                    _lateRefusal ??= reply?.Refusal;
+                }
+
+                connection.Respond(request.Frame, reply);
             }
             catch (Exception e) when (e is not OutOfMemoryException)
             {
@@ -207,6 +232,8 @@ internal sealed class PendingRequest(Frame frame) : IDisposable
     private readonly CancellationTokenSource _ending = new();
 
     public Frame Frame => frame;
+
+    public bool IsWrite => frame.BodyCase == Frame.BodyOneofCase.Commit;
 
     public CancellationToken Token => _ending.Token;
 

@@ -94,6 +94,17 @@ const functions = {
     throw Object.assign(new Error(), { message: Object.create(null) });
   },
   forgets: async () => void Promise.reject(new Error('left behind')),
+  unawaited: (call) => {
+    ['a', 'b', 'c'].forEach(async (name) => {
+      await call.get(name);
+      await call.set(`unawaited_${name}`, name);
+    });
+    return 'returned';
+  },
+  unawaitedRefusal: async (call) => {
+    call.get('forbidden');
+    await call.set('after', 'refusal');
+  },
   tooLarge: () => Buffer.alloc(2 << 20),
   noJson: () => 10n,
   logs: (call) => call.log('a line', 'warning'),
