@@ -61,16 +61,18 @@ public sealed class EntityQuery<T>
     public EntityQuery<T> OrderByDescending([AllowNull] EntityField<T> field) =>
         Sort(field, isDescending: true);
 
-    /// <summary>Sorts entities with the same value by another property, in the same direction.</summary>
+    /// <summary>Sorts equal entities by another property, after <see cref="OrderBy"/>.</summary>
+    /// <remarks>Without the defaults of 1.2, it continues a descending order as descending.</remarks>
     /// <param name="field">The property.</param>
-    /// <exception cref="InvalidOperationException">The query is not sorted yet.</exception>
-    public EntityQuery<T> ThenBy([AllowNull] EntityField<T> field)
-    {
-        ArgumentNullException.ThrowIfNull(field);
-        return _query.Order.IsEmpty
-            ? throw new InvalidOperationException("Call OrderBy before ThenBy.")
-            : new EntityQuery<T>(_source, _query with { Order = _query.Order.Add(field.Name) });
-    }
+    /// <exception cref="InvalidOperationException">The query is unsorted or descending.</exception>
+    public EntityQuery<T> ThenBy([AllowNull] EntityField<T> field) =>
+        SortFurther(field, _query.IsDescending && !_source.Behaviors.StrictEntities);
+
+    /// <summary>Like <see cref="ThenBy"/>, but after <see cref="OrderByDescending"/>.</summary>
+    /// <param name="field">The property.</param>
+    /// <exception cref="InvalidOperationException">The query is unsorted or ascending.</exception>
+    public EntityQuery<T> ThenByDescending([AllowNull] EntityField<T> field) =>
+        SortFurther(field, isDescending: true);
 
     /// <summary>
     /// Reads a page. The entries of all preceding pages are also read, so higher page numbers take longer.
@@ -183,6 +185,19 @@ public sealed class EntityQuery<T>
                 CallerContext.Leave();
             }
         }
+    }
+
+    private EntityQuery<T> SortFurther(EntityField<T>? field, bool isDescending)
+    {
+        ArgumentNullException.ThrowIfNull(field);
+        return _query.Order.IsEmpty
+                ? throw new InvalidOperationException("Call OrderBy before ThenBy.")
+            : isDescending != _query.IsDescending
+                ? throw new InvalidOperationException(
+                    $"A query of {typeof(T).Name} sorts all properties in one direction, but {field.Name} "
+                        + "has the other. Use ThenBy after OrderBy, and otherwise ThenByDescending."
+                )
+            : new EntityQuery<T>(_source, _query with { Order = _query.Order.Add(field.Name) });
     }
 
     private EntityQuery<T> Sort(EntityField<T>? field, bool isDescending)

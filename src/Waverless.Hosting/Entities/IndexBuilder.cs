@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Cluster;
 using Waverless.Concurrency;
+using Waverless.Entities.Storing;
 using Waverless.Kv;
 using Waverless.Nodes;
 using Waverless.Tenancy;
@@ -65,7 +66,7 @@ internal sealed class IndexBuilder(
             if (!stopping.IsCancellationRequested)
             {
                 Log.IndexNotBuilt(_logger, failure, entity.Kind.Name, entity.App);
-                _health.GiveUp(WorkKind.IndexBuild, Subject, failure.Message);
+                _health.GiveUp(WorkKind.IndexBuild, Subject, IndexBuildFailures.Describe(failure));
             }
 
             return false;
@@ -123,7 +124,7 @@ internal sealed class IndexBuilder(
             }
 
             Log.IndexNotBuilt(_logger, failure, kind.Name, app);
-            _health.Fail(WorkKind.IndexBuild, Subject, failure.Message);
+            _health.Fail(WorkKind.IndexBuild, Subject, IndexBuildFailures.Describe(failure));
             return false;
         }
 

@@ -10,6 +10,32 @@ public sealed class CombinedQueryTests
 {
     private readonly Random _random = new(TestSeed.Value);
 
+    [Fact]
+    public async Task Mixed_directions_are_refused_with_the_defaults_of_1_2()
+    {
+        await using var strict = await GuideHost.StartAsync(waverless =>
+            waverless.UseDefaults("1.2")
+        );
+        await using var earlier = await GuideHost.StartAsync();
+        var query = strict.Store("shop").Query<Item>();
+        await earlier.Store("shop").SaveAsync(new Item("a", 1, "x", 1));
+        await earlier.Store("shop").SaveAsync(new Item("a", 2, "x", 2));
+
+        Assert.Throws<InvalidOperationException>(() =>
+            query.OrderByDescending(Item.By.Group).ThenBy(Item.By.Price)
+        );
+        Assert.Throws<InvalidOperationException>(() =>
+            query.OrderBy(Item.By.Group).ThenByDescending(Item.By.Price)
+        );
+        var page = await earlier
+            .Store("shop")
+            .Query<Item>()
+            .OrderByDescending(Item.By.Group)
+            .ThenBy(Item.By.Price)
+            .PageAsync(1, 2);
+        Assert.Equal([2, 1], page.Items.Select(item => item.Number));
+    }
+
     [FullRunTheory]
     [InlineData(false, true)]
     [InlineData(false, false)]
@@ -106,7 +132,7 @@ public sealed class CombinedQueryTests
             1 => query.OrderBy(Ad.By.Title).ThenBy(Ad.By.Rank),
             2 => query.OrderByDescending(Ad.By.Title),
             3 => query.OrderBy(Ad.By.Kind).ThenBy(Ad.By.Title),
-            4 => query.OrderByDescending(Ad.By.Rank).ThenBy(Ad.By.Title),
+            4 => query.OrderByDescending(Ad.By.Rank).ThenByDescending(Ad.By.Title),
             _ => query.OrderBy(Ad.By.Rank),
         };
         var all = await query.AllAsync().ToListAsync();

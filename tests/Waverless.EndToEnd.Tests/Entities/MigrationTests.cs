@@ -94,6 +94,20 @@ public sealed class MigrationTests
     }
 
     [Fact]
+    public async Task The_failure_of_a_migration_names_the_key()
+    {
+        await using var host = await GuideHost.StartAsync();
+        var store = host.Store("shop");
+        await store.SaveAsync(new PersonV1(7, "Cher"));
+
+        var failure = await Assert.ThrowsAsync<IndexOutOfRangeException>(async () =>
+            await store.BuildIndexesAsync<PersonV2>()
+        );
+
+        Assert.Equal(["person_7"], failure.Data.Values.Cast<string>());
+    }
+
+    [Fact]
     public async Task An_older_program_cannot_overwrite_migrated_entities()
     {
         await using var host = await GuideHost.StartAsync();

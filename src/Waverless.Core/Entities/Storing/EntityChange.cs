@@ -1,5 +1,4 @@
 using Waverless.Kv;
-using Waverless.Kv.Transfer;
 
 namespace Waverless.Entities.Storing;
 
@@ -32,7 +31,7 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
 
     /// <summary>Replaces the entity, or deletes it if the value is null.</summary>
     public ValueTask<CommitResult> CommitAsync(T? value) =>
-        source.ChangingGate.RepeatAsync(
+        source.ChangeAsync(
             (Change: this, value),
             static state => state.Change.ReplaceAsync(state.value)
         );
@@ -40,7 +39,7 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
     /// <summary>Updates the entity. Returns a failed condition if the entity does not exist.</summary>
     /// <param name="change">Returns the new entity for the current one.</param>
     public ValueTask<CommitResult> UpdateAsync(Func<T, T> change) =>
-        source.ChangingGate.RepeatAsync(
+        source.ChangeAsync(
             (Change: this, change),
             static state => state.Change.ModifyAsync(state.change)
         );

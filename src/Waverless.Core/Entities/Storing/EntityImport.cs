@@ -1,6 +1,5 @@
 using Waverless.Concurrency;
 using Waverless.Kv;
-using Waverless.Kv.Transfer;
 
 namespace Waverless.Entities.Storing;
 
@@ -46,7 +45,7 @@ internal sealed class EntityImport<T>(IKvStore store, TimeSpan? lifetime, Cancel
         var layout = (await _entities.GetLayoutsAsync()).Stored;
         await Concurrently.ForEachAsync(
             _pending.GroupBy(one => layout.PartitionOf(one.Key.Span)),
-            group => _entities.ChangingGate.RepeatAsync(group.ToList(), SaveAsync).AsTask()
+            group => _entities.ChangeAsync(group.ToList(), SaveAsync).AsTask()
         );
         if (_pending.Find(one => one.Failure is not null) is { Failure: { } result } first)
         {

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Waverless.Apps;
 using Waverless.Compatibility;
+using Waverless.Concurrency;
 using Waverless.Entities.Maintenance;
 using Waverless.Kv;
 using Waverless.Tenancy;
@@ -30,6 +31,8 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
     public TenantView? Tenant => Inner?.Tenant;
 
     public LayoutGate? ChangingGate => (store as IIndexingStore)?.ChangingGate;
+
+    public Gate? ChangeLock => Inner?.JoinedEntities?.ChangeLock;
 
     /// <summary>Opens a store to write or query the entities of a type.</summary>
     public static IEntitySource For<T>(IKvStore store, CancellationToken ct)

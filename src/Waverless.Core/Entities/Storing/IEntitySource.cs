@@ -1,6 +1,8 @@
 using Waverless.Apps;
 using Waverless.Compatibility;
+using Waverless.Concurrency;
 using Waverless.Kv;
+using Waverless.Kv.Transfer;
 using Waverless.Tenancy;
 
 namespace Waverless.Entities.Storing;
@@ -19,6 +21,10 @@ internal interface IEntitySource : IHasLossPolicy
     /// <summary>The app's gate while its layout is changing. Null in a function, which runs again.</summary>
     LayoutGate? ChangingGate => null;
 
+    /// <summary>Held during each change in a function. Null outside functions.</summary>
+    /// <remarks>A function's own writes have no revisions, so conditions cannot detect their races.</remarks>
+    Gate? ChangeLock => null;
+
     /// <summary>Checks that <see cref="PartitionKey"/> is of the kind that partitions a type.</summary>
     /// <exception cref="InvalidOperationException">The key is of another kind.</exception>
     void CheckKeyKind(KeyPattern entities, string type, string property)
@@ -35,4 +41,36 @@ internal interface IEntitySource : IHasLossPolicy
     /// <param name="number">Number of the partition.</param>
     /// <param name="isDetached">Whether to read outside the function's transaction.</param>
     IEntityStore Open(KeyPartitioner layout, int number, bool isDetached = false);
+}
+
+internal static class EntitySourceChanges
+{
+    /// <summary>Runs an operation that reads entities and then writes them.</summary>
+    public static ValueTask<T> ChangeAsync<TState, T>(
+        this IEntitySource source,
+        TState state,
+        Func<TState, ValueTask<T>> change
+    )
+    {
+        return source.ChangeLock is { } exclusive
+            ? ChangeAloneAsync(exclusive, state, change)
+            : source.ChangingGate.RepeatAsync(state, change);
+
+        static async ValueTask<T> ChangeAloneAsync(
+            Gate exclusive,
+            TState state,
+            Func<TState, ValueTask<T>> change
+        )
+        {
+            await exclusive.EnterNestedAsync(CancellationToken.None);
+            try
+            {
+                return await change(state);
+            }
+            finally
+            {
+                exclusive.Exit();
+            }
+        }
+    }
 }

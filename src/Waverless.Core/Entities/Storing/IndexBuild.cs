@@ -208,7 +208,7 @@ internal sealed class IndexBuild<T>(IEntityStore store, bool isMigration, LossPo
     {
         _read++;
         _batch.RequireRevision(entry.Key, entry.Number);
-        var entity = T.Entity.Decode(entry);
+        var entity = IndexBuildFailures.Decode<T>(entry);
         var isCurrent = EntityVersion.Of(entry.Value.Span) == EntityType<T>.Version;
         if (isCurrent ? !HasChangingValues(missing, entity, entry) : !_isConverting)
         {

@@ -2,6 +2,7 @@ using System.Buffers;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Compatibility;
+using Waverless.Concurrency;
 using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
 using Waverless.Events;
@@ -20,6 +21,8 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
     public string? PartitionKey => context.Call.PartitionKey;
 
     public TenantView? Tenant => (context.Host as INodeHost)?.Tenant;
+
+    public Gate ChangeLock => context.Resources.EntityLock;
 
     public void CheckKeyKind(KeyPattern entities, string type, string property)
     {

@@ -1,0 +1,56 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.EndToEnd.Guides;
+using Waverless.Entities;
+using Waverless.Kv;
+using Waverless.Runtime;
+
+namespace Waverless.EndToEnd.Entities;
+
+/// <summary>The tasks of one function change entities at the same time.</summary>
+public sealed class ConcurrentChangeTests
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task No_update_is_lost_and_the_indexes_stay_exact(bool isInjected)
+    {
+        await using var host = await GuideHost.StartAsync(waverless =>
+            waverless
+                .UseDefaults("1.2")
+                .AddFunction(
+                    "shop/count",
+                    async (FunctionContext context, [FromKeyedServices("shop")] IKvStore store) =>
+                    {
+                        await context.SaveAsync(new Tally(0, 0));
+                        await AllAsync(async _ =>
+                            await (
+                                isInjected
+                                    ? store.UpdateAsync(Tally.KeyOf(0), Increase)
+                                    : context.UpdateAsync(Tally.KeyOf(0), Increase)
+                            )
+                        );
+                        await AllAsync(async id => await context.TrySaveAsync(new Tally(id, -1)));
+                    },
+                    f => f.Writes<Tally>()
+                )
+        );
+
+        await host.CompleteAsync("shop/count");
+
+        var all = host.Store("shop").Query<Tally>().OrderBy(Tally.By.Count).AllAsync();
+        Assert.Equal([-1, 20], await all.Select(one => one.Count).ToListAsync());
+
+        static Task AllAsync(Func<int, Task> change) =>
+            Task.WhenAll(Enumerable.Range(1, 20).Select(id => Task.Run(() => change(id))));
+
+        // The pause lets another task read the same value.
+        static Tally Increase(Tally old)
+        {
+            Thread.Sleep(2);
+            return old with { Count = old.Count + 1 };
+        }
+    }
+}
+
+[Entity("tally_{Id}")]
+internal sealed partial record Tally(int Id, [property: Index(IsUnique = true)] int Count);
