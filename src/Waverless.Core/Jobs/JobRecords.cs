@@ -125,6 +125,15 @@ internal sealed class JobRecords(
             }
         );
 
+    /// <summary>Records in a commit that a failed job waits for another attempt.</summary>
+    public void Replayed(
+        Commit commit,
+        PartitionId home,
+        string function,
+        EventRecord record,
+        JobTag tag
+    ) => Put(commit, tag, Describe(home, function, record, tag) with { State = JobState.Waiting });
+
     /// <summary>Records in a commit that an attempt of a job has started.</summary>
     public void Started(
         Commit commit,

@@ -94,7 +94,13 @@ internal sealed class NodeEvents
         node.Backlog.CountShared = settings.Behaviors.SharedBacklog ? null : Quotas.CountShared;
         new QueueMetrics(Parts, Functions, parts.Labels).Observe(parts.Meters);
         Handover = new PartitionHandover(Parts, Queues, Functions.Steps);
-        DeadLetters = new DeadLetters(Parts, Functions.Parked, Queues.Keeper, node.Readiness);
+        DeadLetters = new DeadLetters(
+            Parts,
+            Functions.Parked,
+            Queues.Keeper,
+            node.Readiness,
+            new JobReplays(Jobs)
+        );
     }
 
     public JobRecords Jobs { get; }

@@ -9,7 +9,8 @@ internal sealed class DeadLetters(
     EventParts parts,
     ParkedEvents parking,
     DeadLetterKeeper keeper,
-    NodeReadiness ready
+    NodeReadiness ready,
+    IReplayRules rules
 ) : IDeadLetters
 {
     private const int PerCommitMax = 64;
@@ -64,9 +65,16 @@ internal sealed class DeadLetters(
             return true;
         }
 
-        return await FindAsync(id, ct) is { IsUnreadable: true } letter
-            ? throw new StorageException(StorageError.NewerFormat, letter.Record.LastError!)
-            : false;
+        return await FindAsync(id, ct) switch
+        {
+            { IsUnreadable: true } letter => throw new StorageException(
+                StorageError.NewerFormat,
+                letter.Record.LastError!
+            ),
+            { IsParked: false } letter when rules.FindObstacle(letter) is { } reason =>
+                throw new StorageException(StorageError.Unsupported, reason),
+            _ => false,
+        };
     }
 
     public async ValueTask<int> ReplayAllAsync(
@@ -313,7 +321,10 @@ internal sealed class DeadLetters(
             {
                 replayed += await ResumeAsync(id, lane, parked) ? 1 : 0;
             }
-            else if (stored.GetValueOrDefault(id) is { IsUnreadable: false } letter)
+            else if (
+                stored.GetValueOrDefault(id) is { IsUnreadable: false } letter
+                && rules.FindObstacle(letter) is null
+            )
             {
                 var function = Encoding.UTF8.GetBytes(id.Function);
                 commit.Complete(function, EventState.Dead, id.Position);
@@ -327,6 +338,7 @@ internal sealed class DeadLetters(
                     id.Priority,
                     ToReplayRecord(letter)
                 );
+                rules.AddTo(commit, id, letter.Record);
                 dead.Add(id);
             }
         }
@@ -383,6 +395,7 @@ internal sealed class DeadLetters(
         };
         var commit = new Commit();
         commit.Reschedule(lane.Utf8Function, parked.State, parked.Position, nowMs, record);
+        rules.AddTo(commit, id, record);
         if (!await parts.Records.CommitAsync(id.Partition, commit))
         {
             throw CommitRejected(id.Partition);

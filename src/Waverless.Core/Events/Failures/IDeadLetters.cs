@@ -47,13 +47,13 @@ public interface IDeadLetters
     /// <param name="id">Id of the dead letter.</param>
     /// <param name="ct">Cancels the operation before the commit.</param>
     /// <exception cref="StorageException">
-    /// The dead letter is unreadable, or the store rejected the change or failed. Nothing was changed.
+    /// The dead letter is unreadable or a workflow's call, or the store has failed. Nothing was changed.
     /// </exception>
     ValueTask<bool> ReplayAsync(DeadLetterId id, CancellationToken ct = default);
 
     /// <summary>
     /// Runs the events of all matching dead letters again and returns their number. The query's
-    /// limit is ignored. Unreadable dead letters stay in the list.
+    /// limit is ignored. Unreadable dead letters and the calls of workflows stay in the list.
     /// </summary>
     /// <param name="query">Selects the dead letters.</param>
     /// <param name="ct">Stops the operation. Changes that were already committed remain.</param>

@@ -1,0 +1,22 @@
+using Waverless.Events;
+using Waverless.Kv;
+
+namespace Waverless.Jobs;
+
+/// <summary>Lets a replayed job wait again, and keeps a workflow's failed call from running again.</summary>
+internal sealed class JobReplays(JobRecords records) : IReplayRules
+{
+    public string? FindObstacle(DeadLetter letter) =>
+        records.Behaviors.StrictJobs && JobTag.Of(letter.Record) is { Caller: { } caller }
+            ? $"The workflow '{caller.Workflow}' has received the failure of this call, and would not learn "
+                + "of another run. Retry the workflow if necessary, and drop the dead letter."
+            : null;
+
+    public void AddTo(Commit commit, DeadLetterId id, EventRecord record)
+    {
+        if (records.Behaviors.StrictJobs && JobTag.Of(record) is { Caller: null } job)
+        {
+            records.Replayed(commit, id.Partition, id.Function, record with { Attempt = 0 }, job);
+        }
+    }
+}
