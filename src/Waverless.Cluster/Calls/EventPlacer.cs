@@ -228,14 +228,7 @@ internal sealed class EventPlacer(
     )
     {
         var bytes = record.Body.Length + (record.Kind.IsKeyChange() ? record.Key.Length : 0);
-        var node = picker.Pick(
-            function,
-            EventInvocation.TriggerOf(record.Kind),
-            home,
-            null,
-            allowed,
-            bytes
-        );
+        var node = picker.Pick(function, record.Kind.ToTrigger(), home, null, allowed, bytes);
         return node == picker.Self ? CallPlace.Local : CallPlace.On(node);
     }
 

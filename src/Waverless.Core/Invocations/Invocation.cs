@@ -16,6 +16,8 @@ namespace Waverless.Invocations;
 public sealed class Invocation
 {
     private Payload _payload;
+    private EventRecord? _event;
+    private TriggerKind _trigger;
     private Deadline _deadline;
 
     /// <summary>Id of the attempt, unique on this node. Used in logs.</summary>
@@ -47,7 +49,11 @@ public sealed class Invocation
     public MessagePriority Priority => (MessagePriority)Context.Priority;
 
     /// <summary>Trigger that started the function.</summary>
-    public required TriggerKind Trigger { get; init; }
+    public required TriggerKind Trigger
+    {
+        get => _trigger;
+        init => _trigger = value;
+    }
 
     /// <summary>
     /// Input of the function: the HTTP body or query string, the caller's payload, the message, or
@@ -107,7 +113,11 @@ public sealed class Invocation
     /// Event that started the function. Null for HTTP requests and for calls by functions or host
     /// code.
     /// </summary>
-    public EventRecord? Event { get; init; }
+    public EventRecord? Event
+    {
+        get => _event;
+        init => _event = value;
+    }
 
     /// <summary>Id of the event. It is the same for all attempts.</summary>
     public EventId EventId { get; init; }
@@ -314,6 +324,8 @@ public sealed class Invocation
                 yield return item;
             }
         }
+
+        Batch?.Visited = null;
     }
 
     /// <summary>Moves the deadline by the time for which the function has waited for its compiler.</summary>
@@ -321,6 +333,17 @@ public sealed class Invocation
 
     /// <summary>Replaces a stream that a run has read from, for the next run and the history.</summary>
     internal void KeepInput(in Payload input) => _payload = input;
+
+    /// <summary>Returns a copy whose input is another event of the batch.</summary>
+    internal Invocation WithEvent(FunctionEvent item)
+    {
+        var record = item.Record;
+        var copy = WithInput(
+            Payload.From(record.Kind.IsKeyChange() ? record.LocalKey : record.Payload)
+        );
+        (copy._event, copy._trigger) = (record, record.Kind.ToTrigger());
+        return copy;
+    }
 
     /// <summary>Returns a copy with another payload.</summary>
     internal Invocation WithInput(in Payload input)

@@ -57,7 +57,7 @@ public sealed class FunctionContext : IInputErrors
     public FunctionAddress Address => Call.Address;
 
     /// <summary>Kind of trigger that started the invocation.</summary>
-    public TriggerKind Trigger => Call.Trigger;
+    public TriggerKind Trigger => Input.Trigger;
 
     /// <summary>Partition key of the invocation. Null if it has none.</summary>
     /// <exception cref="InvocationRefusedException">
@@ -87,21 +87,21 @@ public sealed class FunctionContext : IInputErrors
     /// Key that was written or deleted. Null if the invocation was not started by a key event.
     /// </summary>
     public KvKey? Key =>
-        !Call.Trigger.IsKeyTrigger() ? default(KvKey?)
-        : Call.Event is { } cause ? new KvKey(cause.LocalKey)
+        !Trigger.IsKeyTrigger() ? default(KvKey?)
+        : BatchInput.Read(Call).Event is { } cause ? new KvKey(cause.LocalKey)
         : new KvKey(Call.Payload.Bytes.ToArray());
 
     /// <summary>
     /// Scheduled time of the timer. Null if the invocation was not started by a timer.
     /// </summary>
     public TimerFiring? Timer =>
-        Call is { Trigger: TriggerKind.Timer, Event: { } cause } ? TimerFiring.Of(cause) : null;
+        Input is { Trigger: TriggerKind.Timer, Event: { } cause } ? TimerFiring.Of(cause) : null;
 
     /// <summary>
     /// Id of the event that started the invocation. All attempts have the same id. Null if the
     /// invocation was not started by an event.
     /// </summary>
-    public EventId? EventId => Call.Event is null ? null : Call.EventId;
+    public EventId? EventId => Call.Event is null ? null : Call.Batch?.Visited?.Id ?? Call.EventId;
 
     /// <summary>
     /// Events that started the invocation. Events with the same key are in order. Contains several
@@ -109,19 +109,28 @@ public sealed class FunctionContext : IInputErrors
     /// event.
     /// </summary>
     public IReadOnlyList<FunctionEvent> Events =>
-        Behaviors.CompleteReads ? FunctionEvent.HideBlobs(Call.Events) : Call.Events;
+        BatchInput.List(Call) is var all && Behaviors.CompleteReads
+            ? FunctionEvent.HideBlobs(all)
+            : all;
 
     /// <summary>
     /// Number of the current attempt, starting at 1. Increases with each failed attempt.
     /// </summary>
-    public int Attempt => Call.Attempt;
+    public int Attempt => Call.Batch?.Visited?.Attempt ?? Call.Attempt;
 
     /// <summary>
     /// Input of the function. For an HTTP request, the input is the body, or the raw query string if
     /// there is no body. For a call or a message, the input is the sender's payload. For a key
     /// trigger, the input is the key. The bytes are valid only until the invocation ends.
     /// </summary>
-    public Payload Payload { get; internal set; }
+    public Payload Payload
+    {
+        get =>
+            BatchInput.Read(Call) is var input && input != Call
+                ? RequestInput.PayloadOf(input)
+                : field;
+        internal set;
+    }
 
     /// <summary>
     /// Service provider of the invocation's own scope. The scope is created on first use and
@@ -165,6 +174,9 @@ public sealed class FunctionContext : IInputErrors
 
     internal Invocation Call => _resources.Call;
 
+    /// <inheritdoc cref="BatchInput.Of"/>
+    internal Invocation Input => BatchInput.Of(Call);
+
     internal IInvocationHost Host { get; }
 
     /// <inheritdoc cref="INodeHost.Middleware"/>
@@ -197,7 +209,7 @@ public sealed class FunctionContext : IInputErrors
     /// Query string of the HTTP request. Null if the query string is the payload, or if there is
     /// none.
     /// </summary>
-    internal string? Query => RequestInput.QueryOf(Call);
+    internal string? Query => RequestInput.QueryOf(BatchInput.Read(Call));
 
     /// <summary>Fields of the input that are not valid, with the reasons.</summary>
     internal List<KeyValuePair<string, string>> FieldErrors => _fieldErrors ??= [];
@@ -213,7 +225,8 @@ public sealed class FunctionContext : IInputErrors
     internal HostResults HostResults => _resources.Environment.Results;
 
     /// <summary>Route values, headers and user of the HTTP request. Null if there are none.</summary>
-    internal RequestValues? Values => field ??= RequestInput.ValuesOf(Call);
+    internal RequestValues? Values =>
+        Call.Batch is null ? field ??= RequestInput.ValuesOf(Call) : RequestInput.ValuesOf(Input);
 
     /// <summary>Whether this is an HTTP request whose parameters are bound as in a minimal API.</summary>
     internal bool IsStrict => _resources.Environment.Json.IsStrict && WebPayload.IsRequest(this);
@@ -226,7 +239,8 @@ public sealed class FunctionContext : IInputErrors
 
     /// <summary>The form in the payload.</summary>
     /// <exception cref="InvocationRefusedException">The payload is not a form.</exception>
-    internal FormPayload Form => field ??= FormPayload.Read(Address, Payload.Bytes);
+    internal FormPayload Form =>
+        field = (Call.Batch is null ? field : null) ?? FormPayload.Read(Address, Payload.Bytes);
 
     /// <summary>
     /// Reads the value of a key into a buffer. Includes the function's own uncommitted writes.

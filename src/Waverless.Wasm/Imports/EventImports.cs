@@ -49,7 +49,7 @@ internal static class EventImports
         tag switch
         {
             Field.Id => result.Text(item.Id.ToString()),
-            Field.Trigger => result.Number((int)EventInvocation.TriggerOf(item.Kind)),
+            Field.Trigger => result.Number((int)item.Kind.ToTrigger()),
             Field.Attempt => result.Number(item.Attempt),
             Field.Key => result.Bytes(item.Key?.Utf8),
             Field.Revision => item.Key is not null && result.Number((long)item.Revision),

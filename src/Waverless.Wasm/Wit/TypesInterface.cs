@@ -74,7 +74,7 @@ internal static class TypesInterface
     internal static WitValue ToValue(FunctionEvent item) =>
         WitValue.Record(
             item.Id.ToString(),
-            WitValue.Variant((int)EventInvocation.TriggerOf(item.Kind)),
+            WitValue.Variant((int)item.Kind.ToTrigger()),
             item.Attempt,
             WitValue.Bytes(item.Payload),
             item.Key is { } key

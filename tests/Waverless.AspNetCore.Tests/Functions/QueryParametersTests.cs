@@ -163,6 +163,20 @@ public sealed class QueryParametersTests
     }
 
     [Fact]
+    public async Task An_array_of_nullable_enums_is_bound()
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.UseDefaults("1.2")
+                .AddFunction("shop/sizes", (Size?[] size) => string.Join(' ', size), f => f.Get())
+        );
+
+        Assert.Equal(
+            "Large Small",
+            await node.Client.GetStringAsync("/shop/sizes?size=Large&size=Small")
+        );
+    }
+
+    [Fact]
     public async Task The_event_payload_of_a_respond_async_request_contains_only_the_body()
     {
         var seen = new TaskCompletionSource<string>();

@@ -37,7 +37,7 @@ public sealed class SensitiveFieldTests
         """{"password":"***","passwords":"x"}""",
         ""
     )]
-    [InlineData("""{"p\u0061ssword":"q\"r"}""", """{"p\u0061ssword":"***"}""", "q\"r")]
+    [InlineData("""{"p\u0061ssword":"q\"r"}""", """{"p\u0061ssword":"***"}""", "q\"r q\\\"r")]
     [InlineData("""{"note":"password"}""", """{"note":"password"}""", "")]
     public void Sensitive_fields_are_masked_in_json(string input, string shown, string found)
     {

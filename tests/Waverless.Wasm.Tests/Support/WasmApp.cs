@@ -152,7 +152,7 @@ internal sealed class WasmApp : IAsyncDisposable
             Function = manifest,
             FunctionIndex = _version.Package.Manifest.Functions.IndexOf(manifest),
             Home = new PartitionId("app", 0),
-            Trigger = cause is null ? TriggerKind.Http : EventInvocation.TriggerOf(cause.Kind),
+            Trigger = cause is null ? TriggerKind.Http : cause.Kind.ToTrigger(),
             Event = cause,
             EventId = id,
             Payload = payload,

@@ -125,6 +125,11 @@ internal static class JsonMask
             if (reader.TokenType == JsonTokenType.String)
             {
                 found.Add(reader.GetString()!);
+                if (reader.ValueIsEscaped)
+                {
+                    // A function can log its payload with the sender's escapes.
+                    found.Add(Encoding.UTF8.GetString(reader.ValueSpan));
+                }
             }
             else if (reader.TokenType == JsonTokenType.Number)
             {

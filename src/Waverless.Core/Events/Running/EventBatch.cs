@@ -53,11 +53,20 @@ internal sealed class EventBatch
     /// <summary>Index of the event that was begun last. -1 if none has been begun.</summary>
     public int Current { get; private set; } = AllEvents;
 
+    /// <summary>The event that the function's context describes. Null outside of a loop.</summary>
+    public FunctionEvent? Visited { get; set; }
+
+    /// <summary>Whether the function has read the first payload or key outside of a loop.</summary>
+    public bool HasReadFirst { get; set; }
+
+    /// <summary>Whether the function has seen all events.</summary>
+    public bool HasListed { get; set; }
+
     /// <summary>Resets all outcomes before the function runs again.</summary>
     public void Restart()
     {
-        Current = AllEvents;
-        HasFailed = false;
+        EndEvents();
+        HasFailed = HasReadFirst = HasListed = false;
         Array.Clear(_failures);
         Array.Clear(_isBlocked);
         Array.Clear(_hasWritten);
@@ -74,11 +83,11 @@ internal sealed class EventBatch
             );
         }
 
-        Current = index;
+        (Current, Visited) = (index, item);
     }
 
     /// <summary>Ends the last event. Further writes belong to all events again.</summary>
-    public void EndEvents() => Current = AllEvents;
+    public void EndEvents() => (Current, Visited) = (AllEvents, null);
 
     public void MarkWritten()
     {

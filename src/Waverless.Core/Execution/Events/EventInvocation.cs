@@ -38,7 +38,7 @@ internal static class EventInvocation
             PartitionKey = WorkKeys.Of(function, record) is { } key
                 ? PartitionKeyText.Normalize(key)
                 : null,
-            Trigger = TriggerOf(record.Kind),
+            Trigger = record.Kind.ToTrigger(),
             Payload = Payload.From(isOfKey ? record.LocalKey : record.Payload),
             Deadline = deadline,
             Event = record,
@@ -82,15 +82,4 @@ internal static class EventInvocation
             Baggage = baggage,
         };
     }
-
-    /// <summary>Returns the trigger kind that corresponds to an event kind.</summary>
-    public static TriggerKind TriggerOf(EventKind kind) =>
-        kind switch
-        {
-            EventKind.KeySet => TriggerKind.KeySet,
-            EventKind.KeyDelete => TriggerKind.KeyDelete,
-            EventKind.KeyExpired => TriggerKind.KeyExpired,
-            EventKind.Timer => TriggerKind.Timer,
-            _ => TriggerKind.Message,
-        };
 }

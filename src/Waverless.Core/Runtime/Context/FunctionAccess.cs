@@ -45,7 +45,7 @@ internal static class FunctionAccess
     {
         var function = context.Call.App?.Functions.GetValueOrDefault(context.Address.Function);
         var own =
-            context.Call.Event is { } cause && cause.Kind.IsKeyChange() ? cause.LocalKey : default;
+            context.Input.Event is { } cause && cause.Kind.IsKeyChange() ? cause.LocalKey : default;
         if (
             function?.Capabilities.Check(key.Span, KeyOperations.Get, own.Span) is
             { Allowed: false } check

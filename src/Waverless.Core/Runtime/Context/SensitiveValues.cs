@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Compatibility;
 using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
@@ -16,6 +18,19 @@ internal static class SensitiveValues
     /// <summary>Declares the sensitive fields of the type as which the payload is read.</summary>
     public static void ProtectPayload(this FunctionContext context, JsonTypeInfo type) =>
         context.AddSensitive(SensitiveContract.Of(type).AsPayload);
+
+    /// <summary>Masks the sensitive values of an input that is not the payload.</summary>
+    public static void ProtectInput(this FunctionContext context, object value, JsonTypeInfo type)
+    {
+        var function = context.Call.App?.Functions.GetValueOrDefault(context.Address.Function);
+        if (function?.Sensitive is { } fields)
+        {
+            var found = new List<string>();
+            var json = JsonCodec.Of(type).Write(value, LossPolicy.Ignore);
+            SensitiveInput.CollectPayload(fields, new(json), null, found);
+            InvocationSecrets.Add(context.Call, found);
+        }
+    }
 
     /// <summary>Declares the sensitive fields of a response that contains a value as JSON.</summary>
     public static InvocationResult Protect<T>(
@@ -65,7 +80,11 @@ internal static class SensitiveValues
     /// <summary>Returns an exception whose text contains no sensitive values of the input.</summary>
     public static Exception MaskSecrets(this FunctionContext context, Exception exception) =>
         InvocationSecrets
-            .Of(context.Call, (context.Host as INodeHost)?.Catalog, context.Payload)
+            .Of(
+                context.Call,
+                (context.Host as INodeHost)?.Catalog,
+                context.Call.Batch is null ? context.Payload : null
+            )
             ?.Mask(exception)
         ?? exception;
 

@@ -160,6 +160,16 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             var pending = context.Middleware is null
                 ? function!.Handler(context)
                 : context.Middleware.RunAsync(context, function);
+            if (call.Batch is { } batch && context.Middleware is null)
+            {
+                pending = BatchInput.CompleteAsync(
+                    batch,
+                    pending,
+                    (function!.Handler, context),
+                    static next => next.Handler(next.context)
+                );
+            }
+
             if (UsesSql(host))
             {
                 // Behind middleware, the function may not have started yet.

@@ -121,7 +121,15 @@ internal sealed class InvocationMiddleware(
 
         try
         {
-            var running = Filter?.RunAsync(host) ?? Deferred?.InvokeAsync() ?? RunForeignAsync();
+            var running =
+                Call.Batch is { } batch && Deferred is not null
+                    ? BatchInput.CompleteAsync(
+                        batch,
+                        CallAsync(),
+                        this,
+                        static own => own.CallAgainAsync()
+                    )
+                    : CallAsync();
             if (usesSql)
             {
                 function.ConnectsLate = !Owner.Resources.KeepConnectionIfUsed();
@@ -136,6 +144,15 @@ internal sealed class InvocationMiddleware(
                 Call.Batch?.EndEvents();
             }
         }
+    }
+
+    private ValueTask<InvocationResult> CallAsync() =>
+        Filter?.RunAsync(host) ?? Deferred?.InvokeAsync() ?? RunForeignAsync();
+
+    private ValueTask<InvocationResult> CallAgainAsync()
+    {
+        Deferred = new(Deferred!.Function, Owner);
+        return CallAsync();
     }
 
     protected override InvocationResult RollBack(InvocationResult success, Failure failure)

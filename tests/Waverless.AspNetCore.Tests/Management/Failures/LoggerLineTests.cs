@@ -5,8 +5,10 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
+using Waverless.Entities;
 using Waverless.Functions;
 using Waverless.History;
+using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Workflows;
 
@@ -45,6 +47,32 @@ public sealed class LoggerLineTests
                 "Information System.Uri: retrying\nSystem.IO.IOException: ***",
             ],
             await LinesAsync(node, "bank/pay")
+        );
+    }
+
+    [Fact]
+    public async Task The_sensitive_values_of_the_entity_of_a_key_trigger_are_masked()
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.AddFunction(
+                "bank/audit",
+                (Saver saver, FunctionContext context) =>
+                    context.Log(LogLevel.Information, $"{saver}"),
+                f => f.OnSet("saver_{}")
+            )
+        );
+
+        await node
+            .Services.GetRequiredKeyedService<IKvStore>("bank")
+            .SaveAsync(new Saver(1, Visa.Pin));
+
+        await Eventually.ReadAsync(
+            () => node.Client.GetStringAsync("/_waverless/api/v1/invocations"),
+            list => list.Contains("audit")
+        );
+        Assert.Equal(
+            ["Information : Saver { Id = 1, Pin = *** }"],
+            await LinesAsync(node, "bank/audit")
         );
     }
 
@@ -189,3 +217,6 @@ public sealed class LoggerLineTests
 
     private sealed record Card(string Holder, [Sensitive] string Pin);
 }
+
+[Entity("saver_{Id}")]
+internal sealed partial record Saver(int Id, [Sensitive] string Pin);

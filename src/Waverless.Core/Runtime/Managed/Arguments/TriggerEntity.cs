@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Entities;
 using Waverless.Invocations;
@@ -30,6 +31,9 @@ internal sealed record TriggerEntity(
     /// <summary>Type of the partition key's value. Null if there is none.</summary>
     public Type? KeyType { get; init; }
 
+    /// <summary>Contract of the entity type.</summary>
+    public required Func<JsonTypeInfo> Contract { get; init; }
+
     public static TriggerEntity Of<T>(bool isOptional)
         where T : class, IEntity<T> =>
         new(
@@ -39,6 +43,7 @@ internal sealed record TriggerEntity(
             static entry => T.Entity.IsEntity(entry) ? T.Entity.Decode(entry) : null
         )
         {
+            Contract = static () => T.Entity.Contract,
             Rule = T.Entity.Partition?.Rule,
             KeyName = T.Entity.Partition?.Property,
             KeyType = T.Entity.Partition?.ValueType,
@@ -81,6 +86,11 @@ internal sealed record TriggerEntity(
         async context =>
         {
             context.TriggerEntity = await ReadAsync(context);
+            if (context.TriggerEntity is { } entity)
+            {
+                context.ProtectInput(entity, Contract());
+            }
+
             return context.TriggerEntity is null && !IsOptional
                 ? InvocationResult.Completed()
                 : await handler(context);

@@ -238,7 +238,7 @@ internal static class WebPayload
         );
 
     private static bool Has(FunctionContext context, EventFlags flag) =>
-        context.Call.Event is { } cause && (cause.Flags & flag) != 0;
+        context.Input.Event is { } cause && (cause.Flags & flag) != 0;
 
     /// <summary>
     /// Parses a JSON string. Returns null if the text is not a valid JSON string.

@@ -128,7 +128,7 @@ internal static class RequestValue
 
     /// <summary>Returns whether the text names an enum member only if case is ignored.</summary>
     private static bool HasOtherCase<T>(string text, T value) =>
-        value is Enum && !Enum.TryParse(typeof(T), text, ignoreCase: false, out _);
+        value is Enum && !Enum.TryParse(value.GetType(), text, ignoreCase: false, out _);
 
     private static InvocationRefusedException Reject(string name, string reason) =>
         new(InvocationStatus.BadPayload, reason)
@@ -172,7 +172,7 @@ internal static class RequestValue
                 Query: null,
                 Inputs: { } inputs
             }
-            ? inputs.FindInPayload(context.Call, context.Payload, name, isList)
+            ? inputs.FindInPayload(context.Input, context.Payload, name, isList)
             : WebPayload.QueryValuesOf(context, name);
 
     private static string? Join(IEnumerable<string> values) =>
