@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Cli.Hosts;
 
 namespace Waverless.Cli;
@@ -42,6 +44,20 @@ public sealed class AppCommandTests(ToolNode node) : IClassFixture<ToolNode>
             "hello Grace",
             (await piped.RunAsync("invoke", "shop/greet", "--file", "-")).Out
         );
+    }
+
+    [Fact]
+    public async Task Invoke_notes_the_status_that_a_function_has_set()
+    {
+        await using var own = new ToolNode
+        {
+            Configure = w => w.AddFunction("own/find", () => Results.NotFound()),
+        };
+        await own.InitializeAsync();
+
+        var response = await own.Tool.RunAsync("invoke", "own/find");
+
+        Assert.Contains("status 404", response.Ends(ExitCode.Ok).Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -127,6 +127,7 @@ public sealed class TypedValueTests(TypedValueTests.TypedNode node)
         "[true,true]"
     )]
     [InlineData("(await call('same', 5n)) === 5n", "true")]
+    [InlineData("call('shop/untyped').catch((e) => e.message.includes('content type'))", "true")]
     [InlineData("(await store.set('a', [5n]), (await store.get('a'))[0] === 5n)", "true")]
     [InlineData("[typeof o.id, 5n, 0.1 + 0.2, '/5']", """["number",5,0.30000000000000004,"/5"]""")]
     [InlineData("(await new Response('1.0800000000000001').json()) === 1.08", "true")]
@@ -420,6 +421,10 @@ public sealed class TypedValueTests(TypedValueTests.TypedNode node)
                             "shop/simple",
                             (long id, decimal net) => id * net,
                             function => function.Get().Rpc()
+                        );
+                        waverless.AddFunction(
+                            "shop/untyped",
+                            () => Invocations.InvocationResult.Completed("v1"u8.ToArray())
                         );
                         waverless.AddWorkflow(
                             "shop/flow",

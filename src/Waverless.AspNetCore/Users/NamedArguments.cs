@@ -245,7 +245,11 @@ internal sealed class NamedArguments
                 || !given.TryAdd(member.Name, member.Value)
             )
             {
-                throw Invalid(member.Name, "is unknown or repeated");
+                var names = string.Join(", ", _all.Select(one => $"'{one.Name}'"));
+                throw Invalid(
+                    member.Name,
+                    $"is unknown or repeated; expected {(_all is [] ? "none" : names)}"
+                );
             }
         }
 

@@ -103,6 +103,10 @@ internal static class InvokeCommand
                 response.Value.BodyBase64 ?? Encoding.UTF8.GetBytes(response.Value.Body ?? "");
             using var content = new ByteArrayContent(bytes);
             await run.Output.CopyAsync(content, ct);
+            if (response.Value.ResponseStatus is >= 300 and var status)
+            {
+                run.Output.Note($"The function has responded with status {status}.");
+            }
         }
 
         return isCompleted ? ExitCode.Ok : ExitCode.Failed;

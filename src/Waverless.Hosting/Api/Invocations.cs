@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using System.Text.Json.Serialization;
 
 namespace Waverless.Hosting.Api;
 
@@ -96,7 +97,12 @@ internal sealed record InvokeResult(
     double DurationMs,
     string Trace,
     uint Node
-);
+)
+{
+    /// <summary>The HTTP status that the function has set. Null if it is 200.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? ResponseStatus { get; init; }
+}
 
 /// <summary>The result of a replay. Only a dry run lists writes and messages.</summary>
 internal sealed record ReplayInfo(

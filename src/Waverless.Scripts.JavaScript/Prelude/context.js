@@ -37,6 +37,15 @@ function parseStored(key, bytes) {
   }
 }
 
+/** @type {(name: string, bytes: Uint8Array) => any} */
+function parseResponse(name, bytes) {
+  try {
+    return parse(bytes);
+  } catch (cause) {
+    throw new SyntaxError(`The response of '${name}' is not JSON. Give it a content type.`, { cause });
+  }
+}
+
 /** @type {ScriptStore} */
 const store = {
   async get(key) {
@@ -116,7 +125,7 @@ export const context = {
   async call(name, input, options) {
     const { json, body } = await invoke("call", name, input, options);
     const type = json.contentType ?? "application/json";
-    if (/[/+]json\b/i.test(type)) return body.length === 0 ? undefined : parse(body);
+    if (/[/+]json\b/i.test(type)) return body.length === 0 ? undefined : parseResponse(name, body);
     return /^text\//i.test(type) ? (decodeUtf8(body, true) ?? body) : body;
   },
   async send(name, input, options) {

@@ -75,7 +75,10 @@ internal sealed class TryRoute(NodeAccess node, TimeProvider time)
             Math.Round(took.TotalMilliseconds, 3),
             trace.TraceId.ToHexString(),
             node.Id.Value
-        );
+        )
+        {
+            ResponseStatus = isCompleted && result.HttpStatus != 200 ? result.HttpStatus : null,
+        };
         await ManagementResponse.WriteAsync(context, response);
     }
 }
