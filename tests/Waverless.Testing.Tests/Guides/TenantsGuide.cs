@@ -43,7 +43,7 @@ internal static class BillingFunctions
     [Timer("0 3 * * *"), EachTenant, Reads("plan", "price_{}"), Writes("due")]
     public static async Task Charge(FunctionContext context)
     {
-        var plan = await context.GetTextAsync("plan");
+        var plan = await context.GetTextAsync("plan") ?? "free";
         await context.SetTextAsync("due", await context.GetTextAsync($"price_{plan}") ?? "0");
     }
 }
