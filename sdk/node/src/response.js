@@ -7,7 +7,7 @@ export class Response extends Payload {
       throw new RangeError(`The HTTP status is ${status}; expected 200 to 599.`);
     }
     const named = Object.entries(headers).find(([name]) => name.toLowerCase() === 'content-type');
-    const type = contentType ?? named?.[1].toString();
+    const type = contentType ?? named?.[1]?.toString();
     if (value === undefined || value === null) super('', type ?? '');
     else super(value, type);
     this.status = status;

@@ -1,10 +1,18 @@
 import { setImmediate } from 'node:timers/promises';
 
 const unhandled = new WeakSet();
+const errors = new WeakMap();
 
 /** Records the error of a rejected promise that no code has handled. */
-export function noteUnhandled(error) {
-  if (error instanceof Error) unhandled.add(error);
+export function noteUnhandled(error, promise) {
+  if (!(error instanceof Error)) return;
+  unhandled.add(error);
+  errors.set(promise, error);
+}
+
+/** Records that code has handled such a promise after all. */
+export function noteHandled(promise) {
+  unhandled.delete(errors.get(promise));
 }
 
 /** The reads and writes of one call. Keeps a forgotten `await` from committing half of them. */

@@ -218,3 +218,7 @@ test('A call waits for the reads and writes that its function has not awaited', 
 test('A refusal that the function has not awaited fails the call', async () => {
   assert.equal((await host.call('unawaitedRefusal')).status, 7);
 });
+
+test('A refusal that the function handles later does not fail the call', async () => {
+  assert.equal(await text('lateCatch'), 'caught');
+});

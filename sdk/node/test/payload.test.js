@@ -26,6 +26,8 @@ test('A header sets the content type of a response', () => {
   const headers = { 'Content-type': 'text/html' };
   assert.equal(new Response('<p>', { headers }).contentType, 'text/html');
   assert.equal(new Response('a,b', { headers, contentType: 'text/csv' }).contentType, 'text/csv');
+  const absent = new Response(1, { headers: { 'content-type': null } });
+  assert.equal(absent.contentType, 'application/json');
 });
 
 test('A misspelled option is logged once', (context) => {

@@ -105,6 +105,12 @@ const functions = {
     call.get('forbidden');
     await call.set('after', 'refusal');
   },
+  lateCatch: async (call) => {
+    const refused = call.get('forbidden');
+    await call.get('first');
+    await call.get('second');
+    return refused.catch(() => 'caught');
+  },
   tooLarge: () => Buffer.alloc(2 << 20),
   noJson: () => 10n,
   logs: (call) => call.log('a line', 'warning'),
