@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.EndToEnd.Guides;
 using Waverless.Entities;
@@ -48,6 +50,51 @@ public sealed class ConcurrentChangeTests
         {
             Thread.Sleep(2);
             return old with { Count = old.Count + 1 };
+        }
+    }
+
+    [Fact]
+    public async Task A_decorator_can_change_another_entity_during_a_change()
+    {
+        await using var host = await GuideHost.StartAsync(waverless =>
+            waverless
+                .UseDefaults("1.2")
+                .AddFunction(
+                    "shop/count",
+                    async ([FromKeyedServices("shop")] IKvStore store) =>
+                    {
+                        await Auditor.Of(store).SaveAsync(new Tally(1, 1));
+                    },
+                    f => f.Writes<Tally>()
+                )
+        );
+
+        await host.CompleteAsync("shop/count");
+
+        Assert.Equal(2, await host.Store("shop").Query<Tally>().CountAsync());
+    }
+
+    [SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives from it.")]
+    internal class Auditor : DispatchProxy
+    {
+        private IKvStore _inner = null!;
+
+        public static IKvStore Of(IKvStore inner)
+        {
+            var store = Create<IKvStore, Auditor>();
+            ((Auditor)store)._inner = inner;
+            return store;
+        }
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
+            args is [KvBatch batch, _]
+                ? new ValueTask<CommitResult>(AuditAsync(batch))
+                : targetMethod!.Invoke(_inner, args);
+
+        private async Task<CommitResult> AuditAsync(KvBatch batch)
+        {
+            await _inner.SaveAsync(new Tally(2, 2));
+            return await _inner.CommitAsync(batch);
         }
     }
 }

@@ -34,6 +34,8 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
 
     public Gate? ChangeLock => Inner?.JoinedEntities?.ChangeLock;
 
+    public bool IsDecorated => store is not IIndexingStore;
+
     /// <summary>Opens a store to write or query the entities of a type.</summary>
     public static IEntitySource For<T>(IKvStore store, CancellationToken ct)
         where T : class, IEntity<T>

@@ -25,6 +25,9 @@ internal interface IEntitySource : IHasLossPolicy
     /// <remarks>A function's own writes have no revisions, so conditions cannot detect their races.</remarks>
     Gate? ChangeLock => null;
 
+    /// <summary>Whether reads and writes pass through the user's own store.</summary>
+    bool IsDecorated => false;
+
     /// <summary>Checks that <see cref="PartitionKey"/> is of the kind that partitions a type.</summary>
     /// <exception cref="InvalidOperationException">The key is of another kind.</exception>
     void CheckKeyKind(KeyPattern entities, string type, string property)
@@ -45,6 +48,9 @@ internal interface IEntitySource : IHasLossPolicy
 
 internal static class EntitySourceChanges
 {
+    // A decorator of the store can change other entities during a change.
+    private static readonly AsyncLocal<Gate?> Held = new();
+
     /// <summary>Runs an operation that reads entities and then writes them.</summary>
     public static ValueTask<T> ChangeAsync<TState, T>(
         this IEntitySource source,
@@ -52,12 +58,13 @@ internal static class EntitySourceChanges
         Func<TState, ValueTask<T>> change
     )
     {
-        return source.ChangeLock is { } exclusive
-            ? ChangeAloneAsync(exclusive, state, change)
+        return source.ChangeLock is { } exclusive && Held.Value != exclusive
+            ? ChangeAloneAsync(exclusive, source.IsDecorated, state, change)
             : source.ChangingGate.RepeatAsync(state, change);
 
         static async ValueTask<T> ChangeAloneAsync(
             Gate exclusive,
+            bool isDecorated,
             TState state,
             Func<TState, ValueTask<T>> change
         )
@@ -65,6 +72,11 @@ internal static class EntitySourceChanges
             await exclusive.EnterNestedAsync(CancellationToken.None);
             try
             {
+                if (isDecorated)
+                {
+                    Held.Value = exclusive;
+                }
+
                 return await change(state);
             }
             finally
