@@ -6,8 +6,11 @@ namespace Waverless.Jobs;
 /// <summary>Lets a replayed job wait again, and keeps a workflow's failed call from running again.</summary>
 internal sealed class JobReplays(JobRecords records) : IReplayRules
 {
+    // The workflow still waits for a call that became a dead letter without an attempt.
     public string? FindObstacle(DeadLetter letter) =>
-        records.Behaviors.StrictJobs && JobTag.Of(letter.Record) is { Caller: { } caller }
+        records.Behaviors.StrictJobs
+        && letter.Record.Attempt > 0
+        && JobTag.Of(letter.Record) is { Caller: { } caller }
             ? $"The workflow '{caller.Workflow}' has received the failure of this call, and would not learn "
                 + "of another run. Retry the workflow if necessary, and drop the dead letter."
             : null;
