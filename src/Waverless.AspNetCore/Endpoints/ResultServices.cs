@@ -20,7 +20,11 @@ internal sealed class ResultServices(IServiceProvider scope, IOptions<JsonOption
     public static IServiceProvider For(FunctionContext context) =>
         !WebPayload.IsRequest(context)
         && context
-            is { Behaviors.UseHostJson: true, Trigger: not TriggerKind.Host, Inputs: { } function }
+            is {
+                Behaviors.UseHostJson: true,
+                Call.Trigger: not TriggerKind.Host,
+                Inputs: { } function
+            }
             ? new ResultServices(
                 context.Services,
                 _options.GetOrAdd(function, Create, context.HostJson)

@@ -57,7 +57,7 @@ public sealed class FunctionContext : IInputErrors
     public FunctionAddress Address => Call.Address;
 
     /// <summary>Kind of trigger that started the invocation.</summary>
-    public TriggerKind Trigger => Input.Trigger;
+    public TriggerKind Trigger => BatchInput.Read(Call).Trigger;
 
     /// <summary>Partition key of the invocation. Null if it has none.</summary>
     /// <exception cref="InvocationRefusedException">
@@ -88,20 +88,23 @@ public sealed class FunctionContext : IInputErrors
     /// </summary>
     public KvKey? Key =>
         !Trigger.IsKeyTrigger() ? default(KvKey?)
-        : BatchInput.Read(Call).Event is { } cause ? new KvKey(cause.LocalKey)
+        : Input.Event is { } cause ? new KvKey(cause.LocalKey)
         : new KvKey(Call.Payload.Bytes.ToArray());
 
     /// <summary>
     /// Scheduled time of the timer. Null if the invocation was not started by a timer.
     /// </summary>
     public TimerFiring? Timer =>
-        Input is { Trigger: TriggerKind.Timer, Event: { } cause } ? TimerFiring.Of(cause) : null;
+        BatchInput.Read(Call) is { Trigger: TriggerKind.Timer, Event: { } cause }
+            ? TimerFiring.Of(cause)
+            : null;
 
     /// <summary>
     /// Id of the event that started the invocation. All attempts have the same id. Null if the
     /// invocation was not started by an event.
     /// </summary>
-    public EventId? EventId => Call.Event is null ? null : Call.Batch?.Visited?.Id ?? Call.EventId;
+    public EventId? EventId =>
+        BatchInput.Read(Call).Event is null ? null : Call.Batch?.Visited?.Id ?? Call.EventId;
 
     /// <summary>
     /// Events that started the invocation. Events with the same key are in order. Contains several

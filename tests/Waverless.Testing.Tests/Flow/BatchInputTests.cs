@@ -37,6 +37,30 @@ public sealed class BatchInputTests
         Assert.Equal(["1 a", "2 b"], _seen);
     }
 
+    [Fact]
+    public async Task A_function_that_skips_the_first_event_by_its_id_is_called_for_the_others()
+    {
+        await RunAsync(
+            (FunctionContext context) => _seen.Add($"{context.EventId}"),
+            new KvBatch().Set("k_1", "a"u8).Set("k_2", "b"u8)
+        );
+
+        Assert.Equal(2, _seen.Distinct().Count());
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.TrapMet)]
+    public async Task Without_the_defaults_a_function_that_takes_one_event_is_reported()
+    {
+        await RunAsync(
+            (int id) => _seen.Add($"{id}"),
+            new KvBatch().Set("k_1", "a"u8).Set("k_2", "b"u8),
+            hasDefaults: false
+        );
+
+        Assert.Equal(["1"], _seen);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -71,27 +95,31 @@ public sealed class BatchInputTests
         Assert.Equal(["True k_1 k_1", "True k_2 k_2", "True"], _seen);
     }
 
-    private static async Task RunAsync(Delegate code, KvBatch events, bool hasMiddleware = false)
+    private static async Task RunAsync(
+        Delegate code,
+        KvBatch events,
+        bool hasMiddleware = false,
+        bool hasDefaults = true
+    )
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
         {
-            waverless
-                .UseDefaults("1.2")
-                .AddFunction(
-                    "shop/f",
-                    code,
-                    f =>
-                        (
-                            code.Method.GetParameters()[0].ParameterType == typeof(string)
-                                ? f.OnMessage()
-                                : f.OnSet("k_{id}").Reads("k_{}")
-                        ).Batch(10, TimeSpan.FromSeconds(1))
-                );
+            (hasDefaults ? waverless.UseDefaults("1.2") : waverless).AddFunction(
+                "shop/f",
+                code,
+                f =>
+                    (
+                        code.Method.GetParameters()[0].ParameterType == typeof(string)
+                            ? f.OnMessage()
+                            : f.OnSet("k_{id}").Reads("k_{}")
+                    ).Batch(10, TimeSpan.FromSeconds(1))
+            );
             if (hasMiddleware)
             {
                 waverless.UseFunctionMiddleware(
                     async (context, next) =>
                     {
+                        _ = (context.Function!.Events, context.Function.Payload);
                         await context.GetArgumentsAsync();
                         return await next(context);
                     }

@@ -56,8 +56,11 @@ internal sealed class EventBatch
     /// <summary>The event that the function's context describes. Null outside of a loop.</summary>
     public FunctionEvent? Visited { get; set; }
 
-    /// <summary>Whether the function has read the first payload or key outside of a loop.</summary>
+    /// <summary>Whether the function has read the input of the first event outside of a loop.</summary>
     public bool HasReadFirst { get; set; }
+
+    /// <summary>Whether middleware runs, whose reads are not those of the function.</summary>
+    public bool IsInMiddleware { get; set; }
 
     /// <summary>Whether the function has seen all events.</summary>
     public bool HasListed { get; set; }

@@ -103,7 +103,7 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
         );
 
     private string? FindTriggerKeyName() =>
-        context.Key is { } key
+        context.Input.Event is { LocalKey: var key } cause && cause.Kind.IsKeyChange()
             ? context
                 .Call.App?.Manifest.EntityKeys.FirstOrDefault(one => one.Pattern.Matches(key.Span))
                 .Name

@@ -192,13 +192,13 @@ public sealed class FunctionResponse
         // Host code can pass the response on to its client, as it does with an IResult.
         var isOfHost =
             context.Behaviors.UseHostJson
-            && (context.Trigger == TriggerKind.Host || WebPayload.IsRequest(context));
+            && (context.Call.Trigger == TriggerKind.Host || WebPayload.IsRequest(context));
         var declared = types(_value.GetType());
         var type = isOfHost
             ? context.Resources.Environment.Json.ContractOf(declared)
             : WebPayload.Resolve(context, declared);
         var body =
-            isOfHost && context.Trigger == TriggerKind.Host
+            isOfHost && context.Call.Trigger == TriggerKind.Host
                 ? JsonSerializer.SerializeToUtf8Bytes(_value, type)
                 : LateBody.WriteJson(context, _value, type);
         var result = InvocationResult.Completed(

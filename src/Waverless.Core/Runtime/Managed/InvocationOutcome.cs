@@ -62,7 +62,7 @@ internal static class InvocationOutcome
         var result = ResultOf(environment, context, exception, caller);
         if (
             environment.Behaviors.RethrowExceptions
-            && context.Trigger is TriggerKind.Http or TriggerKind.Host
+            && context.Call.Trigger is TriggerKind.Http or TriggerKind.Host
             && (result.Status == InvocationStatus.Conflict || !IsRoutine(result.Status))
         )
         {

@@ -160,10 +160,11 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             var pending = context.Middleware is null
                 ? function!.Handler(context)
                 : context.Middleware.RunAsync(context, function);
-            if (call.Batch is { } batch && context.Middleware is null)
+            if (call.Batch is not null && context.Middleware is null)
             {
                 pending = BatchInput.CompleteAsync(
-                    batch,
+                    call,
+                    environment.Behaviors,
                     pending,
                     (function!.Handler, context),
                     static next => next.Handler(next.context)

@@ -71,6 +71,7 @@ internal sealed class InvocationMiddleware(
     )
     {
         _context = context;
+        Call.Batch?.IsInMiddleware = true;
         Deferred = managed is null ? null : new(managed, context);
         var result = await RunPipelineAsync(
             new(this)
@@ -90,8 +91,13 @@ internal sealed class InvocationMiddleware(
             : result;
     }
 
-    public override ValueTask<IList<object?>> GetArgumentsAsync() =>
-        Deferred?.GetArgumentsAsync() ?? base.GetArgumentsAsync();
+    public override async ValueTask<IList<object?>> GetArgumentsAsync()
+    {
+        Call.Batch?.IsInMiddleware = false;
+        var arguments = await (Deferred?.GetArgumentsAsync() ?? base.GetArgumentsAsync());
+        Call.Batch?.IsInMiddleware = true;
+        return arguments;
+    }
 
     /// <summary>Gives other host code of the run, such as a script's grants, the same services.</summary>
     public void ShareScope(FunctionContext other) =>
@@ -121,10 +127,12 @@ internal sealed class InvocationMiddleware(
 
         try
         {
+            Call.Batch?.IsInMiddleware = false;
             var running =
-                Call.Batch is { } batch && Deferred is not null
+                Call.Batch is not null && Deferred is not null
                     ? BatchInput.CompleteAsync(
-                        batch,
+                        Call,
+                        Owner.Behaviors,
                         CallAsync(),
                         this,
                         static own => own.CallAgainAsync()

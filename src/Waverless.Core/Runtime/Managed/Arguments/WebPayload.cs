@@ -184,7 +184,7 @@ internal static class WebPayload
     /// processed as a message.
     /// </summary>
     public static bool IsRequest(FunctionContext context) =>
-        context.Trigger == TriggerKind.Http || Has(context, EventFlags.Request);
+        context.Call.Trigger == TriggerKind.Http || Has(context, EventFlags.Request);
 
     /// <summary>
     /// Returns the value of a query parameter. Null if the request does not contain the parameter.

@@ -53,7 +53,7 @@ internal static class LateBody
     {
         if (
             !context.Behaviors.StrictCalls
-            || (context.Trigger != TriggerKind.Rpc && JobTag.Of(context.Call.Event) is null)
+            || (context.Call.Trigger != TriggerKind.Rpc && JobTag.Of(context.Call.Event) is null)
         )
         {
             return false;
