@@ -17,7 +17,6 @@ public sealed class Invocation
 {
     private Payload _payload;
     private EventRecord? _event;
-    private Invocation? _visited;
     private TriggerKind _trigger;
     private Deadline _deadline;
 
@@ -339,17 +338,11 @@ public sealed class Invocation
     internal Invocation WithEvent(FunctionEvent item)
     {
         var record = item.Record;
-        if (_visited is { } known && ReferenceEquals(known._event, record))
-        {
-            return known;
-        }
-
         var copy = WithInput(
             Payload.From(record.Kind.IsKeyChange() ? record.LocalKey : record.Payload)
         );
         (copy._event, copy._trigger) = (record, record.Kind.ToTrigger());
-        copy._visited = null;
-        return _visited = copy;
+        return copy;
     }
 
     /// <summary>Returns a copy with another payload.</summary>

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Kv.Logs;
@@ -21,7 +20,6 @@ internal struct InvocationResources(
 
     private DeadlineSource? _deadline;
     private IServiceScope? _scope;
-    private Gate? _entityLock;
     private bool _isReleased;
     private bool _isBorrowed;
 
@@ -51,13 +49,6 @@ internal struct InvocationResources(
 
     /// <summary>Whether an injected service may have made a change through the context.</summary>
     public bool IsJoined { get; set; }
-
-    /// <summary>Lets the function's concurrent tasks change one entity at a time.</summary>
-    public Gate EntityLock =>
-        LazyInitializer.EnsureInitialized(
-            ref _entityLock,
-            static () => new(concurrency: 1, queueMax: 0)
-        );
 
     /// <summary>Whether the deadline token was created and has been cancelled.</summary>
     public bool DeadlineFired => _deadline is { } present && present.Token.IsCancellationRequested;

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Compatibility;
@@ -14,6 +15,9 @@ namespace Waverless.Runtime;
 /// <summary>Access to entities from a function.</summary>
 internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySource
 {
+    // A field of the context would enlarge every invocation.
+    private static readonly ConditionalWeakTable<FunctionContext, Gate> Locks = [];
+
     public Behaviors Behaviors => context.Behaviors;
 
     public LossPolicy Losses => context.Behaviors.Losses;
@@ -22,7 +26,7 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
 
     public TenantView? Tenant => (context.Host as INodeHost)?.Tenant;
 
-    public Gate ChangeLock => context.Resources.EntityLock;
+    public Gate ChangeLock => Locks.GetValue(context, static _ => new(concurrency: 1, queueMax: 0));
 
     public void CheckKeyKind(KeyPattern entities, string type, string property)
     {

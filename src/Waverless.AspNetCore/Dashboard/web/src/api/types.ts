@@ -354,6 +354,8 @@ export interface InvokeResult {
   durationMs: number;
   trace: string;
   node: number;
+  /** The HTTP status that the function has set. Null if it is 200. */
+  responseStatus?: number;
 }
 
 /** The triggers of all functions, and which functions trigger each other. */
