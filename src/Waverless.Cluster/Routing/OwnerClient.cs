@@ -93,9 +93,10 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners owners, Time
                 continue;
             }
 
+            // A new owner can learn of its partition later than the nodes that call it.
+            var isBehind = response.Refusal is { Code: Refusal.Types.Code.NotOwner, Map: null };
             if (
-                response.Error is not null
-                && (mayRepeat || !wasSent)
+                (isBehind || (response.Error is not null && (mayRepeat || !wasSent)))
                 && time.GetElapsedTime(since) < TakeoverTimeout
             )
             {
