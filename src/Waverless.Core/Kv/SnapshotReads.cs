@@ -27,15 +27,28 @@ internal static class SnapshotReads
         var indexes = Enumerable.Range(0, places.Count);
         foreach (var group in indexes.GroupBy(index => places[index].Partition))
         {
-            using var snapshot = await engine.SnapshotAsync(group.Key, default, ct);
-            foreach (var index in group)
+            for (var isRepeated = false; ; isRepeated = true)
             {
-                var (key, _, local) = places[index];
-                entries[index] = await ReadAsync(
-                    key,
-                    into => snapshot.GetAsync(local, KeyArea.Data, into, ct),
-                    onRead
-                );
+                using var snapshot = await engine.SnapshotAsync(group.Key, default, ct);
+                try
+                {
+                    foreach (var index in group)
+                    {
+                        var (key, _, local) = places[index];
+                        entries[index] = await ReadAsync(
+                            key,
+                            into => snapshot.GetAsync(local, KeyArea.Data, into, ct),
+                            entries[index] is null ? onRead : null
+                        );
+                    }
+
+                    break;
+                }
+                catch (StorageException lost)
+                    when (!isRepeated && lost.Error == StorageError.Unavailable)
+                {
+                    // The snapshot ends when its partition moves. The next one is at the new owner.
+                }
             }
         }
 
