@@ -7,7 +7,7 @@ namespace ClusterSample;
 /// <summary>A node that runs in a separate process.</summary>
 internal sealed class ChildNode : IAsyncDisposable
 {
-    private static readonly TimeSpan ReadyMax = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan ReadyMax = TimeSpan.FromMinutes(3);
 
     private readonly Process _process;
     private readonly Action<string> _checkLog = Check.Log.WatchConsole();

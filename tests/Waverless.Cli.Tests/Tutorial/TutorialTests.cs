@@ -39,7 +39,9 @@ public sealed class TutorialTests(PackedTool packed)
                 else if (block.Notes is ["terminal", ..])
                 {
                     await (other?.DisposeAsync() ?? default);
-                    other = await BeginAsync(block, shown, url);
+                    var isRepository = block.Notes.Contains("repository");
+                    other = new Shell(packed, isRepository ? Repository.Root : packed.Folder, url);
+                    await BeginAsync(other, block, shown);
                 }
                 else
                 {
@@ -53,11 +55,8 @@ public sealed class TutorialTests(PackedTool packed)
         }
     }
 
-    private async Task<Shell> BeginAsync(TutorialBlock block, string shown, string url)
+    private async Task BeginAsync(Shell terminal, TutorialBlock block, string shown)
     {
-        var isRepository = block.Notes.Contains("repository");
-        var terminal = new Shell(packed, isRepository ? Repository.Root : packed.Folder, url);
-
         // Uses the existing build instead of building the project again.
         terminal.Begin(
             block.Text.Replace(
@@ -76,8 +75,6 @@ public sealed class TutorialTests(PackedTool packed)
             Assert.False(terminal.HasEnded, $"{block.Text}\n{terminal.Said}");
             return false;
         });
-
-        return terminal;
     }
 
     private async Task RunAsync(Shell shell, TutorialBlock block, string shown)
