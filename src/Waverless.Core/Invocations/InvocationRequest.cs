@@ -11,6 +11,7 @@ public sealed class InvocationRequest
 {
     private RareParts? _rare;
     private string? _partitionKey;
+    private TimeSpan? _timeout;
 
     /// <summary>Creates a call.</summary>
     /// <param name="function">Address of the function.</param>
@@ -44,7 +45,11 @@ public sealed class InvocationRequest
     /// <value>
     /// Default: the function's own <c>limits: timeout</c>, which is also the maximum.
     /// </value>
-    public TimeSpan? Timeout { get; init; }
+    public TimeSpan? Timeout
+    {
+        get => _timeout;
+        init => _timeout = value;
+    }
 
     /// <summary>Whether to wait until all invocations that the call starts have ended.</summary>
     public bool WaitForCascade { get; init; }
@@ -255,6 +260,19 @@ public sealed class InvocationRequest
     {
         var copy = (InvocationRequest)MemberwiseClone();
         (copy._partitionKey, copy.Payload) = (partitionKey, payload);
+        return copy;
+    }
+
+    /// <summary>Returns the call with the time that is left after it has waited.</summary>
+    internal InvocationRequest After(TimeSpan waited)
+    {
+        if (_timeout is not { Ticks: > 0 } timeout || waited <= TimeSpan.Zero)
+        {
+            return this;
+        }
+
+        var copy = (InvocationRequest)MemberwiseClone();
+        copy._timeout = TimeSpan.FromTicks(Math.Max(1, (timeout - waited).Ticks));
         return copy;
     }
 

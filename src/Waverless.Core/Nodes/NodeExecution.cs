@@ -77,6 +77,7 @@ internal sealed class NodeExecution
         );
         Invoker = new FunctionInvoker(Finder, admission, node.Readiness, router)
         {
+            Time = node.Parts.DelayClock ?? node.Parts.Time,
             Losses = parts.Settings.Behaviors.Losses,
             UsesHostJson = node.Parts.Settings.Behaviors.UseHostJson,
             Contexts = parts.Contexts,

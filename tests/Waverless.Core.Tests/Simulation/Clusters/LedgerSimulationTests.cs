@@ -27,6 +27,10 @@ public sealed class LedgerSimulationTests(ITestOutputHelper output)
         Assert.True(added > items / 2, $"{added} of {items} were added");
     }
 
+    [FullRunFact]
+    public void The_wait_of_a_call_for_its_paused_app_counts_towards_its_timeout() =>
+        Assert.NotEqual(0, Run(392086682).Added);
+
     public static TheoryData<int> Repeated => FullRun.IsSelected ? [5, 61] : [5];
 
     [DeepRunTheory]

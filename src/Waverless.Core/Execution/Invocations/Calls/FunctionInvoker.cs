@@ -25,6 +25,9 @@ internal sealed class FunctionInvoker(
     /// <summary>Counts the calls by host code. Null if they are not counted.</summary>
     public NodeActivity? Activity { get; init; }
 
+    /// <summary>Measures how long a call has waited. It is the clock of <see cref="LayoutGate"/>.</summary>
+    public required TimeProvider Time { get; init; }
+
     public required LossPolicy Losses { get; init; }
 
     public required ContextRule Contexts { get; init; }
@@ -243,6 +246,7 @@ internal sealed class FunctionInvoker(
         CancellationToken ct
     )
     {
+        var since = Time.GetTimestamp();
         var result = await PlaceAsync(function, request, ct);
         for (var moves = 0; result.HasMoved && moves < RedirectsMax; moves++)
         {
@@ -252,7 +256,7 @@ internal sealed class FunctionInvoker(
                 return result;
             }
 
-            result = await PlaceAsync(found!, request, ct);
+            result = await PlaceAsync(found!, request.After(Time.GetElapsedTime(since)), ct);
         }
 
         return result;
@@ -269,12 +273,13 @@ internal sealed class FunctionInvoker(
     )
     {
         var gate = function.App.LayoutGate;
-        var since = gate.Time!.GetTimestamp();
+        var since = Time.GetTimestamp();
         for (var found = function; ; )
         {
+            var rest = request.After(Time.GetElapsedTime(since));
             if (gate.IsOpen)
             {
-                var result = await PlaceAsync(found!, request, ct);
+                var result = await PlaceAsync(found!, rest, ct);
                 if (
                     !result.HasMoved
                     || request.Payload.Reader is not null
@@ -288,10 +293,7 @@ internal sealed class FunctionInvoker(
             {
                 // The version is released, so that the node can stop or deploy during the wait.
                 found!.App.Leave();
-                if (
-                    await CallRejection.WhilePausedAsync(function, request.Timeout, ct) is
-                    { } paused
-                )
+                if (await CallRejection.WhilePausedAsync(function, rest.Timeout, ct) is { } paused)
                 {
                     return paused;
                 }
@@ -380,11 +382,16 @@ internal sealed class FunctionInvoker(
         CancellationToken ct
     )
     {
+        var since = Time.GetTimestamp();
         var forwarded = await router!.ForwardAsync(place, function, null, request, ct);
         return forwarded.Result
             ?? forwarded.Resolve(
                 admission.Accepts(function, ct, out var rejection)
-                    ? await admission.RunLaterAsync(function, request, ct)
+                    ? await admission.RunLaterAsync(
+                        function,
+                        request.After(Time.GetElapsedTime(since)),
+                        ct
+                    )
                     : rejection
             );
     }
