@@ -56,25 +56,38 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
     }
 
     [DeepRunTheory]
-    [InlineData(SimDatabaseDefect.NoEpochCheck, 55)]
-    [InlineData(SimDatabaseDefect.NoRevisionCheck, 24)]
+    [InlineData(SimDatabaseDefect.NoEpochCheck, 66)]
+    [InlineData(SimDatabaseDefect.NoRevisionCheck, 9)]
     [InlineData(SimDatabaseDefect.NoGapCheck, 1)]
     public void The_simulation_detects_an_injected_database_defect(
         SimDatabaseDefect defect,
         int likely
     )
     {
+        // The revision matters if an owner appends to a standby before it has noticed the promotion.
+        var outage =
+            defect == SimDatabaseDefect.NoRevisionCheck
+                ? new SimOutage(
+                    TimeSpan.FromSeconds(2),
+                    TimeSpan.Zero,
+                    Lag: TimeSpan.FromSeconds(1)
+                )
+                : null;
+
         // Starts with the seed that found the defect when this test was written. The others run
         // only if a change of the code has changed what this seed does.
         foreach (var seed in Enumerable.Range(1, DefectSeedsMax).Prepend(likely))
         {
             try
             {
-                Run(seed, defect);
+                Run(seed, defect, outage);
             }
-            catch (InvalidOperationException)
+            catch (InvalidOperationException found)
             {
-                output.WriteLine($"{defect} was found by seed {seed}");
+                output.WriteLine($"{defect} was found by seed {seed}: {found.Message}");
+
+                // The failure must not have another cause.
+                Assert.NotEqual(0, Run(seed, SimDatabaseDefect.None, outage).Items);
                 return;
             }
         }
@@ -104,7 +117,8 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
         SimLoop loop,
         int seed,
         SimDatabaseDefect defect,
-        bool startsEarly
+        bool startsEarly,
+        SimOutage? outage = null
     ) =>
         new(loop)
         {
@@ -112,17 +126,21 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
             LostResponses = 0.01,
             LateOperations = 0.05,
             BrokenConnections = 0.01,
-            Outage = OutageOf(seed),
+            Outage = outage ?? OutageOf(seed),
             StartsEarly = startsEarly,
             HasLargeShards = seed % 5 != 4,
             HasFollowers = seed % 5 < 3,
         };
 
-    private static LedgerSimulation Run(int seed, SimDatabaseDefect defect)
+    private static LedgerSimulation Run(
+        int seed,
+        SimDatabaseDefect defect,
+        SimOutage? outage = null
+    )
     {
         var simulation = new LedgerSimulation(
             seed,
-            loop => Database(loop, seed, defect, startsEarly: seed % 3 != 0)
+            loop => Database(loop, seed, defect, startsEarly: seed % 3 != 0, outage)
         );
         Run(simulation.Run, simulation.Plan);
         return simulation;
