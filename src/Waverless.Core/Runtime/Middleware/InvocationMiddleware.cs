@@ -93,10 +93,16 @@ internal sealed class InvocationMiddleware(
 
     public override async ValueTask<IList<object?>> GetArgumentsAsync()
     {
+        var wasInMiddleware = Call.Batch is { IsInMiddleware: true };
         Call.Batch?.IsInMiddleware = false;
-        var arguments = await (Deferred?.GetArgumentsAsync() ?? base.GetArgumentsAsync());
-        Call.Batch?.IsInMiddleware = true;
-        return arguments;
+        try
+        {
+            return await (Deferred?.GetArgumentsAsync() ?? base.GetArgumentsAsync());
+        }
+        finally
+        {
+            Call.Batch?.IsInMiddleware = wasInMiddleware;
+        }
     }
 
     /// <summary>Gives other host code of the run, such as a script's grants, the same services.</summary>
