@@ -9,6 +9,7 @@ using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 using Waverless.Messaging;
 using Waverless.Nodes;
 using Waverless.Runtime.Managed;
@@ -161,6 +162,15 @@ internal sealed class EventRequests(
                 pending.Run = await jobs.BeginRemoteAsync(job, caller.Token);
             }
 
+            if (
+                jobs.Tenants is not null
+                && (pending.Job is not null || function.Manifest.IsWorkflow)
+                && TenantRule.Of(catalog.Current, wire.App, pending.Record) is { } tenant
+            )
+            {
+                jobs.BindToTenant(pending, tenant, caller.Token);
+            }
+
             if (parts.WatchThreads is not null && function.App.Loaded is ManagedApp)
             {
                 // The current thread reads all requests of the other node, and the function may block.
@@ -182,10 +192,12 @@ internal sealed class EventRequests(
                     ? await RunLimitedAsync(function, wire, pending, ct)
                     : await RunAsync(function, wire, pending, value, deadline, ct);
             var result = outcome.Result;
-            if (result.Status == InvocationStatus.Cancelled && stopping.IsCancellationRequested)
+            if (
+                result.Status == InvocationStatus.Cancelled
+                && (stopping.IsCancellationRequested || pending.Run is { IsErased: true })
+            )
             {
-                // The function was cancelled because this node is stopping. That must not count as
-                // a failed attempt.
+                // A cancellation by a stop or an erasure must not count as a failed attempt.
                 result = result with
                 {
                     Status = InvocationStatus.Unavailable,

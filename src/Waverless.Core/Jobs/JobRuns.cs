@@ -34,6 +34,9 @@ internal sealed class JobRuns(
 
     public BackgroundTasks Tasks => tasks;
 
+    /// <summary>Null if the host has no tenants.</summary>
+    public TenantRuns? Tenants { get; init; }
+
     public string? NameOf(PendingEvent pending) =>
         pending.Job is { Caller: null } job ? job.Key : null;
 
@@ -138,10 +141,22 @@ internal sealed class JobRuns(
         return run;
     }
 
+    /// <summary>Lets the erasure of a tenant cancel an attempt, until <see cref="End"/> is called.</summary>
+    public void BindToTenant(PendingEvent pending, string tenant, CancellationToken ends)
+    {
+        if (pending.Job is not { Caller: null } || pending.Run is null)
+        {
+            pending.Run = new JobRun(records.Now, isAwaited: true, ends);
+        }
+
+        Tenants!.Add(pending.Run, tenant);
+    }
+
     /// <summary>Called when an attempt has ended.</summary>
     public void End(JobId id, JobRun run)
     {
         _runs.TryRemove(KeyValuePair.Create(id, run));
+        Tenants?.Remove(run);
         run.Dispose();
     }
 

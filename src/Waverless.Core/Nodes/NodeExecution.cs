@@ -110,6 +110,7 @@ internal sealed class NodeExecution
             owners,
             new LimitStage(),
             jobs,
+            new ErasureStage(writes.Jobs, events.Parts),
         ];
         var undeployed = new UndeployedEvents(
             events.Parts,

@@ -68,7 +68,10 @@ internal sealed class NodeWrites
             events.Jobs,
             node.Tasks,
             isShared: node.Connection is not null
-        );
+        )
+        {
+            Tenants = parts.Contexts.Tenants is null ? null : new(node.Rules.Closures, node.Tasks),
+        };
         Owners = new EventOwners(
             Jobs,
             new CallOwners(Commits),

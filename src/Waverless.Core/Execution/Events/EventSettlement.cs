@@ -54,9 +54,10 @@ internal sealed partial class EventSettlement(
                 lane.Complete(pending, outcome!.Value.CompletionCommitted);
                 lane.Release(pending);
                 return default;
-            case not null when pending.Run is { IsCancelled: true }:
+            case not null when pending.Run is { IsCancelled: true, IsErased: false }:
                 return OnFailedAsync(lane, pending, function, result.Value);
             case null:
+            case not null when pending.Run is { IsErased: true }:
             case InvocationStatus.Conflict when outcome!.Value.IsConflict:
             case { } status when IsOverload(status):
                 pending.HasFailed =

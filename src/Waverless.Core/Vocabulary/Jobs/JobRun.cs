@@ -1,6 +1,6 @@
 namespace Waverless.Jobs;
 
-/// <summary>One attempt to run a job.</summary>
+/// <summary>One attempt to run a job, or a tenant's workflow or call.</summary>
 /// <param name="startedAt">Start time of the attempt.</param>
 /// <param name="isAwaited">Whether a cancelled attempt lasts until its function ends.</param>
 /// <param name="ends">Cancelled when this node loses the partition of the job or stops.</param>
@@ -37,6 +37,15 @@ internal sealed class JobRun(DateTimeOffset startedAt, bool isAwaited, Cancellat
         {
             // The function has just ended, so there is nothing to cancel.
         }
+    }
+
+    /// <summary>Whether the run was cancelled because its tenant is being erased.</summary>
+    public bool IsErased { get; private set; }
+
+    public void Erase()
+    {
+        IsErased = true;
+        Cancel();
     }
 
     /// <summary>The last progress that the function reported. Null if there is none.</summary>

@@ -2,6 +2,7 @@ using System.Text;
 using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Jobs;
+using Waverless.Kv.Messages;
 
 namespace Waverless.Events;
 
@@ -38,6 +39,25 @@ internal sealed class JobStartStage(JobRuns jobs) : RunStage
     }
 }
 
+/// <summary>Lets the erasure of a tenant cancel its jobs, its workflows and their calls.</summary>
+internal sealed class ErasureStage(JobRuns jobs, EventParts parts) : RunStage
+{
+    public override bool AppliesTo(in EventWork work) =>
+        jobs.Tenants is not null
+        && (work.Event.Job is not null || work.Function.Manifest.IsWorkflow);
+
+    public override ValueTask<EarlyEnd?> EnterAsync(EventWork work)
+    {
+        var (app, pending) = (work.Lane.Address.App, work.Event);
+        if (TenantRule.Of(parts.Catalog.Current, app, pending.Record) is { } tenant)
+        {
+            jobs.BindToTenant(pending, tenant, work.Lane.Partition.Ownership.Token);
+        }
+
+        return default;
+    }
+}
+
 /// <summary>Ends the attempt of a job, and notifies the callers that wait for a job or workflow.</summary>
 /// <remarks>A job's event is never batched with other events.</remarks>
 internal sealed class StatusStage(JobRuns jobs) : RunStage
@@ -51,9 +71,9 @@ internal sealed class StatusStage(JobRuns jobs) : RunStage
 
     public void EndAttempt(FunctionLane lane, PendingEvent pending)
     {
-        if (pending is { Job: { } job, Run: { } run })
+        if (pending.Run is { } run)
         {
-            jobs.End(new(job.Key, lane.Partition.Id), run);
+            jobs.End(new(pending.Job?.Key ?? "", lane.Partition.Id), run);
         }
     }
 
