@@ -276,6 +276,12 @@ internal static class Rules
         WellKnownDiagnosticTags.CompilationEnd
     );
 
+    public static readonly DiagnosticDescriptor SkippedMigration = Warning(
+        "WVL063",
+        "A read skips the migration of an entity",
+        "GetJsonAsync does not convert the earlier versions of '{0}'; call GetAsync({0}.KeyOf(...))"
+    );
+
     public static readonly DiagnosticDescriptor BadWorkflow = Error(
         "WVL050",
         "The method cannot be a workflow",
