@@ -33,6 +33,17 @@ internal static class BlobResponse
             return;
         }
 
+        if (blob.FindChange(reader.Number) is { } changed)
+        {
+            context.Response.Headers.Clear();
+            await FunctionResponder.FailAsync(
+                context,
+                StatusTable.Of(changed.Status),
+                changed.Error
+            );
+            return;
+        }
+
         var type = MediaType.Of(contentType ?? reader.ContentType ?? Binary, []);
         if (contentType is null && !MediaType.IsPassive(type))
         {

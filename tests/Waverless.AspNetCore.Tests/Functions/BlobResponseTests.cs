@@ -153,6 +153,43 @@ public sealed class BlobResponseTests
         Assert.Equal(_film, content);
     }
 
+    [Theory]
+    [InlineData("write")]
+    [InlineData("read")]
+    public async Task A_repeated_request_never_gets_other_content_than_the_first(string function)
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.UseDefaults("1.2")
+                .AddFunction("films/read", () => FunctionResponse.Blob("f"), f => f.Reads("f"))
+                .AddFunction(
+                    "films/write",
+                    async (Runtime.FunctionContext context) =>
+                    {
+                        await context.SetAsync("f", "first"u8);
+                        return FunctionResponse.Blob("f");
+                    },
+                    f => f.Writes("f").Reads("f")
+                )
+        );
+        await Store(node).SetTextAsync("f", "first");
+        using var first = await PostAsync();
+        using var second = await PostAsync();
+        await Store(node).SetTextAsync("f", "later");
+
+        using var third = await PostAsync();
+
+        Assert.Equal("first", await first.Content.ReadAsStringAsync());
+        Assert.Equal("first", await second.Content.ReadAsStringAsync());
+        await third.ProblemAsync(409, "idempotency_key_busy");
+
+        async Task<HttpResponseMessage> PostAsync()
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"/films/{function}");
+            request.Headers.Add("Idempotency-Key", "once");
+            return await node.Client.SendAsync(request);
+        }
+    }
+
     private static async Task<WebNode> StartAsync()
     {
         var node = await WebNode.StartAsync(Add);

@@ -43,10 +43,14 @@ internal sealed record StoredResponse(
     }
 
     /// <summary>Converts the stored response to the result of a completed call.</summary>
-    public InvocationResult ToResult()
+    /// <param name="revision">Revision of the call's commit.</param>
+    public InvocationResult ToResult(ulong revision)
     {
         var (type, head) = ResponseHead.Split(ContentType);
-        return InvocationResult.Completed(Body, type) with { Head = head };
+        var result = InvocationResult.Completed(Body, type) with { Head = head };
+        return head?.Blob is { Revision: 0 } own
+            ? (own with { Revision = revision }).ReplaceIn(result)
+            : result;
     }
 
     public byte[] Encode()

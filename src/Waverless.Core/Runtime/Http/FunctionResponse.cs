@@ -214,6 +214,7 @@ public sealed class FunctionResponse
     private BlobBody BodyOf(FunctionContext context, KvKey blob)
     {
         var (app, key) = context.DemandRead(blob);
+        LateBody.PinBlob(context, blob);
         return new BlobBody(app, key, _fileName);
     }
 

@@ -20,6 +20,11 @@ internal static class BlobResults
             return result with { Head = new(404, []) };
         }
 
+        if (blob.FindChange(reader.Number) is { } changed)
+        {
+            return changed;
+        }
+
         if (reader.Length > bytesMax)
         {
             return InvocationResult.Fail(

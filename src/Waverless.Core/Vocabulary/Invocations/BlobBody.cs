@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Waverless.Kv;
 
@@ -23,6 +24,22 @@ internal sealed record BlobBody(string App, KvKey Key, string? FileName)
 
     private const char Separator = ' ';
 
+    /// <summary>
+    /// Revision that the blob must still have, for a call with an idempotency key. 0 if the call's own commit
+    /// writes the blob, until the response is repeated. Null for other calls.
+    /// </summary>
+    public ulong? Revision { get; init; }
+
+    /// <summary>Returns a failure if the blob has changed since the first response, or null.</summary>
+    public InvocationResult? FindChange(ulong current) =>
+        Revision is > 0 && Revision != current
+            ? InvocationResult.Fail(
+                InvocationStatus.IdempotencyKeyBusy,
+                "The call with this idempotency key has taken effect, but the blob of its response has "
+                    + "changed since. To keep each response, give its blob a key of its own."
+            )
+            : null;
+
     /// <summary>Encodes the blob reference as a value for <see cref="Header"/>.</summary>
     public string Encode() =>
         string.Join(
@@ -30,7 +47,19 @@ internal sealed record BlobBody(string App, KvKey Key, string? FileName)
             App,
             Convert.ToBase64String(Key.Span),
             Convert.ToBase64String(Encoding.UTF8.GetBytes(FileName ?? ""))
-        );
+        ) + (Revision is { } number ? $"{Separator}{number}" : "");
+
+    /// <summary>Returns a result that refers to this blob instead of its earlier one.</summary>
+    public InvocationResult ReplaceIn(in InvocationResult result) =>
+        result with
+        {
+            Head = new(
+                result.Head!.Status,
+                result
+                    .Head.Headers.RemoveAll(static header => header.Key == Header)
+                    .Add(KeyValuePair.Create(Header, Encode()))
+            ),
+        };
 
     /// <summary>Decodes a blob reference from a value of <see cref="Header"/>.</summary>
     public static BlobBody Decode(string header)
@@ -41,6 +70,10 @@ internal sealed record BlobBody(string App, KvKey Key, string? FileName)
             parts[0],
             new KvKey(Convert.FromBase64String(parts[1])),
             name.Length == 0 ? null : name
-        );
+        )
+        {
+            Revision =
+                parts.Length > 3 ? ulong.Parse(parts[3], CultureInfo.InvariantCulture) : null,
+        };
     }
 }

@@ -261,7 +261,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
                 : null;
         }
 
-        if (StoredResponse.Decode(record) is not { } response)
+        if (StoredResponse.Decode(record.Value) is not { } response)
         {
             return InvocationResult.Fail(
                 InvocationStatus.StorageFailed,
@@ -274,15 +274,15 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
             || call.WithoutMethod.Matches(response.Fingerprint.Span)
             || (
                 await ReadAsync(call.Home, call.NormalizedKey) is { } meaning
-                && call.Fingerprint.Matches(meaning.Span)
+                && call.Fingerprint.Matches(meaning.Value.Span)
             );
         return !isSame ? Reused(function)
             : response.IsBodyOmitted ? ResponseTooLarge(function)
-            : response.ToResult();
+            : response.ToResult(record.Number);
     }
 
     /// <summary>Reads a key in the partition's system area. Null if the key does not exist.</summary>
-    private async ValueTask<ReadOnlyMemory<byte>?> ReadAsync(PartitionId home, byte[] key)
+    private async ValueTask<KvEntry?> ReadAsync(PartitionId home, byte[] key)
     {
         var into = new ArrayBufferWriter<byte>();
         var read = await commits.Engine.GetAsync(
@@ -298,7 +298,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
         }
 
         await commits.Queues.WaitForDeliveryAsync(home, read.Number);
-        return into.WrittenMemory;
+        return new KvEntry(new KvKey(key), into.WrittenMemory, read.Number);
     }
 
     /// <summary>

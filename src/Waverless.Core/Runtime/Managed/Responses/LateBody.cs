@@ -78,6 +78,23 @@ internal static class LateBody
         return true;
     }
 
+    /// <summary>Lets the repetitions of an idempotent call notice that its blob has changed.</summary>
+    public static void PinBlob(FunctionContext context, KvKey key)
+    {
+        if (context is not { Call.Idempotency: not null, Behaviors.KeepLargeResults: true })
+        {
+            return;
+        }
+
+        context.AddBody = async result =>
+        {
+            using var reader = await context.OpenBlobReadAsync(key);
+            return result.Head?.Blob is { } blob
+                ? (blob with { Revision = reader?.Number ?? 0 }).ReplaceIn(result)
+                : result;
+        };
+    }
+
     // A separate method, so that other responses allocate no closure.
     private static void AddJson(FunctionContext context, object? value, JsonTypeInfo type) =>
         context.AddBody = async result =>
