@@ -2,6 +2,7 @@ using System.Buffers;
 using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Invocations;
+using Waverless.Kv;
 
 namespace Waverless.Runtime;
 
@@ -93,6 +94,8 @@ public static class FunctionContextEventExtensions
             item.Key
             ?? throw new InvalidOperationException("The event has no key; expected a key event.");
         var read = await context.GetAsync(key, new ArrayBufferWriter<byte>());
-        return read.Found ? read.Number > item.Revision : item.Kind == EventKind.KeySet;
+        return read.Found
+            ? OwnRevision.Stored(read.Number) > item.Revision
+            : item.Kind == EventKind.KeySet;
     }
 }

@@ -54,6 +54,42 @@ public sealed class ConcurrentChangeTests
     }
 
     [Fact]
+    public async Task A_condition_on_an_own_write_fails_after_a_later_write()
+    {
+        await using var host = await GuideHost.StartAsync(waverless =>
+            waverless
+                .UseDefaults("1.2")
+                .AddFunction(
+                    "shop/count",
+                    async (FunctionContext context) =>
+                    {
+                        await context.SetAsync("n", "0"u8);
+                        var read = (await context.GetAsync("n"))!.Value.Number;
+                        Assert.Equal(read, (await context.ScanAsync("n").SingleAsync()).Number);
+                        Assert.True(await SwapAsync(read, "1"));
+                        Assert.False(await SwapAsync(read, "lost"));
+                        Assert.True(
+                            await SwapAsync((await context.GetAsync("n"))!.Value.Number, "2")
+                        );
+
+                        async Task<bool> SwapAsync(ulong number, KvKey value)
+                        {
+                            var batch = new KvBatch()
+                                .RequireRevision("n", number)
+                                .Set("n", value.Span);
+                            return (await context.CommitAsync(batch)).IsCommitted;
+                        }
+                    },
+                    f => f.Writes("n").Reads("n{*}").Reads("n")
+                )
+        );
+
+        await host.CompleteAsync("shop/count");
+
+        Assert.Equal("2", await host.Store("shop").GetTextAsync("n"));
+    }
+
+    [Fact]
     public async Task A_decorator_can_change_another_entity_during_a_change()
     {
         await using var host = await GuideHost.StartAsync(waverless =>

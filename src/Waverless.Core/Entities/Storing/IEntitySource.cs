@@ -22,7 +22,7 @@ internal interface IEntitySource : IHasLossPolicy
     LayoutGate? ChangingGate => null;
 
     /// <summary>Held during each change in a function. Null outside functions.</summary>
-    /// <remarks>A function's own writes have no revisions, so conditions cannot detect their races.</remarks>
+    /// <remarks>Without <c>CompleteReads</c>, conditions cannot detect the races of own writes.</remarks>
     Gate? ChangeLock => null;
 
     /// <summary>Whether reads and writes pass through the user's own store.</summary>

@@ -35,7 +35,7 @@ internal sealed class Transaction(
     private IReadSnapshot? _snapshot;
     private (KvKey Key, ReadMark Mark)? _first;
 
-    public AtomicBuffer Writes { get; } = new(call);
+    public AtomicBuffer Writes { get; } = new(call, numbersWrites: run.HasCompleteReads);
 
     /// <summary>Whether the commit can no longer succeed, so that the function must run again.</summary>
     public bool IsConflicted { get; private set; }
@@ -302,7 +302,7 @@ internal sealed class Transaction(
     {
         if (Writes.Wrote(step.Key) is { } isPresent)
         {
-            return step.Holds(isPresent, number: 0);
+            return step.Holds(isPresent, Writes.NumberFor(step.Key, step.Number));
         }
 
         await QueueAsync(new KeyScope(step.Key), ct);

@@ -10,7 +10,9 @@ namespace Waverless.Invocations;
 /// Buffers the writes of an atomic function. The function can read its own writes. They are
 /// committed when the function ends, together with the completion of its event.
 /// </summary>
-internal sealed class AtomicBuffer(FunctionCall call)
+/// <param name="call">The run.</param>
+/// <param name="numbersWrites">Whether reads return an <see cref="OwnRevision"/> instead of 0.</param>
+internal sealed class AtomicBuffer(FunctionCall call, bool numbersWrites)
 {
     // Estimated size of a message's record without its payload and headers.
     private const int MessageBytes = 128;
@@ -34,6 +36,9 @@ internal sealed class AtomicBuffer(FunctionCall call)
     // The written keys for range lookups, from the first lookup on. Can contain keys of failed events.
     private SortedSet<KvKey>? _ordered;
     private CommitMark? _completed;
+
+    // Each write has its own array, which gets a number when it is first read.
+    private Dictionary<byte[], ulong>? _numbers;
 
     /// <summary>Whether the function has added no batch.</summary>
     public bool IsReadOnly => _written is null;
@@ -172,6 +177,11 @@ internal sealed class AtomicBuffer(FunctionCall call)
             : null;
     }
 
+    /// <summary>Returns the number of a written key, for a condition that expects a number.</summary>
+    /// <remarks>0 is the revision in the result of a buffered commit, and matches any own write.</remarks>
+    public ulong NumberFor(KvKey key, ulong expected) =>
+        expected != 0 && _written![key] is { } value ? NumberOf(value) : 0;
+
     /// <summary>
     /// Reads a key from the buffered writes. Returns false if the function has not written the key.
     /// </summary>
@@ -191,7 +201,7 @@ internal sealed class AtomicBuffer(FunctionCall call)
         }
 
         into.Write(value);
-        read = new KvRead(true, 0, value.Length);
+        read = new KvRead(true, NumberOf(value), value.Length);
         return true;
     }
 
@@ -240,7 +250,7 @@ internal sealed class AtomicBuffer(FunctionCall call)
 
             if (_written[key] is { } value)
             {
-                merged.Add(new KvEntry(key, value, 0));
+                merged.Add(new KvEntry(key, value, NumberOf(value)));
                 own++;
             }
         }
@@ -298,6 +308,18 @@ internal sealed class AtomicBuffer(FunctionCall call)
 
         _completed = Buffered.Mark();
         return Buffered;
+    }
+
+    private ulong NumberOf(byte[] value)
+    {
+        if (!numbersWrites)
+        {
+            return 0;
+        }
+
+        _numbers ??= [];
+        _numbers.TryAdd(value, OwnRevision.First + (ulong)_numbers.Count);
+        return _numbers[value];
     }
 
     /// <summary>Removes the writes of an event that failed within a batch of events.</summary>

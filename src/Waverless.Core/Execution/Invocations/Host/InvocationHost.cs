@@ -73,8 +73,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
     }
 
     // Sandboxes replace descriptors themselves, within their own limits.
-    private bool ReadsBlobs =>
-        run.Behaviors.CompleteReads && run.Function.App.Traits.Kind != InstanceKind.Owned;
+    private bool ReadsBlobs => run.HasCompleteReads;
 
     private InvocationBlobs Blobs => _blobs ??= node.OpenBlobs(run);
 

@@ -101,6 +101,10 @@ internal sealed class InvocationRun : IDisposable
         Behaviors.LongTransactions
         && (RunTime >= TransactionLimits.LongRun || Attempt.Rerun?.Turn is { HasExpired: true });
 
+    /// <summary>Whether reads return the content of blobs, and numbers for own writes.</summary>
+    public bool HasCompleteReads =>
+        Behaviors.CompleteReads && _function.App.Traits.Kind != InstanceKind.Owned;
+
     public CatalogSnapshot Catalog => Call.Replay?.Draft ?? Commits.Catalog;
 
     private bool IsDraft => Call.Replay?.Draft is not null;

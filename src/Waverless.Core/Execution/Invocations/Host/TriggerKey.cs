@@ -33,7 +33,7 @@ internal struct TriggerKey(EventRecord? cause, EventId id, KeySet? set)
     /// </summary>
     public void RecordRead(ReadOnlySpan<byte> key, ulong number)
     {
-        if (Is(key) && number != 0)
+        if (Is(key) && OwnRevision.Stored(number) != 0)
         {
             _number = number;
         }
