@@ -32,11 +32,16 @@ internal sealed class RawEntityReadAnalyzer : DiagnosticAnalyzer
                 }
             && method.TypeArguments[0] is var type
             && type.Find(Names.Entity) is not null
-            && type.GetMembers("Migration").Any(member => member.IsStatic)
+            && type.GetMembers().Any(IsMigration)
         )
         {
             var place = context.Operation.Syntax.GetLocation();
             context.ReportDiagnostic(Diagnostic.Create(Rules.SkippedMigration, place, type.Name));
         }
     }
+
+    // The name of an explicit implementation starts with its interface.
+    private static bool IsMigration(ISymbol member) =>
+        member is IPropertySymbol { IsStatic: true }
+        && member.Name.Split('.').Last() == "Migration";
 }

@@ -264,6 +264,7 @@ public sealed class DiagnosticTests
             .Append(AttributeAnalyzerTests.Rule)
             .Concat(DroppedResultTests.Rules)
             .Concat(UnseenTransactionTests.Rules)
+            .Concat(RawEntityReadTests.Rules)
             .Concat(TenantScopeTests.Rules)
             .ToHashSet();
         var rules = typeof(Rules)

@@ -11,7 +11,7 @@ from typing import Any
 class Entry:
     """A key and its value.
 
-    `revision` is the commit that wrote the value, or 0 if this call wrote it and has not committed
+    `revision` is that of the commit. It is provisional or 0 if this call has not committed
     it yet. Keys are bytes. Bytes in `key` that are not UTF-8 are represented as surrogates, so that
     the text can be converted back to the same key.
     """

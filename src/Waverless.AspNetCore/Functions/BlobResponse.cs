@@ -21,6 +21,17 @@ internal static class BlobResponse
     {
         var store = context.RequestServices.GetRequiredService<Node>().StoredKeys(blob.App);
         using var reader = await store.OpenBlobReadAsync(blob.Key, context.RequestAborted);
+        if (blob.FindChange(reader?.Number) is { } changed)
+        {
+            context.Response.Headers.Clear();
+            await FunctionResponder.FailAsync(
+                context,
+                StatusTable.Of(changed.Status),
+                changed.Error
+            );
+            return;
+        }
+
         if (reader is null)
         {
             var name = new Kv.KvKey(blob.Key.Utf8[TenantKeys.PrefixLength(blob.Key.Span)..]);
@@ -29,17 +40,6 @@ internal static class BlobResponse
                 context,
                 StatusTable.NotFound,
                 $"The blob '{name}' does not exist."
-            );
-            return;
-        }
-
-        if (blob.FindChange(reader.Number) is { } changed)
-        {
-            context.Response.Headers.Clear();
-            await FunctionResponder.FailAsync(
-                context,
-                StatusTable.Of(changed.Status),
-                changed.Error
             );
             return;
         }

@@ -18,8 +18,15 @@ internal sealed class TenantRuns
         {
             if (hasBegun && closure.Kind == ClosureKind.Erasure)
             {
-                // The callbacks of a token are user code.
-                tasks.Start(() => CancelAsync(closure.Scope.Tenant));
+                foreach (var (run, _) in _tenants.Where(one => one.Value == closure.Scope.Tenant))
+                {
+                    // The callbacks of a token are user code, which can block.
+                    tasks.Start(() =>
+                    {
+                        run.Erase();
+                        return Task.CompletedTask;
+                    });
+                }
             }
         };
     }
@@ -37,17 +44,4 @@ internal sealed class TenantRuns
     }
 
     public void Remove(JobRun run) => _tenants.TryRemove(run, out _);
-
-    private Task CancelAsync(string? tenant)
-    {
-        foreach (var (run, owner) in _tenants)
-        {
-            if (owner == tenant)
-            {
-                run.Erase();
-            }
-        }
-
-        return Task.CompletedTask;
-    }
 }

@@ -177,10 +177,13 @@ public sealed class BlobResponseTests
         await Store(node).SetTextAsync("f", "later");
 
         using var third = await PostAsync();
+        await Store(node).DeleteAsync("f");
+        using var fourth = await PostAsync();
 
         Assert.Equal("first", await first.Content.ReadAsStringAsync());
         Assert.Equal("first", await second.Content.ReadAsStringAsync());
         await third.ProblemAsync(409, "idempotency_key_busy");
+        await fourth.ProblemAsync(409, "idempotency_key_busy");
 
         async Task<HttpResponseMessage> PostAsync()
         {

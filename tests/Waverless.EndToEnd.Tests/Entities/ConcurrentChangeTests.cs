@@ -63,9 +63,14 @@ public sealed class ConcurrentChangeTests
                     "shop/count",
                     async (FunctionContext context) =>
                     {
-                        await context.SetAsync("n", "0"u8);
+                        await context.SetAsync("n", ""u8);
+                        var empty = (await context.GetAsync("n"))!.Value.Number;
+                        await context.SetAsync("n", ""u8);
+                        Assert.False(await SwapAsync(empty, "lost"));
                         var read = (await context.GetAsync("n"))!.Value.Number;
                         Assert.Equal(read, (await context.ScanAsync("n").SingleAsync()).Number);
+                        using var blob = await context.OpenBlobReadAsync("n");
+                        Assert.Equal(read, blob!.Number);
                         Assert.True(await SwapAsync(read, "1"));
                         Assert.False(await SwapAsync(read, "lost"));
                         Assert.True(

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Hosting;
 using Waverless.Jobs;
 using Waverless.Tenancy;
 using Waverless.Workflows;

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
  *
  * @param key the key
  * @param value the bytes of the value
- * @param revision revision of the commit that wrote the value. 0 for an uncommitted write of the
+ * @param revision revision of the commit that wrote the value. Provisional or 0 for a write of the
  *     function itself
  */
 public record Entry(String key, byte[] value, long revision) {

@@ -48,9 +48,13 @@ internal sealed record StoredResponse(
     {
         var (type, head) = ResponseHead.Split(ContentType);
         var result = InvocationResult.Completed(Body, type) with { Head = head };
-        return head?.Blob is { Revision: 0 } own
-            ? (own with { Revision = revision }).ReplaceIn(result)
-            : result;
+        if (head?.Blob is not { Revision: { } pinned } blob)
+        {
+            return result;
+        }
+
+        blob = blob with { Revision = pinned == 0 ? revision : pinned, IsRepeated = true };
+        return blob.ReplaceIn(result);
     }
 
     public byte[] Encode()

@@ -96,13 +96,13 @@ internal sealed class BlobStore(
         CancellationToken ct
     )
     {
-        var snapshot = await engine.SnapshotAsync(partition, new ReadOptions(read.Number), ct);
+        var stored = OwnRevision.Stored(read.Number);
+        var snapshot = await engine.SnapshotAsync(partition, new ReadOptions(stored), ct);
         try
         {
             var owned = new KvKey(key.Span.ToArray());
             var into = new ArrayBufferWriter<byte>();
-            var now =
-                read.Number == 0 ? read : await snapshot.GetAsync(owned, KeyArea.Data, into, ct);
+            var now = stored == 0 ? read : await snapshot.GetAsync(owned, KeyArea.Data, into, ct);
             if (now.Found && now.Number == read.Number)
             {
                 return await OpenAsync(snapshot, owned, read.Number, value, ct);

@@ -15,14 +15,14 @@ internal static class BlobResults
     )
     {
         using var reader = await storedKeys.OpenBlobReadAsync(blob.Key, ct);
+        if (blob.FindChange(reader?.Number) is { } changed)
+        {
+            return changed;
+        }
+
         if (reader is null)
         {
             return result with { Head = new(404, []) };
-        }
-
-        if (blob.FindChange(reader.Number) is { } changed)
-        {
-            return changed;
         }
 
         if (reader.Length > bytesMax)

@@ -22,21 +22,27 @@ internal sealed record BlobBody(string App, KvKey Key, string? FileName)
     /// </summary>
     public const string Header = "Waverless-Blob";
 
+    public const ulong Absent = ulong.MaxValue;
+
     private const char Separator = ' ';
 
     /// <summary>
-    /// Revision that the blob must still have, for a call with an idempotency key. 0 if the call's own commit
-    /// writes the blob, until the response is repeated. Null for other calls.
+    /// Revision of the blob at a call with an idempotency key, or <see cref="Absent"/>. 0 if the call's own
+    /// commit writes the blob, until the response is repeated. Null for other calls.
     /// </summary>
     public ulong? Revision { get; init; }
 
+    /// <summary>Whether the response is a repetition, whose blob must still have its revision.</summary>
+    public bool IsRepeated { get; init; }
+
     /// <summary>Returns a failure if the blob has changed since the first response, or null.</summary>
-    public InvocationResult? FindChange(ulong current) =>
-        Revision is > 0 && Revision != current
+    /// <param name="current">Revision of the blob. Null if it does not exist.</param>
+    public InvocationResult? FindChange(ulong? current) =>
+        IsRepeated && Revision != (current ?? Absent)
             ? InvocationResult.Fail(
                 InvocationStatus.IdempotencyKeyBusy,
-                "The call with this idempotency key has taken effect, but the blob of its response has "
-                    + "changed since. To keep each response, give its blob a key of its own."
+                "The call with this idempotency key has taken effect, but the blob of its response was "
+                    + "changed or imported since. To keep each response, give its blob a key of its own."
             )
             : null;
 
@@ -47,7 +53,7 @@ internal sealed record BlobBody(string App, KvKey Key, string? FileName)
             App,
             Convert.ToBase64String(Key.Span),
             Convert.ToBase64String(Encoding.UTF8.GetBytes(FileName ?? ""))
-        ) + (Revision is { } number ? $"{Separator}{number}" : "");
+        ) + (Revision is { } number ? $"{Separator}{number}{(IsRepeated ? " repeated" : "")}" : "");
 
     /// <summary>Returns a result that refers to this blob instead of its earlier one.</summary>
     public InvocationResult ReplaceIn(in InvocationResult result) =>
@@ -74,6 +80,7 @@ internal sealed record BlobBody(string App, KvKey Key, string? FileName)
         {
             Revision =
                 parts.Length > 3 ? ulong.Parse(parts[3], CultureInfo.InvariantCulture) : null,
+            IsRepeated = parts.Length > 4,
         };
     }
 }

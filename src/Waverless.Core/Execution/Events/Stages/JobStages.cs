@@ -53,6 +53,11 @@ internal sealed class ErasureStage(JobRuns jobs, EventParts parts) : RunStage
         {
             jobs.BindToTenant(pending, tenant, work.Lane.Partition.Ownership.Token);
         }
+        else if (pending.Job is not { Caller: null })
+        {
+            // An earlier attempt can have had a tenant.
+            pending.Run = null;
+        }
 
         return default;
     }

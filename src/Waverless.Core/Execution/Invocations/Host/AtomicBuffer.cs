@@ -347,7 +347,10 @@ internal sealed class AtomicBuffer(FunctionCall call, bool numbersWrites)
 
             if (operation.Tag.IsPut())
             {
-                TrackWrites(new KvKey(operation.Key.ToArray()), operation.Value.ToArray(), baggage);
+                // ToArray would return the same array for all empty values.
+                var value = new byte[operation.Value.Length];
+                operation.Value.CopyTo(value);
+                TrackWrites(new KvKey(operation.Key.ToArray()), value, baggage);
             }
             else if (operation.Tag is CommitTag.Delete or CommitTag.DeleteIfRevision)
             {

@@ -105,7 +105,6 @@ internal sealed class InvocationBlobs(InvocationRun run, BlobStore blobs)
 
         // The chunks of a blob are read from the durable state.
         await transaction.ConfirmAsync();
-        read = read with { Number = OwnRevision.Stored(read.Number) };
         return await blobs.OpenReadAsync(run.Call.Home, key, read, value.WrittenMemory, ct)
             ?? throw transaction.MarkConflicted();
     }

@@ -89,8 +89,9 @@ internal static class LateBody
         context.AddBody = async result =>
         {
             using var reader = await context.OpenBlobReadAsync(key);
+            var revision = reader is null ? BlobBody.Absent : OwnRevision.Stored(reader.Number);
             return result.Head?.Blob is { } blob
-                ? (blob with { Revision = reader?.Number ?? 0 }).ReplaceIn(result)
+                ? (blob with { Revision = revision }).ReplaceIn(result)
                 : result;
         };
     }
