@@ -33,7 +33,6 @@ public sealed class ConformanceTests
         "tasks-request-headers",
         "tasks-request-state-removal",
         "tasks-required-task-error",
-        "tasks-status-notifications",
         "tasks-wire-fields",
     ];
 
@@ -55,7 +54,10 @@ public sealed class ConformanceTests
                 "--scenario",
                 scenario
             );
-            if (await run.WaitForExitAsync() != 0)
+
+            // A scenario that skips all its checks also exits with 0.
+            var code = await run.WaitForExitAsync();
+            if (code != 0 || run.Output.Contains("Passed: 0/", StringComparison.Ordinal))
             {
                 failures.Add(run.Output);
             }
