@@ -8,4 +8,8 @@ namespace Waverless.Cluster.Calls;
 /// How the connection or the other node failed. An error of the function itself does not count as a
 /// failure here.
 /// </param>
-internal readonly record struct CallOutcome(InvocationResult Result, CallFailure Failure);
+internal readonly record struct CallOutcome(InvocationResult Result, CallFailure Failure)
+{
+    /// <summary>Whether the attempt failed while connecting, before it read a streamed payload.</summary>
+    public bool IsUnsent { get; init; }
+}

@@ -206,10 +206,12 @@ internal sealed class CallRouter(
                 outcome = outcome with { Failure = CallFailure.NotBegun };
             }
 
+            // A streamed payload can be read only once.
+            var hasPayload = request.Payload.Reader is null || outcome.IsUnsent;
             if (
                 outcome.Failure == CallFailure.NotBegun
                 && outcome.Result.Status == InvocationStatus.Unavailable
-                && request.Payload.Reader is null
+                && hasPayload
                 && time.GetElapsedTime(began) < Min(TakeoverTimeout, request.Timeout)
             )
             {
@@ -237,6 +239,7 @@ internal sealed class CallRouter(
                 || attempt == OwnerRequestLimits.TriesMax
                 || request.Timeout - time.GetElapsedTime(began) <= pause
                 || !reach.CanRetry(outcome.Failure == CallFailure.MayHaveBegun, pause)
+                || !hasPayload
                 || !CanRetry(outcome.Failure, function, request)
                 || !budget.TryTake()
             )
@@ -393,12 +396,7 @@ internal sealed class CallRouter(
         DeployedFunction function,
         InvocationRequest request
     ) =>
-        // A streamed payload cannot be read again.
-        request.Payload.Reader
-            is null
-        && (
-            failure == CallFailure.NotBegun
-            || (function.Manifest.Idempotent && request.Exchange is null)
-            || (request.IdempotencyKey is not null && function.Commit == CommitMode.Atomic)
-        );
+        failure == CallFailure.NotBegun
+        || (function.Manifest.Idempotent && request.Exchange is null)
+        || (request.IdempotencyKey is not null && function.Commit == CommitMode.Atomic);
 }

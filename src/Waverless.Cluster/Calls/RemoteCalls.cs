@@ -63,7 +63,7 @@ internal sealed class RemoteCalls(
             wire.HttpSettings = settings.Summary;
         }
 
-        var timeout = TimeoutOf(left, caller);
+        var isConnecting = false;
         try
         {
             var isLarge =
@@ -72,12 +72,24 @@ internal sealed class RemoteCalls(
             if (request.Sink is { IsNeeded: true })
             {
                 (wire.AcceptsParts, wire.IsBuffered) = (true, !isLarge);
-                return await RelayAsync(node, wire, request, connectTimeout, ct);
+            }
+            else if (!isLarge)
+            {
+                return await SendAsync(node, wire, request.Payload, TimeoutOf(left, caller), ct);
             }
 
-            return isLarge
-                ? await StreamAsync(node, wire, request.Payload, connectTimeout, ct)
-                : await SendAsync(node, wire, request.Payload, timeout, ct);
+            isConnecting = true;
+            await using var stream = await peers.ConnectAsync(
+                node,
+                ClusterMessages.LargeCall,
+                connectTimeout,
+                time,
+                ct
+            );
+            isConnecting = false;
+            return wire.AcceptsParts
+                ? await RelayAsync(stream, wire, request, ct)
+                : await StreamAsync(stream, node, wire, request.Payload, ct);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
@@ -85,7 +97,7 @@ internal sealed class RemoteCalls(
         }
         catch (TransportStreamException lost)
         {
-            return Failed(request, lost.Error);
+            return Failed(request, lost.Error) with { IsUnsent = isConnecting };
         }
         catch (Exception broken) when (broken is IOException or InvalidDataException)
         {
@@ -147,21 +159,14 @@ internal sealed class RemoteCalls(
     /// Streams the payload to the node as it arrives, and reads the response from the same
     /// connection.
     /// </summary>
-    private async ValueTask<CallOutcome> StreamAsync(
+    private static async ValueTask<CallOutcome> StreamAsync(
+        TransportStream stream,
         NodeId node,
         CallRequest call,
         Payload payload,
-        TimeSpan connectTimeout,
         CancellationToken ct
     )
     {
-        await using var stream = await peers.ConnectAsync(
-            node,
-            ClusterMessages.LargeCall,
-            connectTimeout,
-            time,
-            ct
-        );
         PeerFrames.Write(stream.Output, 0, call);
         await CopyAsync(payload, stream.Output, ct);
         await stream.Output.CompleteAsync();
@@ -173,21 +178,13 @@ internal sealed class RemoteCalls(
     }
 
     /// <summary>Like <see cref="StreamAsync"/>, and passes on the parts of the response at once.</summary>
-    private async ValueTask<CallOutcome> RelayAsync(
-        NodeId node,
+    private static async ValueTask<CallOutcome> RelayAsync(
+        TransportStream stream,
         CallRequest call,
         InvocationRequest request,
-        TimeSpan connectTimeout,
         CancellationToken ct
     )
     {
-        await using var stream = await peers.ConnectAsync(
-            node,
-            ClusterMessages.LargeCall,
-            connectTimeout,
-            time,
-            ct
-        );
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
 
         // The function can respond before it has read its whole payload.

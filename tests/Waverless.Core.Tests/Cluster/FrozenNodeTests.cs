@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.IO.Pipelines;
 using Waverless.Cluster.Routing;
 using Waverless.Invocations;
 using Waverless.Simulation.Clusters;
@@ -36,6 +38,42 @@ public sealed class FrozenNodeTests
                 Assert.True(again.IsCompleted, again.Error);
             }
         );
+
+    [Fact]
+    [ExpectsLog(LogId.SuspicionRefuted)]
+    public void A_call_with_a_streamed_payload_tries_to_connect_again()
+    {
+        _sim.App("mirror")
+            .Answers(
+                "show",
+                f => f.Reads("k"),
+                async call =>
+                {
+                    var read = await PayloadReader.ReadAsync(call.Invocation.Payload, 100, default);
+                    return InvocationResult.Completed(read.Payload.Bytes.ToArray());
+                }
+            );
+        _sim.Run(async () =>
+        {
+            await _sim.ConvergedAsync();
+            var home = _sim.OwnerOf("mirror");
+            var caller = _sim.Other(home);
+            var payload = Payload.From(PipeReader.Create(new ReadOnlySequence<byte>([1, 2, 3])));
+
+            _sim.SetHung(home, isHung: true);
+            var call = caller.On(() =>
+                caller
+                    .Node.Invoker.InvokeAsync(new InvocationRequest("mirror/show", payload))
+                    .AsTask()
+            );
+            await _sim.Loop.DelayAsync(OwnerRequestLimits.ConnectTimeout.TotalSeconds * 1.5);
+            _sim.SetHung(home, isHung: false);
+
+            var response = await call;
+            Assert.True(response.IsCompleted, response.Error);
+            Assert.Equal([1, 2, 3], response.Body.ToArray());
+        });
+    }
 
     [Fact]
     public void Reads_and_writes_on_a_frozen_node_fail_as_unavailable_within_the_timeout() =>
