@@ -162,12 +162,9 @@ internal sealed class EventRequests(
                 pending.Run = await jobs.BeginRemoteAsync(job, caller.Token);
             }
 
-            if (
-                jobs.Tenants is not null
-                && (pending.Job is not null || function.Manifest.IsWorkflow)
-                && TenantRule.Of(catalog.Current, wire.App, pending.Record) is { } tenant
-            )
+            if (jobs.IsErasable(pending, function))
             {
+                var tenant = TenantRule.Of(catalog.Current, wire.App, pending.Record);
                 jobs.BindToTenant(pending, tenant, caller.Token);
             }
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Kv;
@@ -141,15 +142,23 @@ internal sealed class JobRuns(
         return run;
     }
 
+    /// <summary>Returns whether an erasure can cancel an event: a job, a workflow, or its call.</summary>
+    public bool IsErasable(PendingEvent pending, DeployedFunction function) =>
+        Tenants is not null && (pending.Job is not null || function.Manifest.IsWorkflow);
+
     /// <summary>Lets the erasure of a tenant cancel an attempt, until <see cref="End"/> is called.</summary>
-    public void BindToTenant(PendingEvent pending, string tenant, CancellationToken ends)
+    public void BindToTenant(PendingEvent pending, string? tenant, CancellationToken ends)
     {
-        if (pending.Job is not { Caller: null } || pending.Run is null)
+        if (pending.Job is not { Caller: null })
         {
-            pending.Run = new JobRun(records.Now, isAwaited: true, ends);
+            // Only a job has begun a run for this attempt.
+            pending.Run = null;
         }
 
-        Tenants!.Add(pending.Run, tenant);
+        if (tenant is not null)
+        {
+            Tenants!.Add(pending.Run ??= new JobRun(records.Now, isAwaited: true, ends), tenant);
+        }
     }
 
     /// <summary>Called when an attempt has ended.</summary>

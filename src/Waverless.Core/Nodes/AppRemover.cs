@@ -32,7 +32,7 @@ internal sealed class AppRemover(
     public BackgroundTasks Tasks => node.Tasks;
 
     /// <summary>Clock for waits. It also runs while a test has frozen the node's clock.</summary>
-    public TimeProvider Delays => node.Parts.DelayClock ?? node.Parts.Time;
+    public TimeProvider Delays => node.Parts.Delays;
 
     /// <summary>Maximum time for which a caller waits for a removal.</summary>
     public TimeSpan WaitTimeout => node.Parts.Settings.DrainTimeout + FinishTimeout;

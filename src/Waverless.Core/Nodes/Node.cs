@@ -462,7 +462,7 @@ internal sealed class Node : IAsyncDisposable
                     timers.Deadlines.Open(partition);
                     writes.Collector.CheckIfLocal(partition);
                 },
-                Delays = node.Parts.DelayClock ?? node.Parts.Time,
+                Delays = node.Parts.Delays,
                 Logger = node.Parts.Loggers.CreateLogger("Waverless.Repartitioning"),
             },
             node.LocalEngine

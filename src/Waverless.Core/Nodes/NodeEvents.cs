@@ -63,7 +63,7 @@ internal sealed class NodeEvents
             Metrics = metrics,
             Order = new SendOrder(
                 node.Tasks,
-                parts.DelayClock ?? parts.Time,
+                parts.Delays,
                 node.Connection,
                 metrics,
                 logger,

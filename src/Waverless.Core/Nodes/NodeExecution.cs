@@ -29,7 +29,7 @@ internal sealed class NodeExecution
         var metrics = new TransactionMetrics(parts.Meters, parts.Labels);
         Listeners = CreateListeners(node);
         Budget = new PayloadBudget(parts.Settings.BufferedBytesMax, parts.Meters);
-        Contention = new Contention(writes.Locks, Ids, metrics, time, parts.DelayClock ?? time)
+        Contention = new Contention(writes.Locks, Ids, metrics, time, parts.Delays)
         {
             LimitsTurns = parts.Settings.Behaviors.LongTransactions,
         };
@@ -77,7 +77,7 @@ internal sealed class NodeExecution
         );
         Invoker = new FunctionInvoker(Finder, admission, node.Readiness, router)
         {
-            Time = node.Parts.DelayClock ?? node.Parts.Time,
+            Time = node.Parts.Delays,
             Losses = parts.Settings.Behaviors.Losses,
             UsesHostJson = node.Parts.Settings.Behaviors.UseHostJson,
             Contexts = parts.Contexts,

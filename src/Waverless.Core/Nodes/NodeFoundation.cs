@@ -15,7 +15,7 @@ internal sealed class NodeFoundation
 {
     public NodeFoundation(NodeParts local, CancellationToken stopping)
     {
-        var (settings, delays) = (local.Settings, local.DelayClock ?? local.Time);
+        var (settings, delays) = (local.Settings, local.Delays);
         (LocalEngine, Stopping) = (local.Engine, stopping);
         Catalog = new() { HidesInheritedKeys = settings.Behaviors.PropagateContext };
         Rules = new FlowRules(Catalog, settings.Weights) { IsLoaded = false };

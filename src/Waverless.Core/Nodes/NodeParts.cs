@@ -52,6 +52,9 @@ internal sealed record NodeParts
     /// </summary>
     public TimeProvider? DelayClock { get; init; }
 
+    /// <summary>The clock that short retry delays use.</summary>
+    public TimeProvider Delays => DelayClock ?? Time;
+
     /// <summary>Answers all calls of a node that must run no functions. Null for other nodes.</summary>
     public Func<InvocationRequest, InvocationResult>? AnswerCall { get; init; }
 

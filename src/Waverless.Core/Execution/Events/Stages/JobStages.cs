@@ -42,23 +42,12 @@ internal sealed class JobStartStage(JobRuns jobs) : RunStage
 /// <summary>Lets the erasure of a tenant cancel its jobs, its workflows and their calls.</summary>
 internal sealed class ErasureStage(JobRuns jobs, EventParts parts) : RunStage
 {
-    public override bool AppliesTo(in EventWork work) =>
-        jobs.Tenants is not null
-        && (work.Event.Job is not null || work.Function.Manifest.IsWorkflow);
+    public override bool AppliesTo(in EventWork work) => jobs.IsErasable(work.Event, work.Function);
 
     public override ValueTask<EarlyEnd?> EnterAsync(EventWork work)
     {
-        var (app, pending) = (work.Lane.Address.App, work.Event);
-        if (TenantRule.Of(parts.Catalog.Current, app, pending.Record) is { } tenant)
-        {
-            jobs.BindToTenant(pending, tenant, work.Lane.Partition.Ownership.Token);
-        }
-        else if (pending.Job is not { Caller: null })
-        {
-            // An earlier attempt can have had a tenant.
-            pending.Run = null;
-        }
-
+        var tenant = TenantRule.Of(parts.Catalog.Current, work.Lane.Address.App, work.Event.Record);
+        jobs.BindToTenant(work.Event, tenant, work.Lane.Partition.Ownership.Token);
         return default;
     }
 }

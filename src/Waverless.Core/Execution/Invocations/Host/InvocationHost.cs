@@ -72,9 +72,6 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
         set => run.Function.ConnectsLate = value;
     }
 
-    // Sandboxes replace descriptors themselves, within their own limits.
-    private bool ReadsBlobs => run.HasCompleteReads;
-
     private InvocationBlobs Blobs => _blobs ??= node.OpenBlobs(run);
 
     public void Hold(long bytes) => run.Hold(bytes);
@@ -82,7 +79,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
     public KvKey ToStored(KvKey key) => run.ToStored(key);
 
     public ValueTask<KvRead> GetAsync(KvKey key, IBufferWriter<byte> into, CancellationToken ct) =>
-        ReadsBlobs && new BlobContent(into) is var content
+        run.HasCompleteReads && new BlobContent(into) is var content
             ? content.CompleteAsync(
                 key,
                 new InvocationReads(run).GetAsync(ToStored(key), content, ct),
@@ -96,7 +93,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
         IReadOnlyCollection<KvKey> keys,
         CancellationToken ct
     ) =>
-        ReadsBlobs
+        run.HasCompleteReads
             ? BlobContent.ResolveAsync(GetManyAsync(keys, null, ct), OpenBlobReadAsync, ct)
             : GetManyAsync(keys, null, ct);
 
@@ -112,7 +109,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
     public ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct)
     {
         var page = new InvocationReads(run).ScanAsync(range, ct);
-        return !ReadsBlobs ? page
+        return !run.HasCompleteReads ? page
             : run.Function.App.Traits.Kind == InstanceKind.Managed ? UnloadedBlob.MarkAsync(page)
             : BlobContent.ResolveAsync(page, OpenBlobReadAsync, ct);
     }

@@ -102,6 +102,7 @@ internal sealed class InvocationRun : IDisposable
         && (RunTime >= TransactionLimits.LongRun || Attempt.Rerun?.Turn is { HasExpired: true });
 
     /// <summary>Whether reads return the content of blobs, and numbers for own writes.</summary>
+    /// <remarks>Sandboxes replace the descriptors of blobs themselves, within their own limits.</remarks>
     public bool HasCompleteReads =>
         Behaviors.CompleteReads && _function.App.Traits.Kind != InstanceKind.Owned;
 
