@@ -1,5 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Waverless.EndToEnd.Guides;
+using Waverless.EndToEnd.Hosts;
 using Waverless.Entities;
 using Waverless.Runtime;
 
@@ -11,12 +13,16 @@ public sealed class CombinedQueryTests
     private readonly Random _random = new(TestSeed.Value);
 
     [Fact]
+    [ExpectsLog(LogId.TrapMet)]
     public async Task Mixed_directions_are_refused_with_the_defaults_of_1_2()
     {
         await using var strict = await GuideHost.StartAsync(waverless =>
             waverless.UseDefaults("1.2")
         );
-        await using var earlier = await GuideHost.StartAsync();
+        using var log = new TestLog();
+        await using var earlier = await GuideHost.StartAsync(waverless =>
+            waverless.Services.AddSingleton<ILoggerProvider>(log)
+        );
         var query = strict.Store("shop").Query<Item>();
         await earlier.Store("shop").SaveAsync(new Item("a", 1, "x", 1));
         await earlier.Store("shop").SaveAsync(new Item("a", 2, "x", 2));
@@ -34,6 +40,7 @@ public sealed class CombinedQueryTests
             .ThenBy(Item.By.Price)
             .PageAsync(1, 2);
         Assert.Equal([2, 1], page.Items.Select(item => item.Number));
+        Assert.Contains("Call ThenByDescending", Assert.Single(log.Of(LogLevel.Warning)));
     }
 
     [FullRunTheory]
