@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.EndToEnd.Guides;
@@ -108,6 +109,42 @@ public sealed class MigrationTests
     }
 
     [Fact]
+    public async Task Entities_whose_migration_throws_are_replaced_with_their_index_entries()
+    {
+        await using var host = await GuideHost.StartAsync();
+        var store = host.Store("shop");
+        await store.SaveManyAsync(Enumerable.Range(1, 3).Select(id => new RoomV1(id, "east", "?")));
+
+        Assert.True((await store.DeleteAsync(SizedRoom.KeyOf(1))).IsCommitted);
+        Assert.True((await store.SaveAsync(new SizedRoom(2, "west", 20))).IsCommitted);
+        await store.SaveManyAsync(new List<SizedRoom> { new(3, "west", 30) });
+
+        Assert.Null(await store.GetAsync(SizedRoom.KeyOf(1)));
+        var entries = (await store.ScanAsync(KvRange.Prefix("~index/room_*/Wing/"))).Entries;
+        Assert.Equal(2, entries.Count(entry => entry.Value.Span.IndexOf("west"u8) >= 0));
+        Assert.DoesNotContain(entries, entry => entry.Value.Span.IndexOf("east"u8) >= 0);
+        await store.BuildIndexesAsync<SizedRoom>();
+        Assert.Equal(new SizedRoom(2, "west", 20), await store.GetAsync(SizedRoom.KeyOf(2)));
+    }
+
+    [Fact]
+    public async Task An_overwrite_that_cannot_check_a_unique_index_names_the_entity_and_the_fix()
+    {
+        await using var host = await GuideHost.StartAsync();
+        var store = host.Store("shop");
+        await store.SaveAsync(new RoomV1(1, "east", "?"));
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(async () =>
+            await store.SaveAsync(new NumberedRoom(1, 101))
+        );
+
+        Assert.Matches("NumberedRoom 'room_1'.*DeleteAsync", failure.Message);
+        Assert.IsType<FormatException>(failure.InnerException);
+        Assert.True((await store.DeleteAsync(NumberedRoom.KeyOf(1))).IsCommitted);
+        Assert.True((await store.SaveAsync(new NumberedRoom(1, 101))).IsCommitted);
+    }
+
+    [Fact]
     public async Task An_older_program_cannot_overwrite_migrated_entities()
     {
         await using var host = await GuideHost.StartAsync();
@@ -128,6 +165,29 @@ public sealed class MigrationTests
         await store.BuildIndexesAsync<Person>();
         Assert.StartsWith("""{"~version":3,""", await store.GetTextAsync("person_2"));
     }
+}
+
+[Entity("room_{Id}")]
+public sealed partial record RoomV1(int Id, [property: Index] string Wing, string Text);
+
+[Entity("room_{Id}")]
+public sealed partial record SizedRoom(int Id, [property: Index] string Wing, int Size)
+{
+    public static EntityMigration<SizedRoom> Migration { get; } =
+        EntityMigration.From(
+            (RoomV1 old) =>
+                new SizedRoom(old.Id, old.Wing, int.Parse(old.Text, CultureInfo.InvariantCulture))
+        );
+}
+
+[Entity("room_{Id}")]
+public sealed partial record NumberedRoom(int Id, [property: Index(IsUnique = true)] int Number)
+{
+    public static EntityMigration<NumberedRoom> Migration { get; } =
+        EntityMigration.From(
+            (RoomV1 old) =>
+                new NumberedRoom(old.Id, int.Parse(old.Text, CultureInfo.InvariantCulture))
+        );
 }
 
 [Entity("person_{Id}")]

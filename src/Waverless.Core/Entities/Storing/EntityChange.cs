@@ -18,6 +18,9 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
 
     private bool _isDuplicate;
 
+    // The additional condition for replacing an unreadable entity. Null for other entities.
+    private (KvKey Key, ulong? Revision)? _guard;
+
     /// <summary>Time after which the entity expires. Null if it does not expire.</summary>
     public TimeSpan? Lifetime { get; init; }
 
@@ -50,13 +53,15 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
         {
             var store = await source.LocateAsync(key);
             var state = await store.ExpectStateAsync(T.Entity.StateKey);
+            _guard = null;
 
             // For a new entity, skip reading the old value: the commit fails if the key already
             // exists.
             var old =
                 IsNew ? Absent
                 : store.GetCached(key) is { } known && ReferenceEquals(known.Type, T.Entity) ? known
-                : await store.GetAsync(key) is { } entry ? await DescribeAsync(store, state, entry)
+                : await store.GetAsync(key) is { } entry
+                    ? await DescribeAsync(store, state, entry, isDeletion: value is null)
                 : Absent;
             var result = await CommitAsync(store, state, old, value);
             if (
@@ -83,7 +88,8 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
             }
 
             var old = T.Entity.Decode(entry);
-            var described = await DescribeAsync(store, state, entry, old);
+            var entries = await EntityWrite.FindEntriesAsync(store, state, entry, old);
+            var described = new StoredEntity(T.Entity, entry.Number, entries);
             var result = await CommitAsync(store, state, described, change(old));
             if (result.Status != CommitStatus.ConditionFailed || _isDuplicate)
             {
@@ -114,6 +120,11 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
         _batch.Clear();
         state.Require(_batch, T.Entity.StateKey);
         _batch.Require(key, old.Revision);
+        if (_guard is { } guard)
+        {
+            _batch.Require(guard.Key, guard.Revision);
+        }
+
         var isStateChanged = !state.IsKnownTo<T>();
         if (isStateChanged)
         {
@@ -162,15 +173,15 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
         _batch.DeclareFrom(first, value, T.Entity.Contract);
     }
 
-    private static async ValueTask<StoredEntity> DescribeAsync(
+    private async ValueTask<StoredEntity> DescribeAsync(
         IEntityStore store,
         IndexState state,
         KvEntry entry,
-        T? entity = null
-    ) =>
-        new(
-            T.Entity,
-            entry.Number,
-            await EntityWrite.FindEntriesAsync(store, state, entry, entity)
-        );
+        bool isDeletion
+    )
+    {
+        var replaced = await EntityWrite.FindReplacedAsync<T>(store, state, entry, isDeletion);
+        _guard = replaced.Guard;
+        return new StoredEntity(T.Entity, entry.Number, replaced.Keys);
+    }
 }

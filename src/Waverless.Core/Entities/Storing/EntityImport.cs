@@ -127,9 +127,9 @@ internal sealed class EntityImport<T>(IKvStore store, TimeSpan? lifetime, Cancel
         do
         {
             var (entity, old) = (entities[count], stored[count]);
-            var before = old is { } entry
-                ? await EntityWrite.FindEntriesAsync<T>(partition, state, entry)
-                : [];
+            var (before, guard) = old is { } entry
+                ? await EntityWrite.FindReplacedAsync<T>(partition, state, entry, isDeletion: false)
+                : new ReplacedEntries([]);
             if (
                 await EntityWrite.ClaimAsync<T>(
                     partition,
@@ -147,6 +147,11 @@ internal sealed class EntityImport<T>(IKvStore store, TimeSpan? lifetime, Cancel
             }
 
             batch.Require(entity.Key, old?.Number);
+            if (guard is { } build)
+            {
+                batch.Require(build.Key, build.Revision);
+            }
+
             var first = batch.Commit.OperationCount;
             EntityWrite.Set(batch, entity.Key, entity.Json, lifetime);
             EntityWrite.ReplaceEntries(batch, before, entity.IndexKeys, entity.Json, lifetime);

@@ -24,6 +24,45 @@ internal static class EntityWrite
         batch.Set(T.Entity.StateKey, IndexState.Encode(names));
     }
 
+    /// <summary>Returns the index entries of an entity to replace, even if its migration throws.</summary>
+    /// <param name="store">Store of the entities.</param>
+    /// <param name="state">State of the indexes.</param>
+    /// <param name="entry">The stored entity.</param>
+    /// <param name="isDeletion">Whether the entity is deleted instead of overwritten.</param>
+    /// <exception cref="InvalidOperationException">The entity cannot be replaced safely.</exception>
+    public static async ValueTask<ReplacedEntries> FindReplacedAsync<T>(
+        IEntityStore store,
+        IndexState state,
+        KvEntry entry,
+        bool isDeletion
+    )
+        where T : class, IEntity<T>
+    {
+        T? entity = null;
+        if (
+            EntityType<T>.Version > EntityVersion.First
+            && EntityVersion.Of(entry.Value.Span) < EntityType<T>.Version
+            && !T.Entity.IsForeign(entry)
+        )
+        {
+            try
+            {
+                entity = T.Entity.Decode(entry);
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                if (!isDeletion)
+                {
+                    await DemandUniqueIndexesAsync<T>(store, entry.Key, failure);
+                }
+
+                return await ScanEntriesAsync<T>(store, entry.Key);
+            }
+        }
+
+        return new ReplacedEntries(await FindEntriesAsync<T>(store, state, entry, entity));
+    }
+
     /// <summary>Returns the keys of the index entries that a stored entity has.</summary>
     /// <param name="store">Store of the entities.</param>
     /// <param name="state">State of the indexes.</param>
@@ -42,7 +81,8 @@ internal static class EntityWrite
         {
             throw new InvalidOperationException(
                 $"The key '{entry.Key}' contains a value of another type than {typeof(T).Name}, and was not "
-                    + "changed. Use key patterns that do not overlap, for example with '_' before each part."
+                    + "changed. Use key patterns that do not overlap, for example with '_' before each part. "
+                    + $"If the value is an unreadable {typeof(T).Name}, delete it with 'waverless kv rm'."
             );
         }
 
@@ -143,7 +183,56 @@ internal static class EntityWrite
 
     public static void Set(KvBatch batch, KvKey key, ReadOnlySpan<byte> json, TimeSpan? lifetime) =>
         _ = lifetime is { } span ? batch.Set(key, json, span) : batch.Set(key, json);
+
+    /// <summary>Throws if the search for duplicates would have to read an unreadable entity.</summary>
+    private static async ValueTask DemandUniqueIndexesAsync<T>(
+        IEntityStore store,
+        KvKey key,
+        Exception failure
+    )
+        where T : class, IEntity<T>
+    {
+        // A cached state can be outdated, and no commit would detect that here.
+        var state = await IndexState.ReadAsync(store, T.Entity.StateKey);
+        if (T.Entity.Indexes.Any(index => index.IsUnique && !state.Contains(index.Name)))
+        {
+            throw new InvalidOperationException(
+                $"The {typeof(T).Name} '{key}' was not overwritten, because its migration fails and a "
+                    + "unique index is not built yet. Correct the migration, or delete the entity with "
+                    + "DeleteAsync and save it again.",
+                failure
+            );
+        }
+    }
+
+    /// <summary>Reads the indexes completely to find the entries of an unreadable entity.</summary>
+    private static async ValueTask<ReplacedEntries> ScanEntriesAsync<T>(
+        IEntityStore store,
+        KvKey key
+    )
+        where T : class, IEntity<T>
+    {
+        // The build of another program could add an entry behind the scan.
+        var build = await store.GetAsync(T.Entity.BuildKey);
+        var found = new List<KvKey>();
+        foreach (var index in T.Entity.Indexes)
+        {
+            found.AddRange(
+                await store.EntriesOfAsync(KvRange.Prefix(index.Prefix), key).ToListAsync()
+            );
+        }
+
+        return new ReplacedEntries([.. found], (T.Entity.BuildKey, build?.Number));
+    }
 }
+
+/// <summary>The index entries of an entity that a write replaces.</summary>
+/// <param name="Keys">Keys of the entries.</param>
+/// <param name="Guard">A key and the revision that it must keep. Null if none is needed.</param>
+internal readonly record struct ReplacedEntries(
+    KvKey[] Keys,
+    (KvKey Key, ulong? Revision)? Guard = null
+);
 
 internal static class RevisionConditions
 {
