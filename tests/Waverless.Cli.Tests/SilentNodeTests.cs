@@ -55,6 +55,27 @@ public sealed class SilentNodeTests : IDisposable
         Assert.Contains("node 2", response.Ends(ExitCode.TimedOut).Error);
     }
 
+    [Fact]
+    public async Task A_list_does_not_claim_that_the_data_of_a_replaced_node_is_missing()
+    {
+        using var one = new HttpListener();
+        var url = $"http://127.0.0.1:{FreePorts.Find()}/";
+        one.Prefixes.Add(url);
+        one.Start();
+        var serving = Task.Run(async () =>
+        {
+            var context = await one.GetContextAsync();
+            context.Response.Close(Encoding.UTF8.GetBytes("""{"locks":[],"silent":[3]}"""), false);
+        });
+        var tool = new ToolSession { Node = new Uri(url) };
+        var response = await tool.RunAsync("locks");
+        await serving;
+        Assert.Contains(
+            "Node 3 did not respond. Data that no other node has taken over can be missing.",
+            response.Error
+        );
+    }
+
     private ToolSession Tool() =>
         new() { Node = new Uri($"http://{_listener.LocalEndpoint}"), Time = new HastyTime() };
 }

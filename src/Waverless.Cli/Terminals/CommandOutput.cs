@@ -69,7 +69,7 @@ internal sealed class CommandOutput(Terminal terminal, bool isJson)
         }
     }
 
-    /// <summary>Prints a note for each node whose data is missing in a response.</summary>
+    /// <summary>Prints a note for each node whose data can be missing in a response.</summary>
     public void NoteUnresponsive<T>(NodeResponse<T> response)
     {
         foreach (var node in (response.Value as IMergedResponse)?.Silent ?? [])
@@ -77,7 +77,7 @@ internal sealed class CommandOutput(Terminal terminal, bool isJson)
             Note(
                 response.Value is InvocationList or TraceInfo
                     ? $"Node {node} did not respond, or cannot read a history file. Entries can be missing."
-                    : $"Node {node} did not respond. Its data is missing."
+                    : $"Node {node} did not respond. Data that no other node has taken over can be missing."
             );
         }
     }

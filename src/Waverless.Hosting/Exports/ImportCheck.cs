@@ -101,9 +101,15 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
 
         if (file.FindDuplicate(store.Token) is var (first, second))
         {
-            throw ImportLine.Error(
-                second,
-                $"Line {first} has the same key, or the same value in a unique index. Change one line."
+            var (earlier, later) = (file.ReadAgain(first), file.ReadAgain(second));
+            throw later.Error(
+                earlier.Type == "work" || later.Type == "work"
+                    ? $"Line {first} has the same work. {UseDataOnly}"
+                    : ImportRefusals.Duplicate(
+                        first,
+                        ImportedKey.Of(store, await AppOfAsync(earlier), earlier),
+                        ImportedKey.Of(store, await AppOfAsync(later), later)
+                    )
             );
         }
 
@@ -146,7 +152,10 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
             );
         return isKnown
             ? await store.FindAppAsync(name)
-            : throw line.Error($"App '{name}' is not deployed. Deploy the app first.");
+            : throw line.Error(
+                $"App '{name}' is not deployed. Deploy the app first"
+                    + (store.Scope.App is null ? ", or remove its lines from the file." : ".")
+            );
     }
 
     /// <summary>Returns the work of a line with its partition in the target.</summary>
@@ -262,10 +271,7 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
             );
             if (used.Keys > quota.Keys || used.Bytes > quota.Bytes)
             {
-                throw line.Error(
-                    $"{used.Keys} keys with {used.Bytes} bytes exceed the quota in app '{app.Name}'. "
-                        + "Raise the quota."
-                );
+                throw line.Error(ImportRefusals.Quota(key, tenant, used, quota));
             }
         }
     }

@@ -58,6 +58,18 @@ internal sealed class ImportFile(long lineBytesMax) : IDisposable
             """The file ends early; expected {"type":"end"} as its last line. Copy the whole file."""
         );
 
+    /// <summary>Reads the file from its beginning, and returns a line that was read before.</summary>
+    public ImportLine ReadAgain(long number)
+    {
+        MoveTo(0, 1);
+        while (_number < number - 1)
+        {
+            ReadBytes();
+        }
+
+        return Read();
+    }
+
     /// <summary>Returns the content of a blob, whose line was read last.</summary>
     public IEnumerable<byte[]> ReadChunks()
     {

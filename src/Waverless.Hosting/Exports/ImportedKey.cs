@@ -100,7 +100,10 @@ internal sealed record ImportedKey(
 
             if (!KeyOwnership.CanBeForeign(kind.Pattern, entry.Key.Span) || kind.IsEntity(entry))
             {
-                throw line.Error($"The value of '{entry.Key}' is not a valid {kind.Name}. {error}");
+                throw line.Error(
+                    $"The value of '{entry.Key}' is not a valid {kind.Name}. Correct or remove the line. "
+                        + error
+                );
             }
         }
 

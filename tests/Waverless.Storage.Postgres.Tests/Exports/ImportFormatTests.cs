@@ -34,12 +34,27 @@ public sealed class ImportFormatTests
     [InlineData(Key + "'key':'~index/a','text':''}", "index")]
     [InlineData(Key + "'key':'plan_1','text':''}", "shared")]
     [InlineData(Key + "'key':'case_globex_1','text':''}", "another tenant")]
-    [InlineData(Key + "'key':'person_2','json':{'id':3,'mail':'bob'}}", "not a valid DeskPerson")]
-    [InlineData(Key + "'key':'person_2','json':{'id':2,'mail':'ann'}}", "Line 2 has the same")]
-    [InlineData(Key + "'key':'person_1','json':{'id':1,'mail':'bob'}}", "Line 2 has the same")]
-    [InlineData(Key + "'key':'a','text':'LARGE'}", "quota")]
+    [InlineData(
+        Key + "'key':'person_2','json':{'id':3,'mail':'bob'}}",
+        "not a valid DeskPerson. Correct or remove the line"
+    )]
+    [InlineData(
+        Key + "'key':'person_2','json':{'id':2,'mail':'ann'}}",
+        "Line 2 .* unique index Mail of DeskPerson .* Change the value of 'person_1' or 'person_2'"
+    )]
+    [InlineData(
+        Key + "'key':'person_1','json':{'id':1,'mail':'bob'}}",
+        "Line 2 has the same key 'person_1' in app 'desk'. Remove"
+    )]
+    [InlineData(
+        Key + "'key':'a','text':'LARGE'}",
+        "key 'a', tenant 'acme' .* bytes in app 'desk'.* quota is 1000.* UseTenants"
+    )]
     [InlineData("{'type':'key','app':'mail','key':'a','text':''}", "has no tenants")]
-    [InlineData("{'type':'key','app':'dsek','key':'a','text':''}", "not deployed")]
+    [InlineData(
+        "{'type':'key','app':'dsek','key':'a','text':''}",
+        "'dsek' is not deployed. Deploy the app first, or remove its lines"
+    )]
     [InlineData("{'type':'blob','app':'desk','key':'a','length':1}", "expected 1")]
     [InlineData("{'type':'index','app':'desk','entities':'pet_*'}", "BuildIndexes")]
     [InlineData("{'type':'work','app':'desk','base64':'AQIDBAUG'}", "damaged")]
