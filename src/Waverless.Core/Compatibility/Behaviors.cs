@@ -64,6 +64,9 @@ internal sealed record Behaviors
     /// <summary>Whether an event or step that exceeds a limit on sizes or reads fails at once.</summary>
     public bool FailFastOnTooLarge { get; init; }
 
+    /// <summary>Whether a failed event of a batch has the same error class as a single event.</summary>
+    public bool ClassifyBatchErrors { get; init; }
+
     /// <summary>Whether timers wait for their runs, end their events, and survive an equal set.</summary>
     public bool StrictTimers { get; init; }
 

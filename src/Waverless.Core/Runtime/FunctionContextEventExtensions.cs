@@ -3,6 +3,7 @@ using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.Runtime;
 
@@ -66,7 +67,7 @@ public static class FunctionContextEventExtensions
                     failure is InvocationRefusedException { Status: InvocationStatus.BadPayload };
                 batch.Fail(
                     item,
-                    InvocationResult.Fail(InvocationStatus.Failed, failure.Message) with
+                    InvocationResult.Fail(StatusOf(context, failure), failure.Message) with
                     {
                         StackTrace = StackTraces.Of(failure),
                     }
@@ -98,4 +99,12 @@ public static class FunctionContextEventExtensions
             ? OwnRevision.Stored(read.Number) > item.Revision
             : item.Kind == EventKind.KeySet;
     }
+
+    // A status without an error class, such as an overload, keeps the retry rules of 'failed'.
+    private static InvocationStatus StatusOf(FunctionContext context, Exception failure) =>
+        context.Behaviors.ClassifyBatchErrors
+        && InvocationOutcome.OfRefusal(context, failure) is { Status: var status }
+        && ErrorClasses.Of(status) != ErrorClass.Other
+            ? status
+            : InvocationStatus.Failed;
 }

@@ -57,6 +57,7 @@ internal static class BehaviorSettings
                 options.Compatibility.FailFastOnTooLarge,
                 isLatest
             ),
+            ClassifyBatchErrors = options.Compatibility.ClassifyBatchErrors ?? isLatest,
             DeadLetterUnreadableKeys = Choose(
                 nameof(Behaviors.DeadLetterUnreadableKeys),
                 options.Compatibility.DeadLetterUnreadableKeys,

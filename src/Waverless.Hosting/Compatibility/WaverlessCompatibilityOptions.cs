@@ -34,6 +34,10 @@ public sealed class WaverlessCompatibilityOptions
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? FailFastOnTooLarge { get; set; }
 
+    /// <summary>Whether a failed event of a batch has the same error class as a single event.</summary>
+    /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
+    public bool? ClassifyBatchErrors { get; set; }
+
     /// <summary>Whether timers wait for their runs, end their events, and survive an equal set.</summary>
     /// <value>Default: true with the defaults of 1.2, otherwise false.</value>
     public bool? StrictTimers { get; set; }

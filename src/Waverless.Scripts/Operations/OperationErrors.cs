@@ -89,7 +89,12 @@ internal sealed class OperationErrors(OperationContext context)
             return result;
         }
 
-        return failure.Throttle?.ToResult(text) ?? result with { Status = StatusOf(failure) };
+        return failure.Throttle?.ToResult(text)
+            ?? InvalidCursor.ToResult(context.Call.Trigger, failure.IsOfCursor ? message : null)
+            ?? result with
+            {
+                Status = StatusOf(failure),
+            };
     }
 
     private static InvocationStatus StatusOf(PlatformFailure failure) =>

@@ -144,7 +144,7 @@ internal static class StoreOperations
                 options.Flag("reverse"),
                 new KvKey(Base64Url.DecodeFromChars(cursor))
             ).ToRange()
-            : throw PlatformException.InvalidArgument(
+            : throw PlatformException.BadCursor(
                 "'cursor' must be the cursor of the previous page."
             );
     }

@@ -143,7 +143,7 @@ internal readonly record struct GuestScan(
             && (range.To.Utf8.IsEmpty || cursor.Span.SequenceCompareTo(range.To.Span) < 0);
         return isInRange
             ? range.ContinueAt(cursor)
-            : throw PlatformException.InvalidArgument(
+            : throw PlatformException.BadCursor(
                 "The cursor is outside the range. Pass the options of the previous page."
             );
     }

@@ -36,6 +36,9 @@ internal sealed record PlatformFailure(PlatformError Error, string Message)
     /// <summary>Whether the status describes a called function or a secret, not this invocation.</summary>
     internal bool IsOfDependency { get; init; }
 
+    /// <summary>Whether the invalid argument is a paging cursor.</summary>
+    internal bool IsOfCursor { get; init; }
+
     /// <summary>Returns the failure for an exception. Null if the invocation must end.</summary>
     internal static PlatformFailure? From(Exception exception) =>
         exception switch
@@ -103,6 +106,9 @@ internal sealed class PlatformException(PlatformFailure failure) : Exception(fai
 
     internal static PlatformException InvalidArgument(string message) =>
         new(new(PlatformError.InvalidArgument, message));
+
+    internal static PlatformException BadCursor(string message) =>
+        new(new(PlatformError.InvalidArgument, message) { IsOfCursor = true });
 
     internal static PlatformException InvalidState(string message) =>
         new(new(PlatformError.InvalidState, message));

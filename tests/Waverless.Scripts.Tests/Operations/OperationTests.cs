@@ -103,6 +103,8 @@ public sealed class OperationTests(OperationsHost host) : IClassFixture<Operatio
     [Theory]
     [InlineData("await store.get('@other/key');", InvocationStatus.PermissionDenied)]
     [InlineData("store.set('@other/key', 1);", InvocationStatus.PermissionDenied)]
+    [InlineData("await store.list({ cursor: '!' });", InvocationStatus.BadPayload)]
+    [InlineData("await store.list({ prefix: 'a', cursor: 'Yg' });", InvocationStatus.BadPayload)]
     [InlineData("await c.call('missing');", InvocationStatus.Failed)]
     [InlineData("await c.call('run');", InvocationStatus.Failed)]
     [InlineData("for (;;) setTimeout(code, 1e6);", InvocationStatus.TooLarge)]

@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Text;
 using Waverless.Entities.Keys;
+using Waverless.Invocations;
 using Waverless.Kv;
 
 namespace Waverless.Entities.Queries;
@@ -123,7 +124,7 @@ internal sealed record QueryPlan<T>(
             || KeyOrder.Instance.Compare(last, Range.To) >= 0
         )
         {
-            throw new ArgumentException(
+            throw InvalidCursor.ToException(
                 $"The cursor does not belong to this query of {typeof(T).Name}. Start at the first page.",
                 nameof(cursor)
             );

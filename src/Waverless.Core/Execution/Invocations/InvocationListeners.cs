@@ -5,6 +5,7 @@ using Waverless.Apps;
 using Waverless.Diagnostics;
 using Waverless.History;
 using Waverless.Kv.Transfer;
+using Waverless.Runtime.Managed;
 using Waverless.Scheduling.Warming;
 
 namespace Waverless.Invocations;
@@ -40,6 +41,8 @@ internal sealed class InvocationListeners(
 
     /// <summary>Measures the load of shards. Null unless shards move by load.</summary>
     public ShardMeter? ShardMeter { get; init; }
+
+    private ILogger Logger => field ??= loggers.CreateLogger("Waverless.Invocations");
 
     /// <summary>Converts ticks of the node's clock to microseconds.</summary>
     public double MicrosOf(long ticks) => ticks * _microsPerTick;
@@ -141,7 +144,33 @@ internal sealed class InvocationListeners(
 
         Runs.Ended(end);
         Recorder?.Ended(end);
+        if (
+            !end.Result.IsCompleted
+            && end.Call is { Trigger: TriggerKind.Http or TriggerKind.Host, IsDryRun: false }
+            && NeedsLog(end.Result)
+        )
+        {
+            Logger.CallFailed(end.Call.Address, end.Call.Id, end.Result.Status, end.Result.Error);
+        }
     }
+
+    /// <summary>
+    /// Returns whether the function has caused a failure whose reason an HTTP response can hide. An
+    /// exception of the function's own code has a stack trace, and is logged by its runtime.
+    /// </summary>
+    private static bool NeedsLog(in InvocationResult result) =>
+        result.Status switch
+        {
+            InvocationStatus.PermissionDenied => result is { HttpStatus: not 403, IsDenied: false },
+            InvocationStatus.Failed => result.StackTrace is null,
+            InvocationStatus.TooLarge
+            or InvocationStatus.TooManyReads
+            or InvocationStatus.Diverged
+            or InvocationStatus.Trapped
+            or InvocationStatus.StackExhausted
+            or InvocationStatus.OutOfMemory => true,
+            _ => false,
+        };
 
     /// <summary>Returns whether a run would follow its partition to another node.</summary>
     private static bool FollowsPartition(DeployedFunction function, Invocation call) =>

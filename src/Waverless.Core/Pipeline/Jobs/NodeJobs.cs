@@ -130,7 +130,7 @@ internal sealed class NodeJobs(
         ArgumentOutOfRangeException.ThrowIfGreaterThan(wanted.Limit, JobQuery.PageMax);
         if (wanted.After is { } after && !JobId.IsKey(after))
         {
-            throw new ArgumentException(
+            throw InvalidCursor.ToException(
                 $"'{after}' is not a valid page token; expected the 'next' value of an earlier page."
             );
         }

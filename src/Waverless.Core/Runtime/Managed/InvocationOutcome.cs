@@ -77,6 +77,31 @@ internal static class InvocationOutcome
             };
     }
 
+    /// <summary>Returns the result for an operation that the node has refused. Otherwise null.</summary>
+    public static InvocationResult? OfRefusal(FunctionContext context, Exception exception)
+    {
+        var call = context.Call;
+        switch (exception)
+        {
+            case InvocationRefusedException refused:
+                return InvocationResult.Fail(refused.Status, refused.Message) with
+                {
+                    Invalid = refused.Invalid,
+                };
+            case KvWriteException { Result.Status: CommitStatus.ConditionFailed } refusal
+                when context.Behaviors.ThrowOnRefusedWrites:
+                return CommitFailures.ToResult(refusal);
+            case KvWriteException refused:
+                return CommitFailures.ToResult(refused.Result, call.Address);
+            case StorageException { Error: StorageError.Unavailable }:
+                return InvocationResult.Fail(InvocationStatus.Unavailable, exception.Message);
+            case StorageException { Error: StorageError.TokenInvalid }:
+                return InvalidCursor.ToResult(call.Trigger, exception.Message);
+            default:
+                return InvalidCursor.ToResult(call.Trigger, InvalidCursor.ReasonOf(exception));
+        }
+    }
+
     /// <summary>
     /// Returns whether a failure is caused by the caller or by load. Such failures come in large numbers,
     /// and formatting their stack traces would add to the load.
@@ -98,21 +123,14 @@ internal static class InvocationOutcome
         CancellationToken caller
     )
     {
+        if (OfRefusal(context, exception) is { } refusal)
+        {
+            return refusal;
+        }
+
         var call = context.Call;
         switch (exception)
         {
-            case InvocationRefusedException refused:
-                return InvocationResult.Fail(refused.Status, refused.Message) with
-                {
-                    Invalid = refused.Invalid,
-                };
-            case KvWriteException { Result.Status: CommitStatus.ConditionFailed } refusal
-                when context.Behaviors.ThrowOnRefusedWrites:
-                return CommitFailures.ToResult(refusal);
-            case KvWriteException refused:
-                return CommitFailures.ToResult(refused.Result, call.Address);
-            case StorageException { Error: StorageError.Unavailable }:
-                return InvocationResult.Fail(InvocationStatus.Unavailable, exception.Message);
             case OperationCanceledException
                 when OfInterrupt(call, environment.Time.GetTimestamp(), caller) is { } interrupted:
                 return interrupted;

@@ -1,6 +1,7 @@
 using System.Text;
 using Waverless.Apps;
 using Waverless.Flow;
+using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 
@@ -198,7 +199,7 @@ internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query, A
                 || PlaceOf(app.Partitions.IdOf(number)) == parts[1]
             )
             ? (new PartitionId(parts[0], number), parts[2])
-            : throw new ArgumentException(
+            : throw InvalidCursor.ToException(
                 $"'{after}' is not a valid page token; expected the 'next' value of an earlier page. "
                     + "After an app has been repartitioned, begin with the first page."
             );
