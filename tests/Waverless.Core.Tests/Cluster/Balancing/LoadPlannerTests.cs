@@ -33,7 +33,7 @@ public sealed class LoadPlannerTests
         var model = new Model(seed, 1, 1, 1);
         for (var i = 0; i < 10; i++)
         {
-            model.Fill(8 * seed, _ => 1);
+            model.Fill(8 * SizeOf(seed), _ => 1);
             Assert.Equal(0, model.Run(minutes: 1));
             model.Load[model.Random.Next(8)] = 500;
             Assert.Equal(0, model.Run(minutes: 0.25));
@@ -45,7 +45,7 @@ public sealed class LoadPlannerTests
     public void An_overwhelming_shard_moves_at_most_once(int seed)
     {
         var model = new Model(seed, 1, 1, 1);
-        model.Fill(1 + (6 * (seed - 1)), shard => shard == 0 ? 100 : 1);
+        model.Fill(1 + (6 * (SizeOf(seed) - 1)), shard => shard == 0 ? 100 : 1);
 
         model.Run(minutes: 20);
 
@@ -58,8 +58,8 @@ public sealed class LoadPlannerTests
     public void Pairs_that_exchange_messages_are_united_and_stay_balanced(int seed)
     {
         var model = new Model(seed, 1, 1, 1);
-        model.Fill(6 * seed, _ => 2);
-        model.Links.AddRange(Enumerable.Range(0, 3 * seed).Select(i => (2 * i, (2 * i) + 1)));
+        model.Fill(6 * SizeOf(seed), _ => 2);
+        model.Links.AddRange(Enumerable.Range(0, 3 * SizeOf(seed)).Select(i => (2 * i, (2 * i) + 1)));
 
         model.Run(minutes: 15);
 
@@ -148,6 +148,9 @@ public sealed class LoadPlannerTests
         Assert.InRange(model.Run(minutes: 60), 0, 2);
         Assert.InRange(model.Peak, 1, 1.25);
     }
+
+    /// <summary>Returns 1 to 8, and another value for each of the <see cref="Seeds"/>.</summary>
+    private static int SizeOf(int seed) => 1 + ((seed + 7) % 8);
 
     private sealed class Model(int seed, params double[] weights)
     {
