@@ -14,6 +14,7 @@ internal sealed partial class SetUpdate(EventParts parts, SetStore store, Pendin
 {
     private readonly SetChanges _changes = SetChanges.Decode(pending.Record.Payload);
     private SetHeader _header;
+    private bool _isInLastCommit;
 
     private KeySet Keys => _changes.Target.Keys;
 
@@ -57,8 +58,11 @@ internal sealed partial class SetUpdate(EventParts parts, SetStore store, Pendin
             await DropExpiredAsync();
         }
 
-        foreach (var changes in _changes.Items.GroupBy(change => change.Key))
+        foreach (
+            var changes in _changes.Items.GroupBy(change => change.Key).OrderBy(IsUnrepeatable)
+        )
         {
+            _isInLastCommit = IsUnrepeatable(changes);
             await ChangeAsync(changes);
         }
 
@@ -84,6 +88,13 @@ internal sealed partial class SetUpdate(EventParts parts, SetStore store, Pendin
             + "Write the number of parts as decimal text."
     )]
     private static partial void LogInvalidCount(ILogger logger, KvKey key, string app);
+
+    /// <summary>
+    /// Returns whether a conditional deletion follows a write. Its outcome depends on the member record that
+    /// it deletes, so it must commit together with the end of the event.
+    /// </summary>
+    private static bool IsUnrepeatable(IGrouping<KvKey, SetChange> changes) =>
+        changes.Last() is { IsPut: false, Number: not 0 } && changes.Any(change => change.IsPut);
 
     private async ValueTask OpenAsync()
     {
@@ -327,7 +338,7 @@ internal sealed partial class SetUpdate(EventParts parts, SetStore store, Pendin
 
     private async ValueTask FlushIfFullAsync()
     {
-        if (store.IsFull)
+        if (store.IsFull && !_isInLastCommit)
         {
             store.Set(HeaderKey, _header.Encode(Keys));
             await store.FlushAsync();
