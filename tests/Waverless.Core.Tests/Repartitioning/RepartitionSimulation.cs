@@ -47,12 +47,12 @@ internal sealed class RepartitionSimulation
                 .Range(0, Tenants)
                 .Select(number => OrderAsync($"t{number}"))
                 .ToList();
-            _sim.Database?.BeginFaults();
             foreach (
                 var partitions in (int[])
                     [Random.Next(2, 9), Random.Next(9, 13), Random.Next(0, 3) * 2]
             )
             {
+                _sim.Database?.BeginFaults();
                 await _sim.Loop.DelayAsync(1);
                 await ChangeAsync(partitions);
             }
@@ -92,6 +92,12 @@ internal sealed class RepartitionSimulation
         {
             _sim.Crash(victim);
             await _sim.BootAsync(victim);
+        }
+
+        // Each late operation stalls a partition for seconds, and a step needs all partitions.
+        if (!await _sim.Loop.UntilAsync(IsDone, TimeSpan.FromSeconds(30)))
+        {
+            _sim.Database?.EndFaults();
         }
 
         Assert.True(
