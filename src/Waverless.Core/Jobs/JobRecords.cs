@@ -202,7 +202,7 @@ internal sealed class JobRecords(
         {
             EndAttempt(commit, caller, record);
             var error = Encoding.UTF8.GetBytes(record.LastError ?? "");
-            Reachable(caller)
+            Reachable(caller, home.App, record.PartitionKey, record.CreatedMs)
                 .Reply(commit, home, hasSucceeded: false, record.StackTrace, error, record, NowMs);
             return;
         }
@@ -272,7 +272,7 @@ internal sealed class JobRecords(
         {
             EndAttempt(commit, caller, record);
             var type = ResponseHead.Join(result.ContentType, result.Head);
-            Reachable(caller)
+            Reachable(caller, home.App, record.PartitionKey, record.CreatedMs)
                 .Reply(commit, home, hasSucceeded: true, type, result.Body, record, NowMs);
             return;
         }
@@ -440,17 +440,31 @@ internal sealed class JobRecords(
         return new JobId(tag.Key, home).ToString();
     }
 
-    /// <summary>Replaces a partition that the app has lost. The reply is forwarded from there.</summary>
-    /// <remarks>Without keys, the id selects the partition. A pause would hold the reply elsewhere.</remarks>
-    public ReplyAddress Reachable(ReplyAddress caller) =>
-        catalog.Current.Apps.GetValueOrDefault(caller.Workflow.App)
-            is { LayoutGate.Epoch: > 0, Partitions: var layout }
-        && (caller.Partition >= layout.Count || !layout.IsKeyed)
-            ? caller with
-            {
-                Partition = layout.DirectoryOf(caller.Id).Number,
-            }
-            : caller;
+    /// <summary>Returns the address with the partition that its workflow most likely has today.</summary>
+    /// <remarks>A reply is forwarded from a wrong partition, but a pause would hold it there.</remarks>
+    /// <param name="caller">The address at the time of the call.</param>
+    /// <param name="app">App of the called function or child.</param>
+    /// <param name="key">Partition key of the call, which by default is that of its workflow.</param>
+    /// <param name="sentMs">Time of the call.</param>
+    public ReplyAddress Reachable(ReplyAddress caller, string app, string? key, long sentMs)
+    {
+        if (
+            catalog.Current.Apps.GetValueOrDefault(caller.Workflow.App)
+            is not { LayoutGate.Epoch: > 0, Partitions: var layout }
+        )
+        {
+            return caller;
+        }
+
+        var isEarlier = layout.Former is [var former, ..] && sentMs <= former.EndedMs;
+        var partition =
+            isEarlier && layout.IsKeyed && app == caller.Workflow.App && key is { Length: > 0 }
+                ? layout.IdOfValue(key).Number
+            : caller.Partition >= layout.Count || !layout.IsKeyed
+                ? layout.DirectoryOf(caller.Id).Number
+            : caller.Partition;
+        return caller with { Partition = partition };
+    }
 
     private Job Describe(PartitionId home, string function, EventRecord record, JobTag tag) =>
         new()

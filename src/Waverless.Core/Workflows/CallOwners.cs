@@ -52,17 +52,20 @@ internal sealed class CallOwners(CommitPipeline commits) : IEventOwner
             commit.Delete(attempt, KeyArea.System);
         }
 
-        commits
-            .Jobs.Reachable(caller)
-            .Reply(
-                commit,
-                lane.Partition.Id,
-                hasSucceeded: false,
-                null,
-                Encoding.UTF8.GetBytes(StoppedText),
-                pending.Record,
-                commits.Jobs.NowMs
-            );
+        // A repartitioning can have moved the workflow since its call.
+        var current = caller with
+        {
+            Partition = location.Home.Number,
+        };
+        current.Reply(
+            commit,
+            lane.Partition.Id,
+            hasSucceeded: false,
+            null,
+            Encoding.UTF8.GetBytes(StoppedText),
+            pending.Record,
+            commits.Jobs.NowMs
+        );
         return commit;
     }
 }

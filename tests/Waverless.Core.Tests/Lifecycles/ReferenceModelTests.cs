@@ -86,6 +86,22 @@ public sealed class ReferenceModelTests
         }
     }
 
+    [FullRunTheory]
+    [InlineData(
+        "Pause send 1; Start w1 + Signal w1; Repartition 4; Pause order 1; Cancel w1; Cancel w1"
+    )]
+    [InlineData(
+        "Pause send 1; Start w1 + Signal w1; Repartition 4; Pause order 1; Pause send; Cancel w1"
+    )]
+    [InlineData("Start w1 + Signal w1; Repartition 4; Pause order 1; Wait 1; Cancel w1")]
+    public void A_cancellation_in_a_pause_takes_along_the_replies_to_a_moved_workflow(string script)
+    {
+        foreach (var seed in (int[])[2, 4, 6, 8, 917289362])
+        {
+            Run(seed, script);
+        }
+    }
+
     /// <summary>Runs a script, or else random operations. With an even seed, the app has keys.</summary>
     private static void Run(int seed, string? script = null)
     {

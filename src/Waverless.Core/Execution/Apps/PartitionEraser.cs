@@ -114,7 +114,7 @@ internal sealed class PartitionEraser(
                             $"The app '{store.App}' was removed with its data."
                         );
                         commit.RequireEvent(name, query.State, stored.Position);
-                        jobs.Reachable(caller)
+                        jobs.Reachable(caller, store.App, record.PartitionKey, record.CreatedMs)
                             .Reply(
                                 commit,
                                 Id,

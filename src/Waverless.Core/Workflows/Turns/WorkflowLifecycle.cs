@@ -334,7 +334,12 @@ internal sealed class WorkflowLifecycle(
             return;
         }
 
-        parent = turn.Host.Records.Reachable(parent);
+        parent = turn.Host.Records.Reachable(
+            parent,
+            ended.Function.App,
+            ended.Key,
+            ended.CreatedAt.ToUnixTimeMilliseconds()
+        );
         if (result is { } response)
         {
             var type = ResponseHead.Join(response.ContentType, response.Head);
