@@ -71,6 +71,15 @@ public sealed class ReferenceModelTests
     [InlineData(
         "Limit 1; Start w0 + Signal w0; Cancel w0; Restart w0 1; Wait 960; Limit; Signal w0"
     )]
+    [InlineData("Pause order 1; Signal* w1; Wait 1; Start w1; Pause order; Wait 1")]
+    [InlineData(
+        "Pause order 1; Signal* w0; Wait 1; Start w0 1 + Signal w0; Pause order; Wait 1; Wait 3"
+    )]
+    [InlineData(
+        "Start w1 + Terminate w1; Pause order 1; Signal* w1; Wait 960; Start w1; Pause order"
+    )]
+    [InlineData("Pause order 1; Signal* w1; Rename; Wait 1; Start w1; Pause order; Wait 1")]
+    [InlineData("Start* w1 1; Signal w1; Restart* w1; Wait 1")]
     public void A_rare_sequence_follows_the_tables_with_and_without_keys(string script)
     {
         Run(seed: 1, script);

@@ -2,6 +2,7 @@ using System.Text;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Jobs;
+using Waverless.Kv;
 
 namespace Waverless.Workflows;
 
@@ -41,6 +42,16 @@ internal static class TurnInputs
                 status is not null,
             _ => status is { HasEnded: false },
         };
+
+    /// <summary>Returns whether the turn's event was already waiting when a run took its id.</summary>
+    /// <remarks>Both signs are needed, because turns also write the record, and clocks can jump.</remarks>
+    /// <param name="turn">The turn.</param>
+    /// <param name="run">The run that has the id.</param>
+    /// <param name="revision">Revision of the run's status or pointer in the turn's partition.</param>
+    public static bool PrecedesRun(TurnContext turn, Workflow run, ulong? revision) =>
+        turn is { Input.Kind: WorkflowInputKind.Event, Host.Behaviors.StrictWorkflowIds: true }
+        && revision > turn.Host.EventRevision
+        && turn.Event.CreatedMs + StoreClock.SkewMaxMs < run.CreatedAt.ToUnixTimeMilliseconds();
 
     /// <summary>Returns the status of a workflow that the turn's message creates.</summary>
     public static Workflow NewStatus(TurnContext turn) =>

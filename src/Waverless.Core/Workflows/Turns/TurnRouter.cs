@@ -237,14 +237,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
                     is { } other
             )
             {
-                // A simultaneous start has taken the id under another name.
-                turn.Outbox.Forward(
-                    location.Directory,
-                    turn.Input,
-                    turn.Event.Payload,
-                    turn.Event.CreatedMs,
-                    other
-                );
+                await ForwardAsync(other);
                 return null;
             }
         } while (!await PrepareAsync(local, claim));
@@ -271,7 +264,10 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
             return null;
         }
 
-        if (location.Home != Here && await DuplicateStarts.ContainsAsync(turn))
+        if (
+            location.Home != Here
+            && (Precedes(location) || await DuplicateStarts.ContainsAsync(turn))
+        )
         {
             return null;
         }
@@ -295,6 +291,32 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
             ? await StartWithOtherKeyAsync(status)
             : status;
     }
+
+    /// <summary>Passes the message to a run that has taken the id under another name.</summary>
+    private async ValueTask ForwardAsync(FunctionAddress other)
+    {
+        var found = new WorkflowLocation(turn.Host.Engine, location.Layout, other, turn.Id);
+        if (!Precedes(await found.ReadAsync(turn.StoppingToken)))
+        {
+            var (input, message) = (turn.Input, turn.Event);
+            turn.Outbox.Forward(
+                location.Directory,
+                input,
+                message.Payload,
+                message.CreatedMs,
+                other
+            );
+        }
+    }
+
+    private bool Precedes(WorkflowLocation found) =>
+        found.Status is { } run
+        && Here == found.Directory
+        && TurnInputs.PrecedesRun(
+            turn,
+            run,
+            found.Home == Here ? found.StatusRevision : found.Pointer?.Number
+        );
 
     /// <summary>Updates the records of the id. Returns false if they must be read again.</summary>
     private async ValueTask<bool> PrepareAsync(Workflow? local, Commit claim)
@@ -365,6 +387,9 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
             {
                 WaitsFor = ["start"],
                 ChangedAt = turn.Now,
+                IsReserved =
+                    turn.Input
+                        is { Kind: WorkflowInputKind.Announce, Step: not 0, Restarts: false },
             }
             : await location.RestartedAsync(TurnInputs.RestartTimeOf(turn), turn.StoppingToken);
         run = run.WithKey(turn.Call.PartitionKey, turn.Host.Function);

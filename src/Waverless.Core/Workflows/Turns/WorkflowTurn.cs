@@ -88,6 +88,10 @@ internal sealed class WorkflowTurn(
             if (
                 !TurnInputs.CanAffect(turn, status)
                 || (
+                    status is { WaitsFor: ["start"] }
+                    && TurnInputs.PrecedesRun(turn, status, stored?.Number)
+                )
+                || (
                     precedesStatus
                     && !turn.Input.IsStart
                     && status?.WaitsFor is [WorkflowRecords.Restarting]
