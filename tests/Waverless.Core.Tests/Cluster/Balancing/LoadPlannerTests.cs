@@ -59,7 +59,9 @@ public sealed class LoadPlannerTests
     {
         var model = new Model(seed, 1, 1, 1);
         model.Fill(6 * SizeOf(seed), _ => 2);
-        model.Links.AddRange(Enumerable.Range(0, 3 * SizeOf(seed)).Select(i => (2 * i, (2 * i) + 1)));
+        model.Links.AddRange(
+            Enumerable.Range(0, 3 * SizeOf(seed)).Select(i => (2 * i, (2 * i) + 1))
+        );
 
         model.Run(minutes: 15);
 
