@@ -15,6 +15,7 @@ public sealed class DryRunTests
     private int _reached;
 
     [Fact]
+    [ExpectsLog(LogId.FunctionAbandoned)]
     public async Task An_endless_dry_run_times_out_without_writes()
     {
         await using var node = await StartAsync();
