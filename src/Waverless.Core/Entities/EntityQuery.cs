@@ -69,7 +69,10 @@ public sealed class EntityQuery<T>
     {
         var isDescending = _query.IsDescending && !_source.Behaviors.StrictEntities;
         var sorted = SortFurther(field, isDescending);
-        if (isDescending)
+        if (
+            isDescending
+            && _source.Behaviors.Traps.IsWatched(nameof(_source.Behaviors.StrictEntities))
+        )
         {
             _source.Behaviors.Traps.Report(
                 nameof(_source.Behaviors.StrictEntities),
