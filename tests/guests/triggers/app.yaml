@@ -18,6 +18,8 @@ fns:
       doomed_{}: [get]
   begin_cycle:
     http.post: {call: indirect}
+    # The wait for the cascade of 10,000 invocations ends with this timeout.
+    limits: {timeout: 110s}
     kvs:
       cycle: [set]
   turn:
