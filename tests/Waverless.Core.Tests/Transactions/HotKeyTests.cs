@@ -234,6 +234,94 @@ public sealed class HotKeyTests
         });
     }
 
+    [Theory]
+    [InlineData("read")]
+    [InlineData("held")]
+    [InlineData("call")]
+    public void A_call_that_locks_after_its_read_does_not_starve(string shape)
+    {
+        var runs = new Dictionary<Invocation, int>();
+        _app.Function("inner", f => f.Rpc().Writes("k_l"), call => call.LockAsync("k_l"));
+        Add(
+            "add",
+            async call =>
+            {
+                runs[call.Invocation] = runs.GetValueOrDefault(call.Invocation) + 1;
+                if (shape == "held")
+                {
+                    await call.LockAsync("k_h", LockMode.Read);
+                }
+
+                await IncrementAsync(call, "k_a", 0);
+                await (shape == "call" ? call.CallAsync("app/inner") : Task.CompletedTask);
+                await call.LockAsync("k_l");
+                await _sim.DelayAsync(50);
+            }
+        );
+
+        Tell(async () =>
+        {
+            await Task.WhenAll(Enumerable.Range(0, Callers).Select(_ => RepeatAsync()).ToArray());
+
+            Assert.Equal($"{20 * Callers}", await GetAsync("k_a"));
+            Assert.InRange(runs.Values.Max(), 2, 3);
+        });
+
+        async Task RepeatAsync()
+        {
+            for (var i = 0; i < 20; i++)
+            {
+                await CallAsync("add");
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_rerun_that_takes_another_path_gives_up_the_lock_of_its_first_run(bool calls)
+    {
+        _app.Function("inner", f => f.Rpc().Writes("k_l"), call => call.LockAsync("k_l"));
+        Add(
+            "set",
+            async call =>
+            {
+                await call.LockAsync("k_l");
+                await _sim.DelayAsync(50);
+                await call.SetAsync("k_a", "1");
+            }
+        );
+        Add(
+            "both",
+            async call =>
+            {
+                await call.LockAsync("k_m");
+                await _sim.DelayAsync(200);
+                await call.LockAsync("k_l");
+            }
+        );
+        Add(
+            "choose",
+            async call =>
+            {
+                var isSet = await call.GetAsync("k_a") is not null;
+                await (
+                    isSet && calls
+                        ? call.CallAsync("app/inner")
+                        : (Task)call.LockAsync(isSet ? "k_m" : "k_l")
+                );
+                await call.SetAsync("k_b", $"{isSet}");
+            }
+        );
+
+        Tell(async () =>
+        {
+            await Task.WhenAll(CallAsync("set"), CallAsync("both"), CallAsync("choose"));
+
+            Assert.Equal("True", await GetAsync("k_b"));
+        });
+    }
+
     [Fact]
     public void A_cancelled_call_leaves_the_queue_and_writes_nothing()
     {

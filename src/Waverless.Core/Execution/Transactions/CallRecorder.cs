@@ -76,6 +76,7 @@ internal sealed class CallRecorder(
         // Let other atomic functions commit to the partition during the call. Otherwise a called
         // function that is atomic could not commit.
         run.Attempt.Rerun?.Turn?.Dispose();
+        run.Locks?.ReleaseClaims();
         await (run.Transaction?.ConfirmAsync() ?? default);
         var slot = log.IsDurable ? SlotOf(ordinal, hash, run.Time) : null;
         var turns = run.Turns;

@@ -21,7 +21,10 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
 
     // Locks that an atomic function has unlocked. They stay held until its writes are committed.
     private List<LockHolder>? _unlocked;
-    private List<(KvKey, LockMode)>? _requested;
+    private List<(KvKey Key, LockMode Mode)>? _requested;
+
+    // The unlocked locks that were taken in advance, and that the function has not requested yet.
+    private List<LockHolder>? _claimed;
     private int _lastId;
     private bool _ended;
 
@@ -67,6 +70,45 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
         return holder.Granted.IsCompletedSuccessfully
             ? RecordAsync(holder)
             : WaitAsync(holder, run, ct);
+    }
+
+    /// <summary>Takes the locks of an earlier run that this run has not requested yet.</summary>
+    public async ValueTask ClaimAsync(FirstClaims claims, InvocationRun run, CancellationToken ct)
+    {
+        KvKey[] own;
+        lock (_lock)
+        {
+            own = [.. _requested?.Select(request => request.Key) ?? []];
+        }
+
+        // An atomic function keeps an unlocked key until its commit, and can lock it again.
+        foreach (var (key, mode) in claims.Locks.Where(claim => !own.Contains(claim.Key)))
+        {
+            Release((await AcquireAsync(new(run.Call.Home, key), mode, run, ct)).Id);
+        }
+
+        lock (_lock)
+        {
+            (_claimed ??= []).AddRange(
+                _unlocked?.Where(holder => !own.Contains(holder.Name.Key)) ?? []
+            );
+        }
+    }
+
+    /// <summary>
+    /// Releases the locks that were only taken in advance. A run that takes another path than the earlier
+    /// one could otherwise deadlock on them.
+    /// </summary>
+    public void ReleaseClaims()
+    {
+        List<LockHolder>? unused;
+        lock (_lock)
+        {
+            unused = _claimed?.FindAll(holder => _unlocked!.Remove(holder));
+            _claimed = null;
+        }
+
+        unused?.ForEach(holder => locks.Release(holder));
     }
 
     /// <summary>Returns a lock that is held. Null if the lock was released.</summary>
@@ -199,6 +241,7 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
 
             holder = _unlocked[at];
             _unlocked.RemoveAt(at);
+            _claimed?.Remove(holder);
             if (holder.Mode == mode || holder.Mode == LockMode.Write)
             {
                 return holder;
@@ -219,6 +262,12 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
         // need to commit before it releases the lock.
         run.ReleaseTurns();
         var waiter = run.Call;
+        if (run is { Transaction: not null, IsStep: false })
+        {
+            // The holders can change what this run has read. Without a claim, each rerun would lose again.
+            Remember(waiter);
+        }
+
         using var bound = WaitCancellation.Of(waiter.Deadline, time, ct);
         var blocked = new BlockedByLock(waiter, bound, holder, locks);
         locks.Deadlocks.Begin(blocked);
@@ -232,7 +281,7 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
         {
             if (blocked.RunsAgain)
             {
-                (waiter.FirstClaims ??= new()).Locks = [.. _requested!];
+                Remember(waiter);
                 throw run.EnsureTransaction().MarkConflicted();
             }
 
@@ -255,6 +304,14 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
         }
 
         return await RecordAsync(holder);
+    }
+
+    private void Remember(Invocation call)
+    {
+        lock (_lock)
+        {
+            (call.FirstClaims ??= new()).Locks = [.. _requested ?? []];
+        }
     }
 
     private async ValueTask<LockGrant> RecordAsync(LockHolder holder)

@@ -30,7 +30,7 @@ internal sealed class Transaction(
     // they are not all recorded.
     private ReadSet? _unchecked =
         isolation != IsolationMode.Serializable && run.Contention.Hot.Count > 0 ? new(run) : null;
-    private KeyScope? _contested = call.Rerun?.Contested;
+    private bool _hasClaims = call.Rerun is not null;
     private UnconfirmedState? _unconfirmed;
     private IReadSnapshot? _snapshot;
     private (KvKey Key, ReadMark Mark)? _first;
@@ -321,21 +321,23 @@ internal sealed class Transaction(
     }
 
     /// <summary>Waits for the run's turn before it reads a hot key or range.</summary>
-    public ValueTask QueueAsync(KeyScope scope, CancellationToken ct)
+    public ValueTask QueueAsync(KeyScope scope, CancellationToken ct) =>
+        _hasClaims ? ClaimAndQueueAsync(scope, ct)
+        : run.Contention.Find(run, scope) is { } hot ? TakeTurnAsync(hot, ct)
+        : default;
+
+    /// <summary>Takes the locks and the turn that earlier runs have got too late.</summary>
+    private async ValueTask ClaimAndQueueAsync(KeyScope scope, CancellationToken ct)
     {
-        if (_contested is { } contested)
+        _hasClaims = false;
+        if (run is { IsStep: false, Call.FirstClaims: { } claims })
         {
-            _contested = null;
-            return QueueForBothAsync(contested, scope, ct);
+            await run.EnsureLocks().ClaimAsync(claims, run, ct);
+            run.ThrowIfEnded();
         }
 
-        return run.Contention.Find(run, scope) is { } hot ? TakeTurnAsync(hot, ct) : default;
-    }
-
-    private async ValueTask QueueForBothAsync(KeyScope first, KeyScope second, CancellationToken ct)
-    {
-        await QueueAsync(first, ct);
-        await QueueAsync(second, ct);
+        await (call.Rerun!.Contested is { } contested ? QueueAsync(contested, ct) : default);
+        await QueueAsync(scope, ct);
     }
 
     private async ValueTask TakeTurnAsync(HotKey hot, CancellationToken ct)

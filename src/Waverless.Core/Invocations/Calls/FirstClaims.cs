@@ -3,8 +3,8 @@ using Waverless.Kv;
 namespace Waverless.Invocations;
 
 /// <summary>
-/// The locks and turns that a run takes before its function starts. An earlier run has waited for them while
-/// it held rows that their holder needed.
+/// The locks and turns that a run takes before its first read, or before its start if it uses SQL. An earlier
+/// run has waited for them after a read, or while it held rows that their holder needed.
 /// </summary>
 internal sealed class FirstClaims
 {

@@ -178,14 +178,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
 
     public async ValueTask TakeAsync(FirstClaims claims, CancellationToken ct)
     {
-        foreach (var (key, mode) in claims.Locks)
-        {
-            // An atomic function keeps an unlocked key until its commit, and can lock it again.
-            var (id, _) = await run.EnsureLocks()
-                .AcquireAsync(new(run.Call.Home, key), mode, run, ct);
-            Unlock(id);
-        }
-
+        await run.EnsureLocks().ClaimAsync(claims, run, ct);
         foreach (var (from, to) in claims.Turns)
         {
             await run.EnsureTransaction().QueueAsync(new(from, to), ct);

@@ -280,11 +280,12 @@ internal sealed class InvocationRun : IDisposable
             YieldsIfLong = Behaviors.LongTransactions,
         };
 
-    /// <summary>Releases the turns of the partition and of hot keys before a wait for another run.</summary>
+    /// <summary>Releases all turns, and locks taken in advance, before a wait for another run.</summary>
     public void ReleaseTurns()
     {
         _call.Rerun?.Turn?.Dispose();
         Turns?.Release();
+        Locks?.ReleaseClaims();
     }
 
     public CommitOrigin Origin() =>
