@@ -12,11 +12,11 @@ internal sealed class BlockedSet
     private readonly Dictionary<Invocation, int> _waits = [];
     private readonly Dictionary<Gate, List<Invocation>> _slotHolders = [];
 
-    public BlockedSet(IEnumerable<BlockedInvocation> waits)
+    public BlockedSet(IEnumerable<Invocation> waiters)
     {
-        foreach (var wait in waits)
+        foreach (var waiter in waiters)
         {
-            Add(wait.Waiter);
+            Add(waiter);
         }
     }
 

@@ -136,6 +136,29 @@ internal sealed class DeadlockDetector(
     /// </summary>
     public bool ResolveByReruns() => Resolve(onlyByReruns: true);
 
+    /// <summary>Returns the waits in the node by which one invocation depends on another.</summary>
+    /// <param name="waiters">Invocations whose waits are examined, including those of their callees.</param>
+    /// <param name="blockers">Invocations that cannot continue.</param>
+    public List<(BlockedInvocation Wait, Invocation Blocker)> FindWaits(
+        List<Invocation> waiters,
+        List<Invocation> blockers
+    )
+    {
+        var blocked = new BlockedSet(blockers);
+        lock (_lock)
+        {
+            return
+            [
+                .. from wait in _waits.Take(ComparedMax)
+                where wait is { IsGranted: false, Deadlock: null, IsForTransaction: false }
+                where waiters.Exists(wait.Waiter.IsCalledBy)
+                let blocker = wait.FindBlocker(blocked)
+                where blocker is not null
+                select (wait, blocker),
+            ];
+        }
+    }
+
     private async Task RunAsync()
     {
         var inCluster = Task.CompletedTask;
@@ -245,7 +268,10 @@ internal sealed class DeadlockDetector(
     /// </summary>
     private static Victim? FindCycle(List<BlockedInvocation> waits, bool includesSuspects)
     {
-        var blocked = new BlockedSet(waits) { IncludesSuspects = includesSuspects };
+        var blocked = new BlockedSet(waits.Select(wait => wait.Waiter))
+        {
+            IncludesSuspects = includesSuspects,
+        };
         var isLess = true;
         while (isLess)
         {

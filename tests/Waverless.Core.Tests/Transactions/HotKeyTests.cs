@@ -323,6 +323,33 @@ public sealed class HotKeyTests
     }
 
     [Fact]
+    public void A_run_loses_its_turn_if_its_callee_waits_for_a_lock()
+    {
+        _app.Function("inner", f => f.Rpc().Writes("k_l"), call => call.LockAsync("k_l"));
+        Add(
+            "add",
+            async call =>
+            {
+                await (call.Text == "-1" ? call.LockAsync("k_l") : Task.CompletedTask);
+                await _sim.DelayAsync(call.Text == "-1" ? 10 : 1);
+                await IncrementAsync(call, "k_a");
+                await (call.Text == "-2" ? call.CallAsync("app/inner") : Task.CompletedTask);
+            }
+        );
+
+        Tell(async () =>
+        {
+            await CrowdAsync("add");
+            var before = _sim.Time.Elapsed;
+
+            await Task.WhenAll(CallAsync("add", -1), CallAsync("add", -2));
+
+            Assert.InRange((_sim.Time.Elapsed - before).TotalMilliseconds, 100, 300);
+            Assert.Equal($"{Callers + 2}", await GetAsync("k_a"));
+        });
+    }
+
+    [Fact]
     public void A_cancelled_call_leaves_the_queue_and_writes_nothing()
     {
         Add("add", call => IncrementAsync(call, "k_a"));

@@ -271,7 +271,7 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
         using var bound = WaitCancellation.Of(waiter.Deadline, time, ct);
         var blocked = new BlockedByLock(waiter, bound, holder, locks);
         locks.Deadlocks.Begin(blocked);
-        var isGranted = false;
+        var (isGranted, began) = (false, run.Time.GetTimestamp());
         try
         {
             await locks.WaitAsync(holder, bound.Token);
@@ -301,6 +301,7 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
         finally
         {
             locks.Deadlocks.End(blocked, isGranted);
+            run.IdleTime += run.Time.GetElapsedTime(began);
         }
 
         return await RecordAsync(holder);

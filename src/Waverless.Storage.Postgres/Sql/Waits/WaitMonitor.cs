@@ -264,13 +264,13 @@ internal sealed class WaitMonitor(
             .Select(slot => slot.Run!.Call)
             .ToList();
         var blocked = _waits.Where(one => one.Value is BlockedByRows).ToList();
-        var turns = contention.Hot.Queues;
-        var hasResolved = starved.Count > 0 && turns.EndWaitsOfRowHolders(starved, queued);
+        var hasResolved =
+            starved.Count > 0 && contention.Hot.Queues.EndWaitsOfRowHolders(starved, queued);
         if (blocked.Count > 0)
         {
             hasResolved |=
                 contention.Deadlocks.ResolveByReruns()
-                | turns.EndWaitsOfRowHolders(
+                | contention.ResolveWithTurns(
                     blocked.ConvertAll(one => one.Value.Waiter),
                     [.. holders.Select(holder => holder.Slot?.Holder).OfType<Invocation>()]
                 );

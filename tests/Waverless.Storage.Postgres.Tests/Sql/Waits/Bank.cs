@@ -20,9 +20,11 @@ internal sealed class Bank
         """;
 
     private readonly ConcurrentDictionary<string, TaskCompletionSource> _signals = new();
-    private int _runs;
+    private readonly ConcurrentQueue<string> _runs = new();
 
-    public int Runs => _runs;
+    public int Runs => _runs.Count;
+
+    public int RunsOf(string id) => _runs.Count(one => one == id);
 
     public static Task<InvocationResult> CallAsync(
         PostgresHost host,
@@ -54,7 +56,7 @@ internal sealed class Bank
 
     private async Task RunAsync(Order order, NpgsqlTransaction sql, FunctionContext context)
     {
-        Interlocked.Increment(ref _runs);
+        _runs.Enqueue(order.Id);
         foreach (var (index, step) in order.Plan.Split(' ').Index())
         {
             var (verb, name) = (step.Split(':')[0], step.Split(':', 2)[1]);

@@ -45,6 +45,29 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
     }
 
     [FullRunFact]
+    public async Task In_a_cycle_of_a_turn_a_row_and_a_lock_only_the_holder_of_the_row_runs_again()
+    {
+        await StartAsync();
+
+        // A conflict makes the key hot. The run is slow, so that later turns do not time out.
+        var slow = Bank.CallAsync(_host, "key:a set:read wait:written");
+        await Bank.CallAsync(_host, "wait:read key:a");
+        await Task.Delay(TimeSpan.FromSeconds(3), Ct);
+        _bank.Signal("written").SetResult();
+        await slow;
+
+        var results = await Task.WhenAll(
+            Bank.CallAsync(_host, "key:a set:turn wait:row row:1", "turn"),
+            Bank.CallAsync(_host, "row:1 set:row wait:lock lock:b", "row"),
+            Bank.CallAsync(_host, "lock:b set:lock wait:turn key:a", "lock")
+        );
+
+        Assert.All(results, result => Assert.Null(result.Error));
+        Assert.Equal((1, 2, 1), (_bank.RunsOf("turn"), _bank.RunsOf("row"), _bank.RunsOf("lock")));
+        await AssertConsistentAsync();
+    }
+
+    [FullRunFact]
     public async Task A_function_that_needs_a_row_of_its_caller_fails_and_names_the_cycle()
     {
         await StartAsync();

@@ -90,7 +90,7 @@ internal sealed class InvocationRun : IDisposable
 
     public Behaviors Behaviors => Commits.Jobs.Behaviors;
 
-    /// <summary>Time before a step began, and time spent waiting for the exclusive turns of others.</summary>
+    /// <summary>Time before a step began, and time spent waiting for locks and exclusive turns.</summary>
     public TimeSpan IdleTime { get; set; }
 
     /// <summary>Duration of the run, without its waits for turns.</summary>

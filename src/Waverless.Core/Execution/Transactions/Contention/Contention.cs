@@ -95,6 +95,35 @@ internal sealed class Contention(
     }
 
     /// <summary>
+    /// Breaks the cycles that consist of rows and turns, with or without a lock between them. Returns whether
+    /// there were any.
+    /// </summary>
+    /// <param name="blocked">Invocations that wait for rows.</param>
+    /// <param name="blocking">Invocations for whose rows others wait.</param>
+    public bool ResolveWithTurns(List<Invocation> blocked, List<Invocation> blocking)
+    {
+        List<Invocation> yielding = [.. blocking];
+        var waits = Deadlocks.FindWaits(blocking, Hot.Queues.FindWaiters(blocked));
+        foreach (var (wait, blocker) in waits)
+        {
+            // The holder of the rows is preferred, because the holder of the lock may have had conflicts.
+            if (
+                wait is { CanGiveWay: true, Waiter.CanRunAgain: true }
+                && blocking.Contains(wait.Waiter)
+            )
+            {
+                wait.End($"Deadlock: {wait.Describe()}.", runsAgain: true);
+            }
+            else
+            {
+                yielding.Add(blocker);
+            }
+        }
+
+        return Hot.Queues.EndWaitsOfRowHolders(blocked, yielding) || waits.Count > 0;
+    }
+
+    /// <summary>
     /// Whether the run may have to queue. A workflow commits during its run, a dry run never commits, and
     /// the holders of keys wait for a run that has the turn of the whole partition.
     /// </summary>

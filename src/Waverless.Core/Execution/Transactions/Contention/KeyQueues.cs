@@ -118,6 +118,16 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
         }
     }
 
+    /// <summary>Returns the invocations that wait for a holder which may be blocked.</summary>
+    /// <param name="blocked">Invocations that wait for rows.</param>
+    public List<Invocation> FindWaiters(List<Invocation> blocked)
+    {
+        lock (gate)
+        {
+            return [.. WaitsBehind(blocked).Select(turn => turn.Run.Call)];
+        }
+    }
+
     /// <summary>Ends the waits of runs whose rows can block the holder. False if there are none.</summary>
     /// <param name="blocked">Invocations that wait for rows.</param>
     /// <param name="blocking">Invocations for whose rows others wait.</param>
@@ -125,9 +135,7 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
     {
         lock (gate)
         {
-            var ended = _awaited
-                .Values.Where(key => key.Holders.Exists(MayBeBlocked))
-                .SelectMany(key => key.Waiters)
+            var ended = WaitsBehind(blocked)
                 .Where(turn => blocking.Exists(turn.Run.Call.IsCalledBy))
                 .ToList();
             foreach (var turn in ended)
@@ -140,11 +148,21 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
 
             return ended.Count > 0;
         }
-
-        bool MayBeBlocked(KeyTurn holder) =>
-            holder.Run.Awaited is not null
-            || blocked.Exists(one => one.IsCalledBy(holder.Run.Call));
     }
+
+    private IEnumerable<KeyTurn> WaitsBehind(List<Invocation> blocked) =>
+        _awaited
+            .Values.Where(key =>
+                key.Holders.Exists(holder =>
+                    holder.Run.Awaited is not null
+                    || blocked.Exists(one => one.IsCalledBy(holder.Run.Call))
+                )
+            )
+            .SelectMany(key => key.Waiters);
+
+    // A run gives up its own turns before it waits for a lock, but not those of its callers.
+    private static bool WaitsForLock(KeyTurn turn) =>
+        turn.Run is { Calls: > 0, Call.WaitReason: BlockedByLock { Node: not null } };
 
     // A waiting run keeps its row locks and its connection, which the holder may need.
     private static bool IsExempt(RunTurns run, HotKey key) => key.HasStalled && run.UsesDatabase;
@@ -259,7 +277,9 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
                     continue;
                 }
 
-                while (key.Holders.Find(DelaysRequest) is { } slow)
+                while (
+                    key.Holders.Find(turn => WaitsForLock(turn) || DelaysRequest(turn)) is { } slow
+                )
                 {
                     Release(slow.Run);
                 }
