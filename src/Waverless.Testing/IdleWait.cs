@@ -15,6 +15,12 @@ internal sealed class IdleWait(TestSession session, Node node)
     /// </summary>
     private static readonly TimeSpan StallTimeout = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>
+    /// Number of stall timeouts for which busy functions delay that assumption. They could be polling
+    /// until the clock moves.
+    /// </summary>
+    private const int BusyStallsMax = 20;
+
     private readonly Gate _gate = new(concurrency: 1, queueMax: int.MaxValue);
     private readonly HashSet<DeadLetterId> _reported = [];
 
@@ -30,9 +36,10 @@ internal sealed class IdleWait(TestSession session, Node node)
     public async Task SettleAsync(bool canMove, CancellationToken ct)
     {
         var since = TimeProvider.System.GetTimestamp();
+        var (threads, stalls) = (session.Recorder.Threads, 0);
         while (!await IsIdleAsync())
         {
-            var changes = session.Activity.Changes;
+            var (changes, switches) = (session.Activity.Changes, threads.Switches);
             var idle = session.Activity.WhenIdle();
             await Task.WhenAny(idle, Task.Delay(StallTimeout, ct));
             ct.ThrowIfCancellationRequested();
@@ -42,7 +49,9 @@ internal sealed class IdleWait(TestSession session, Node node)
             }
 
             var isStalled = changes == session.Activity.Changes;
-            if (canMove && isStalled && session.Clock.HasFunctionTimer)
+            var isBusy = threads.IsComputing || switches != threads.Switches;
+            stalls = isStalled ? stalls + 1 : 0;
+            if (canMove && stalls > (isBusy ? BusyStallsMax : 0) && session.Clock.HasFunctionTimer)
             {
                 return;
             }

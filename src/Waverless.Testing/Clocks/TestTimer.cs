@@ -19,7 +19,7 @@ internal sealed class TestTimer : ITimer
         var assembly = callback.Method.DeclaringType?.Assembly.GetName().Name ?? "";
         IsNodeTimer =
             assembly == "Waverless" || assembly.StartsWith("Waverless.", StringComparison.Ordinal);
-        IsFunctionTimer = !IsNodeTimer && NodeRecorder.IsInFunction;
+        IsFunctionTimer = !IsNodeTimer && FunctionThreads.IsInFunction;
     }
 
     /// <summary>Orders timers by due time, and those with the same time by their creation.</summary>

@@ -9,16 +9,13 @@ namespace Waverless.Testing.Records;
 /// <summary>Records the invocations and messages of a node. Thread-safe.</summary>
 internal sealed class NodeRecorder : IInvocationObserver
 {
-    private static readonly AsyncLocal<bool> _isInFunction = new();
-
     private readonly Lock _lock = new();
     private readonly List<TestInvocation> _completed = [];
     private readonly List<TestInvocation> _failed = [];
     private readonly List<TestMessage> _messages = [];
     private readonly ConcurrentDictionary<ulong, FunctionAddress> _running = new();
 
-    /// <summary>Whether the current code runs inside a function invocation.</summary>
-    public static bool IsInFunction => _isInFunction.Value;
+    public FunctionThreads Threads { get; } = new();
 
     /// <summary>Clock of the node.</summary>
     public required Func<DateTimeOffset> Now { get; init; }
@@ -50,7 +47,7 @@ internal sealed class NodeRecorder : IInvocationObserver
 
     public void Began(Invocation call)
     {
-        _isInFunction.Value = true;
+        Threads.Enter();
         _running[call.Id] = call.Address;
     }
 

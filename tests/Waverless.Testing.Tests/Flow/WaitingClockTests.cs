@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Kv;
 using Waverless.Runtime;
@@ -32,6 +33,40 @@ public sealed class WaitingClockTests
         await host.AdvanceAsync(TimeSpan.FromSeconds(40));
 
         Assert.Equal(TimeSpan.FromSeconds(2), starts.ElementAt(1) - starts.First());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_clock_waits_for_a_function_that_computes_but_not_for_one_that_polls(
+        bool polls
+    )
+    {
+        var (before, after) = (default(DateTimeOffset), default(DateTimeOffset));
+        await using var host = await WaverlessTestHost.StartAsync(w =>
+            w.AddFunction(
+                "app/work",
+                async ([Inject] TimeProvider time) =>
+                {
+                    before = time.GetUtcNow();
+                    var delay = Task.Delay(TimeSpan.FromSeconds(5), time);
+                    var watch = Stopwatch.StartNew();
+                    while (polls ? !delay.IsCompleted : watch.ElapsedMilliseconds < 200)
+                    {
+                        Thread.SpinWait(100);
+                    }
+
+                    after = time.GetUtcNow();
+                    await delay;
+                },
+                f => f.OnMessage()
+            )
+        );
+        await host.Store("app").CommitAsync(new KvBatch().Enqueue("work", "a"u8));
+
+        await host.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(TimeSpan.FromSeconds(polls ? 5 : 0), after - before);
     }
 
     [Fact]
