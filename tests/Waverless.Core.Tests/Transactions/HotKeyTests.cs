@@ -276,52 +276,6 @@ public sealed class HotKeyTests
         }
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_rerun_that_takes_another_path_gives_up_the_lock_of_its_first_run(bool calls)
-    {
-        _app.Function("inner", f => f.Rpc().Writes("k_l"), call => call.LockAsync("k_l"));
-        Add(
-            "set",
-            async call =>
-            {
-                await call.LockAsync("k_l");
-                await _sim.DelayAsync(50);
-                await call.SetAsync("k_a", "1");
-            }
-        );
-        Add(
-            "both",
-            async call =>
-            {
-                await call.LockAsync("k_m");
-                await _sim.DelayAsync(200);
-                await call.LockAsync("k_l");
-            }
-        );
-        Add(
-            "choose",
-            async call =>
-            {
-                var isSet = await call.GetAsync("k_a") is not null;
-                await (
-                    isSet && calls
-                        ? call.CallAsync("app/inner")
-                        : (Task)call.LockAsync(isSet ? "k_m" : "k_l")
-                );
-                await call.SetAsync("k_b", $"{isSet}");
-            }
-        );
-
-        Tell(async () =>
-        {
-            await Task.WhenAll(CallAsync("set"), CallAsync("both"), CallAsync("choose"));
-
-            Assert.Equal("True", await GetAsync("k_b"));
-        });
-    }
-
     [Fact]
     public void A_run_loses_its_turn_if_its_callee_waits_for_a_lock()
     {

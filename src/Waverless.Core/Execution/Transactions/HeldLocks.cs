@@ -21,6 +21,8 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
 
     // Locks that an atomic function has unlocked. They stay held until its writes are committed.
     private List<LockHolder>? _unlocked;
+
+    // The requests of an atomic function that have not failed.
     private List<(KvKey Key, LockMode Mode)>? _requested;
 
     // The unlocked locks that were taken in advance, and that the function has not requested yet.
@@ -37,61 +39,31 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
         LockMode mode,
         InvocationRun run,
         CancellationToken ct
-    )
-    {
-        lock (_lock)
-        {
-            if (Count >= LocksMax)
-            {
-                throw new InvocationRefusedException(
-                    InvocationStatus.TooLarge,
-                    $"The invocation already holds {LocksMax} locks, which is the maximum."
-                );
-            }
-        }
-
-        if (Reacquire(name, mode) is { } again)
-        {
-            return new ValueTask<LockGrant>(Register(again));
-        }
-
-        if (isAtomic)
-        {
-            lock (_lock)
-            {
-                (_requested ??= []).Add((name.Key, mode));
-            }
-        }
-
-        var holder = locks.Request(name, mode);
-
-        // Parallel steps share their invocation, which would appear to wait for itself.
-        holder.Owner = run.IsStep ? null : run.Call;
-        return holder.Granted.IsCompletedSuccessfully
-            ? RecordAsync(holder)
-            : WaitAsync(holder, run, ct);
-    }
+    ) => AcquireAsync(name, mode, run, claimEnd: null, ct);
 
     /// <summary>Takes the locks of an earlier run that this run has not requested yet.</summary>
     public async ValueTask ClaimAsync(FirstClaims claims, InvocationRun run, CancellationToken ct)
     {
-        KvKey[] own;
-        lock (_lock)
+        var own = Array.ConvertAll(Requests(), request => request.Key);
+        var end = claims.PrecedeRows
+            ? run.Call.Deadline
+            : run.Call.Deadline.Earlier(Deadline.After(time, claims.Patience));
+        try
         {
-            own = [.. _requested?.Select(request => request.Key) ?? []];
+            // An atomic function keeps an unlocked key until its commit, and can lock it again.
+            foreach (var (key, mode) in claims.Locks.Where(claim => !own.Contains(claim.Key)))
+            {
+                Release((await AcquireAsync(new(run.Call.Home, key), mode, run, end, ct)).Id);
+            }
+        }
+        catch (InvocationRefusedException) when (!claims.PrecedeRows)
+        {
+            // The function may not need this lock again, or may wait for it only briefly.
         }
 
-        // An atomic function keeps an unlocked key until its commit, and can lock it again.
-        foreach (var (key, mode) in claims.Locks.Where(claim => !own.Contains(claim.Key)))
-        {
-            Release((await AcquireAsync(new(run.Call.Home, key), mode, run, ct)).Id);
-        }
-
         lock (_lock)
         {
-            (_claimed ??= []).AddRange(
-                _unlocked?.Where(holder => !own.Contains(holder.Name.Key)) ?? []
-            );
+            _claimed = _unlocked?.FindAll(holder => !own.Contains(holder.Name.Key));
         }
     }
 
@@ -252,9 +224,63 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
         return null;
     }
 
+    private (KvKey Key, LockMode Mode)[] Requests()
+    {
+        lock (_lock)
+        {
+            return [.. _requested ?? []];
+        }
+    }
+
+    // Only a claim has an end of its own. Claims are not remembered as requests of the function.
+    private ValueTask<LockGrant> AcquireAsync(
+        LockName name,
+        LockMode mode,
+        InvocationRun run,
+        Deadline? claimEnd,
+        CancellationToken ct
+    )
+    {
+        var again = Reacquire(name, mode);
+        if (Count >= LocksMax)
+        {
+            ReleaseClaims();
+        }
+
+        lock (_lock)
+        {
+            if (Count >= LocksMax)
+            {
+                throw new InvocationRefusedException(
+                    InvocationStatus.TooLarge,
+                    $"The invocation already holds {LocksMax} locks, which is the maximum."
+                );
+            }
+
+            if (isAtomic && claimEnd is null && !(_requested ??= []).Contains((name.Key, mode)))
+            {
+                _requested.Add((name.Key, mode));
+            }
+        }
+
+        if (again is not null)
+        {
+            return new ValueTask<LockGrant>(Register(again));
+        }
+
+        var holder = locks.Request(name, mode);
+
+        // Parallel steps share their invocation, which would appear to wait for itself.
+        holder.Owner = run.IsStep ? null : run.Call;
+        return holder.Granted.IsCompletedSuccessfully
+            ? RecordAsync(holder)
+            : WaitAsync(holder, run, claimEnd, ct);
+    }
+
     private async ValueTask<LockGrant> WaitAsync(
         LockHolder holder,
         InvocationRun run,
+        Deadline? claimEnd,
         CancellationToken ct
     )
     {
@@ -262,57 +288,44 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
         // need to commit before it releases the lock.
         run.ReleaseTurns();
         var waiter = run.Call;
-        if (run is { Transaction: not null, IsStep: false })
-        {
-            // The holders can change what this run has read. Without a claim, each rerun would lose again.
-            Remember(waiter);
-        }
-
-        using var bound = WaitCancellation.Of(waiter.Deadline, time, ct);
+        using var bound = WaitCancellation.Of(claimEnd ?? waiter.Deadline, time, ct);
         var blocked = new BlockedByLock(waiter, bound, holder, locks);
         locks.Deadlocks.Begin(blocked);
-        var (isGranted, began) = (false, run.Time.GetTimestamp());
+        var (isGranted, began) = (false, time.GetTimestamp());
         try
         {
             await locks.WaitAsync(holder, bound.Token);
             isGranted = true;
         }
+        catch (OperationCanceledException) when (blocked.RunsAgain)
+        {
+            var claims = waiter.FirstClaims ??= new();
+            claims.PrecedeRows = true;
+            claims.Locks = claimEnd is null ? Requests() : claims.Locks;
+            throw run.EnsureTransaction().MarkConflicted();
+        }
         catch (OperationCanceledException)
         {
-            if (blocked.RunsAgain)
+            lock (_lock)
             {
-                Remember(waiter);
-                throw run.EnsureTransaction().MarkConflicted();
+                _requested?.Remove((holder.Name.Key, holder.Mode));
             }
 
-            if (blocked.Deadlock is { } deadlock)
-            {
-                throw new InvocationRefusedException(InvocationStatus.Deadlock, deadlock);
-            }
-
-            ct.ThrowIfCancellationRequested();
-            var by = locks.HeldBy(holder.Name) ?? holder.HeldBy;
-            throw new InvocationRefusedException(
-                InvocationStatus.TimedOut,
-                $"The lock on '{holder.Name.Key}' was not available before the deadline"
-                    + (by is null ? "." : $": '{by}' holds it.")
-            );
+            throw blocked.Refusal(ct);
         }
         finally
         {
             locks.Deadlocks.End(blocked, isGranted);
-            run.IdleTime += run.Time.GetElapsedTime(began);
+            run.IdleTime += time.GetElapsedTime(began);
+        }
+
+        if (claimEnd is null && run is { Transaction: not null, IsStep: false })
+        {
+            // Earlier holders can have changed what this run has read. Each rerun would meet the same.
+            (waiter.FirstClaims ??= new()).Remember(Requests(), time.GetElapsedTime(began));
         }
 
         return await RecordAsync(holder);
-    }
-
-    private void Remember(Invocation call)
-    {
-        lock (_lock)
-        {
-            (call.FirstClaims ??= new()).Locks = [.. _requested ?? []];
-        }
     }
 
     private async ValueTask<LockGrant> RecordAsync(LockHolder holder)
@@ -337,28 +350,5 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
             InvocationStatus.Cancelled,
             $"The lock on '{holder.Name.Key}' became available only after the invocation had ended."
         );
-    }
-}
-
-/// <summary>An invocation that waits for a lock.</summary>
-internal sealed class BlockedByLock(
-    Invocation waiter,
-    WaitCancellation bound,
-    LockHolder holder,
-    LockLeases locks
-) : BlockedInvocation(waiter, bound)
-{
-    public override bool CanGiveWay => true;
-
-    public override bool IsGranted => holder.Granted.IsCompletedSuccessfully;
-
-    public override Invocation? FindBlocker(BlockedSet blocked) =>
-        locks.FindBlocker(holder, blocked.Contains);
-
-    public override string Describe()
-    {
-        var who = locks.HeldBy(holder.Name) ?? holder.HeldBy;
-        return $"'{Waiter.Address}' waits for the lock on '{holder.Name.Key}'"
-            + (who is null ? "" : $", which '{who}' holds");
     }
 }

@@ -330,7 +330,7 @@ internal sealed class Transaction(
     private async ValueTask ClaimAndQueueAsync(KeyScope scope, CancellationToken ct)
     {
         _hasClaims = false;
-        if (run is { IsStep: false, Call.FirstClaims: { } claims })
+        if (run is { IsStep: false, Call.FirstClaims: { PrecedeRows: false } claims })
         {
             await run.EnsureLocks().ClaimAsync(claims, run, ct);
             run.ThrowIfEnded();
@@ -360,10 +360,12 @@ internal sealed class Transaction(
 
             if (turns.MustGiveWay)
             {
-                (run.Call.FirstClaims ??= new()).Turns =
+                var claims = run.Call.FirstClaims ??= new();
+                claims.Turns =
                 [
-                    .. turns.Turns.Select(turn => (turn.Key.Scope.From, turn.Key.Scope.To)),
+                    .. turns.Turns.Select(one => (one.Key.Scope.From, one.Key.Scope.To)),
                 ];
+                claims.PrecedeRows = true;
                 throw MarkConflicted();
             }
 

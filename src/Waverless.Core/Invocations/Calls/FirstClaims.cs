@@ -2,10 +2,7 @@ using Waverless.Kv;
 
 namespace Waverless.Invocations;
 
-/// <summary>
-/// The locks and turns that a run takes before its first read, or before its start if it uses SQL. An earlier
-/// run has waited for them after a read, or while it held rows that their holder needed.
-/// </summary>
+/// <summary>The locks and turns that a run takes in advance, because an earlier run got them too late.</summary>
 internal sealed class FirstClaims
 {
     /// <summary>Locks in the function's partition, in the order of their requests.</summary>
@@ -13,4 +10,17 @@ internal sealed class FirstClaims
 
     /// <summary>Hot keys and ranges, in the order of their requests.</summary>
     public (KvKey From, KvKey? To)[] Turns { get; set; } = [];
+
+    /// <summary>
+    /// Whether the claims are taken before the function starts, because an earlier run held rows that their
+    /// holder needed. Otherwise, the locks are taken before the first read, if they come in time.
+    /// </summary>
+    public bool PrecedeRows { get; set; }
+
+    /// <summary>Time for which a run waits for the locks before its first read.</summary>
+    public TimeSpan Patience { get; private set; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>Records the locks of a run that has waited for one of them after a read.</summary>
+    public void Remember((KvKey, LockMode)[] locks, TimeSpan waited) =>
+        (Locks, Patience) = (locks, Patience + (2 * waited));
 }

@@ -267,12 +267,12 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
     // The connection comes first, because the runs that wait for the claims can hold all others.
     private static async ValueTask PrepareSqlAsync(INodeHost host, FunctionContext context)
     {
-        if (!host.ConnectsLate || context.Call.FirstClaims is not null)
+        if (!host.ConnectsLate || context.Call.FirstClaims is { PrecedeRows: true })
         {
             await context.Resources.ConnectAsync(context);
         }
 
-        if (context.Call.FirstClaims is { } claims)
+        if (context.Call.FirstClaims is { PrecedeRows: true } claims)
         {
             await host.TakeAsync(claims, context.Resources.InterruptToken);
         }

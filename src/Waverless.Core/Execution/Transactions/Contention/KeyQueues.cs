@@ -1,4 +1,5 @@
 using Waverless.Invocations;
+using Waverless.Locks;
 
 namespace Waverless.Transactions;
 
