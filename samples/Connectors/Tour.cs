@@ -14,7 +14,13 @@ internal static class Tour
     {
         await using var agent = await McpClient.CreateAsync(
             new HttpClientTransport(new() { Endpoint = new(url, "/mcp") }),
-            new() { Handlers = new() { ElicitationHandler = AcceptAsync } }
+            new()
+            {
+                Handlers = new() { ElicitationHandler = AcceptAsync },
+
+                // After a slow first response, the client would fall back to a protocol without tasks.
+                DiscoverProbeTimeout = Timeout.InfiniteTimeSpan,
+            }
         );
         var tools = string.Join(", ", (await agent.ListToolsAsync()).Select(tool => tool.Name));
         Expect(tools == "shop_receive, shop_refund, shop_stock", $"the tools are {tools}");

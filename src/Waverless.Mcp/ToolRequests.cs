@@ -213,7 +213,7 @@ internal sealed class ToolRequests
                 case McpTaskStatus.InputRequired:
                     await Tasks.CancelAsync(id, ct);
                     return ToolResults.Error(
-                        "The tool has a question, which needs a client with tasks."
+                        "The tool has a question, which needs a client with tasks and protocol 2026-07-28."
                     );
                 default:
                     return state.Result

@@ -86,7 +86,7 @@ internal sealed class WebHost(WebApplication app, DirectoryInfo folder) : IAsync
                     },
                 }
             ),
-            new() { ProtocolVersion = version }
+            new() { ProtocolVersion = version, DiscoverProbeTimeout = Timeout.InfiniteTimeSpan }
         );
 
     public T Get<T>()
