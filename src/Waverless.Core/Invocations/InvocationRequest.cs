@@ -224,6 +224,9 @@ public sealed class InvocationRequest
     /// <summary>Number of times the call was forwarded between nodes.</summary>
     internal int Hops { get; init; }
 
+    /// <summary>Whether the call has followed its partition so often that it does not move again.</summary>
+    internal bool IsLastAttempt => _rare is { IsLastAttempt: true };
+
     /// <summary>
     /// HTTP request to which the app sends the response itself. Null if there is none.
     /// </summary>
@@ -276,6 +279,14 @@ public sealed class InvocationRequest
         return copy;
     }
 
+    /// <summary>Returns a copy whose run commits even if another node owns its partition.</summary>
+    internal InvocationRequest AsLastAttempt()
+    {
+        var copy = (InvocationRequest)MemberwiseClone();
+        copy._rare = (_rare ?? new()) with { IsLastAttempt = true };
+        return copy;
+    }
+
     /// <summary>
     /// Parts that most calls lack. They share one field, so that those calls allocate less.
     /// </summary>
@@ -288,6 +299,7 @@ public sealed class InvocationRequest
         long? StreamBytes = null,
         string? PathBase = null,
         HttpSender? Sender = null,
-        WorkContext Context = default
+        WorkContext Context = default,
+        bool IsLastAttempt = false
     );
 }

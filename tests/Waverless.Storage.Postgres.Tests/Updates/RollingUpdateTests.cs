@@ -178,6 +178,32 @@ public sealed class RollingUpdateTests : IAsyncDisposable
     }
 
     [FullRunFact]
+    public async Task A_call_with_SQL_that_cannot_be_forwarded_again_commits_once()
+    {
+        await SqlDatabase.RunAsync(_database, "CREATE TABLE payments (id serial)");
+        var owner = await StartAsync(waverless => HotelApp.AddSql(waverless, "hotel/pay"));
+        var other = await StartAsync(waverless =>
+            HotelApp.AddSql(
+                waverless.UsePostgres(options => options.Roles = Cluster.NodeRoles.Meta),
+                "hotel/pay"
+            )
+        );
+        await other.CompleteAsync("hotel/pay");
+
+        var result = await other.Node.Invoker.InvokeAsync(
+            new("hotel/pay", Invocations.Payload.None)
+            {
+                Hops = Cluster.Calls.CallLimits.HopsMax + 1,
+            },
+            Ct
+        );
+
+        Assert.Null(result.Error);
+        Assert.True(owner.Serves("hotel"));
+        Assert.Equal(2, await SqlDatabase.CountAsync(_database, "payments"));
+    }
+
+    [FullRunFact]
     public async Task A_new_function_with_SQL_works_as_soon_as_its_host_has_started()
     {
         await SqlDatabase.RunAsync(_database, "CREATE TABLE payments (id serial)");

@@ -256,7 +256,13 @@ internal sealed class FunctionInvoker(
                 return result;
             }
 
-            result = await PlaceAsync(found!, request.After(Time.GetElapsedTime(since)), ct);
+            // While nodes disagree about the owner, the call can stay on a node that does not own its data.
+            var rest = request.After(Time.GetElapsedTime(since));
+            result = await PlaceAsync(
+                found!,
+                moves < RedirectsMax - 1 ? rest : rest.AsLastAttempt(),
+                ct
+            );
         }
 
         return result;

@@ -18,7 +18,7 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
     /// <summary>Whether the call would run again on a new owner of its partition.</summary>
     private bool CanMove =>
         run is { Calls: null, Attempt.Claim: null, Function.Affinity.IsUnrestricted: true }
-        && run.Call.Request?.Filter is null
+        && run.Call.Request is { Filter: null, IsLastAttempt: false }
         && run.Call
             is { CanRunAgain: true, Trigger: not TriggerKind.Rpc, Request.Payload.Reader: null };
 
