@@ -2,7 +2,7 @@ using Waverless.Kv;
 
 namespace Waverless.Invocations;
 
-/// <summary>The locks and turns that a run takes in advance, because an earlier run got them too late.</summary>
+/// <summary>Locks and turns that a run takes in advance, because an earlier run got them too late.</summary>
 internal sealed class FirstClaims
 {
     /// <summary>Locks in the function's partition, in the order of their requests.</summary>

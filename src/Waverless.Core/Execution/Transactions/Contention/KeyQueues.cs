@@ -1,5 +1,4 @@
 using Waverless.Invocations;
-using Waverless.Locks;
 
 namespace Waverless.Transactions;
 

@@ -1,6 +1,7 @@
 using Waverless.Invocations;
+using Waverless.Locks;
 
-namespace Waverless.Locks;
+namespace Waverless.Transactions;
 
 /// <summary>An invocation that waits for a lock.</summary>
 internal sealed class BlockedByLock(
