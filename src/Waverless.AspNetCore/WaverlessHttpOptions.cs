@@ -26,7 +26,7 @@ public sealed class WaverlessHttpOptions
     /// simple parameter can also receive the body, and JSON is accepted under any media type and as the
     /// query string. Use the same value on all hosts of a cluster.
     /// </summary>
-    /// <value>Default: true if <c>Waverless:Defaults</c> is 1.2, otherwise false.</value>
+    /// <value>Default: true if <c>Waverless:Defaults</c> is 1.2 or later, otherwise false.</value>
     public bool StrictBinding
     {
         get;

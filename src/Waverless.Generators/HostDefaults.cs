@@ -6,7 +6,7 @@ namespace Waverless.Generators;
 /// <summary>Finds the behaviors that the host of a project selects.</summary>
 internal static class HostDefaults
 {
-    /// <summary>Returns whether the host sets an option or the defaults of 1.2. Null if unknown.</summary>
+    /// <summary>Returns whether the host sets an option or a level from 1.2 on. Null if unknown.</summary>
     /// <remarks>The package's build sets the property from appsettings.json.</remarks>
     public static bool? Find(Compilation compilation, AnalyzerOptions options, string option)
     {
@@ -27,10 +27,14 @@ internal static class HostDefaults
         {
             switch (token.ValueText)
             {
+                case "UseDefaults"
+                or "Waverless:Defaults"
+                or "Defaults" when ValueAfter(token) is "1.0" or "1.1":
+                    break;
                 case "UseDefaults" or "Waverless:Defaults":
                 case "Defaults"
                     when token.GetNextToken() is { Text: "=" } sign
-                        && sign.GetNextToken().ValueText == "1.2":
+                        && sign.GetNextToken().ValueText is "1.2" or "1.3":
                 case var name
                     when name == option && token.GetNextToken().GetNextToken().Text == "true":
                     return true;
@@ -49,5 +53,17 @@ internal static class HostDefaults
         }
 
         return isHost && !isUnknown ? false : null;
+    }
+
+    /// <summary>Returns the text of the argument or assigned value that follows a name.</summary>
+    private static string ValueAfter(SyntaxToken name)
+    {
+        var next = name.GetNextToken();
+        while (next.Text is "(" or "]" or "=" or "," or ":" or "version")
+        {
+            next = next.GetNextToken();
+        }
+
+        return next.ValueText;
     }
 }

@@ -264,7 +264,7 @@ internal static class Rules
     public static readonly DiagnosticDescriptor DroppedWithoutDefaults = Warning(
         "WVL042",
         "The result of a write is dropped in a host without Defaults",
-        "Only the result of '{0}' reports a refused write; check the result, or call UseDefaults(\"1.2\") so "
+        "Only the result of '{0}' reports a refused write; check the result, or call UseDefaults(\"1.3\") so "
             + "that the write throws"
     );
 

@@ -44,6 +44,8 @@ internal static class NodeFactory
         var options = services.GetRequiredService<IOptions<WaverlessOptions>>().Value;
         CheckDatabaseSettings(services, options);
         services.GetRequiredService<SettingsCheck>().CheckKeys();
+        services.GetRequiredService<MemberRuleClaim>();
+        services.GetRequiredService<Behaviors>().Traps.SuggestLevel();
         var cluster = CreateCluster(services);
         NodeMetrics.Observe(services.GetRequiredService<IMeterFactory>());
         var engine = services.GetRequiredService<IStorageEngine>();

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Entities;
 using Waverless.Entities.Maintenance;
 using Waverless.Functions;
@@ -282,12 +283,16 @@ public static class WaverlessBuilderExtensions
 
     /// <summary>Selects the defaults of a version. See <see cref="WaverlessOptions.Defaults"/>.</summary>
     /// <param name="builder">The node's builder.</param>
-    /// <param name="version"><c>1.2</c>. With another value, the host does not start.</param>
+    /// <param name="version"><c>1.0</c> to <c>1.3</c>. With another value, the host does not start.</param>
     public static IWaverlessBuilder UseDefaults(this IWaverlessBuilder builder, string version)
     {
         ArgumentException.ThrowIfNullOrEmpty(version);
         ArgumentNullException.ThrowIfNull(builder);
-        InjectedServices.AddUnkeyed(builder.Services);
+        if (BehaviorSettings.LevelOf(version) >= DefaultsLevel.V12)
+        {
+            InjectedServices.AddUnkeyed(builder.Services);
+        }
+
         return builder.Configure(options => options.Defaults = version);
     }
 

@@ -21,11 +21,11 @@ public sealed class WaverlessOptions
     private readonly List<IConfiguration> _sections = [];
 
     /// <summary>
-    /// Version whose defaults apply. Set <c>1.2</c> in new applications. It selects safer behaviors that
-    /// programs for earlier versions could notice (see docs/guides/upgrade.md). In code, call
-    /// <c>UseDefaults</c>, which also registers <c>IKvStore</c> and <c>ITimers</c> without a key.
+    /// Release whose behavior applies: <c>1.0</c>, <c>1.1</c>, <c>1.2</c> or <c>1.3</c>. Set <c>1.3</c> in
+    /// new applications. It includes the defaults of 1.2 (see docs/guides/upgrade.md). In code, call
+    /// <c>UseDefaults</c>, which from 1.2 on also registers <c>IKvStore</c> and <c>ITimers</c> without a key.
     /// </summary>
-    /// <value>Default: null, the behavior of earlier versions.</value>
+    /// <value>Default: null, the behavior of release 1.2.0 without this setting.</value>
     public string? Defaults { get; set; }
 
     /// <summary>Single behaviors that override <see cref="Defaults"/>.</summary>

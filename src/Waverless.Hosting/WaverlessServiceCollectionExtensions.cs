@@ -114,6 +114,7 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton(provider =>
             BehaviorSettings.Resolve(Options(provider), provider.GetRequiredService<NodeLoggers>())
         );
+        services.AddSingleton<MemberRuleClaim>();
         services.AddSingleton(provider => new HostJson
         {
             IsStrict = provider.GetRequiredService<Behaviors>().StrictBinding,

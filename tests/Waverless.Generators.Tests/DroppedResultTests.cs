@@ -19,6 +19,10 @@ public sealed class DroppedResultTests
         "services.AddWaverless(w => w.UseDefaults(\"1.2\")); await s.AddAsync(new Plain(1))",
         null
     )]
+    [InlineData(
+        "services.AddWaverless(w => w.UseDefaults(\"1.1\")); await s.AddAsync(new Plain(1))",
+        "WVL042"
+    )]
     [InlineData("await s.SaveAsync(new Unique(1)); await c.CommitAsync(new())", null)]
     [InlineData(Host + "await s.CommitAsync(new()).EnsureCommittedAsync()", null)]
     [InlineData("await c.TryAddAsync(new Plain(1))", "WVL041")]

@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -29,7 +30,10 @@ public sealed class DefaultsTests
 
     [Theory]
     [InlineData("", 0)]
+    [InlineData("1.0", 0)]
+    [InlineData("1.1", 0)]
     [InlineData("1.2", 2)]
+    [InlineData("1.3", 2)]
     public void Only_the_defaults_register_services_that_a_host_could_add_later(
         string defaults,
         int count
@@ -41,6 +45,69 @@ public sealed class DefaultsTests
         var unkeyed = builder.Services.AddWaverless().Where(one => !one.IsKeyedService);
 
         Assert.Equal(count, unkeyed.Count(one => one.ServiceType.Name is "IKvStore" or "ITimers"));
+    }
+
+    [Fact]
+    public void A_new_level_adds_no_compatibility_option() => Assert.Equal(55, Options.Count);
+
+    [Theory]
+    [InlineData("1.0", false)]
+    [InlineData("1.1", false)]
+    [InlineData("1.3", true)]
+    public void A_json_number_selects_the_same_level_as_code(string level, bool hasStore)
+    {
+        using var json = new MemoryStream(Encoding.UTF8.GetBytes($$"""{"Defaults":{{level}}}"""));
+        using var configured = new ServiceCollection()
+            .AddWaverless(new ConfigurationBuilder().AddJsonStream(json).Build())
+            .BuildServiceProvider();
+        using var inCode = Build([], waverless => waverless.UseDefaults(level));
+        var known = inCode.GetRequiredService<IServiceProviderIsService>();
+
+        Assert.Equal(BehaviorsOf(inCode), BehaviorsOf(configured));
+        Assert.Equal(hasStore, known.IsService(typeof(Kv.IKvStore)));
+    }
+
+    [Theory]
+    [InlineData(
+        "1.0",
+        "KeepKeyPartsEscaped ReadCommittedSql RestrictHealthChecks ResumeCancelledBranches SharedBacklog "
+            + "SkipObjectValidation TreatCancelledAsEnded"
+    )]
+    [InlineData(
+        "1.1",
+        "FailFastOnTooLarge FailJobsOnErrorStatus HideWorkflowTimers InheritPriority "
+            + "InterruptCancelledSteps RefuseLossyValues StopAbandonedWork"
+    )]
+    public void An_earlier_level_sets_only_the_options_of_its_release(
+        string level,
+        string options
+    ) =>
+        Assert.Equal(
+            options.Split(' '),
+            EnabledAt(level)
+                .Where(one => typeof(WaverlessCompatibilityOptions).GetProperty(one) is not null)
+        );
+
+    [Fact]
+    public void The_newest_level_includes_the_previous_one() =>
+        Assert.Empty(EnabledAt("1.2").Except(EnabledAt("1.3")));
+
+    [Theory]
+    [InlineData("", 1)]
+    [InlineData("1.1", 0)]
+    [InlineData("1.3", 0)]
+    public async Task Only_a_host_without_a_level_logs_the_line_to_add(string level, int hints)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(
+            new() { Args = [$"Waverless:Defaults={level}"] }
+        );
+        builder.Services.AddSingleton<ILoggerProvider>(_log).AddWaverless(one => one.UseMemory());
+        using var host = builder.Build();
+
+        await host.StartAsync(TestContext.Current.CancellationToken);
+        await host.StopAsync(TestContext.Current.CancellationToken);
+
+        Assert.Equal(hints, _log.Hints);
     }
 
     [Fact]
@@ -66,6 +133,7 @@ public sealed class DefaultsTests
 
     [Theory]
     [InlineData("Defaults=", 1)]
+    [InlineData("Defaults=1.0", 0)]
     [InlineData("Defaults=1.2", 0)]
     [InlineData("Compatibility:StrictStartup=false", 0)]
     [ExpectsLog(LogId.TrapMet)]
@@ -83,6 +151,19 @@ public sealed class DefaultsTests
     private static Behaviors BehaviorsOf(ServiceProvider services) =>
         services.GetRequiredService<Behaviors>();
 
+    private List<string> EnabledAt(string level)
+    {
+        using var services = Build([$"Defaults={level}"]);
+        return
+        [
+            .. typeof(Behaviors)
+                .GetProperties()
+                .Where(one => one.GetValue(BehaviorsOf(services)) is true)
+                .Select(one => one.Name)
+                .Order(StringComparer.Ordinal),
+        ];
+    }
+
     private ServiceProvider Build(string[] settings, Action<IWaverlessBuilder>? configure = null) =>
         new ServiceCollection()
             .AddSingleton<ILoggerProvider>(_log)
@@ -94,7 +175,21 @@ public sealed class DefaultsTests
     {
         public int Count { get; private set; }
 
-        protected override void Hear(LogLevel level, int id, string text, Exception? exception) =>
-            Count += (level, id) is (LogLevel.Warning, LogId.TrapMet) ? 1 : 0;
+        public int Hints { get; private set; }
+
+        protected override void Hear(LogLevel level, int id, string text, Exception? exception)
+        {
+            if ((level, id) is (LogLevel.Warning, LogId.TrapMet))
+            {
+                Count++;
+            }
+            else if (
+                level == LogLevel.Information
+                && text.Contains("\"Waverless:Defaults\": \"1.3\"", StringComparison.Ordinal)
+            )
+            {
+                Hints++;
+            }
+        }
     }
 }

@@ -11,8 +11,8 @@ namespace Waverless.Hosting;
 public sealed class OptionsTests
 {
     [Theory]
-    [InlineData("Defaults", "1.3", "expected '1.2'")]
-    [InlineData("Defaults", "latest", "expected '1.2'")]
+    [InlineData("Defaults", "1.4", "'1.2' or '1.3'")]
+    [InlineData("Defaults", "latest", "'1.2' or '1.3'")]
     [InlineData("Compatibility:StrictStartp", "true", "expected StrictStartup")]
     [InlineData("AttemptsMax", "0", "expected 1 to 100")]
     [InlineData("AttemptsMax", "101", "expected 1 to 100")]

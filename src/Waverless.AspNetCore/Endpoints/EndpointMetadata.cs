@@ -147,7 +147,11 @@ internal static class EndpointMetadata
             return true;
         }
 
-        if (item is not IDisableCorsAttribute)
+        // 1.1.0 started with this attribute.
+        if (
+            item is not IDisableCorsAttribute
+            && route.Behaviors is not { StrictEndpoints: true, StrictStartup: false }
+        )
         {
             route.RejectOrWarn(
                 $"has the attribute {item.GetType().Name}, which has no effect without AddCors() and "

@@ -79,7 +79,7 @@ internal sealed class OwnRoute(
     public void RejectOrWarn(string reason, bool isUnsafe)
     {
         var failure = Invalid(reason);
-        if (isUnsafe || Behaviors.StrictStartup)
+        if (isUnsafe || Behaviors.StrictEndpoints)
         {
             throw failure;
         }

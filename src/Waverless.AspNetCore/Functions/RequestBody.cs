@@ -3,8 +3,10 @@ using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.AspNetCore.Problems;
+using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Runtime;
 
@@ -171,6 +173,7 @@ internal readonly struct RequestBody
         if (
             function.Manifest.Limits.Body != FunctionLimits.BodyDefault
             && context.GetEndpoint()?.Metadata.GetMetadata<IRequestSizeLimitMetadata>() is null
+            && !context.RequestServices.GetRequiredService<Behaviors>().KeepServerBodyLimit
         )
         {
             LiftServerLimit(context);

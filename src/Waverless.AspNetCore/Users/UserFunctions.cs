@@ -190,7 +190,7 @@ public sealed class UserFunctions
                 InvocationStatus.NotCallable,
                 isOther
                     ? $"'{function}' is not a workflow."
-                    : $"The workflow '{function}' would have no owner. Set 'Waverless:Defaults' to 1.2."
+                    : $"The workflow '{function}' would have no owner. Set 'Waverless:Defaults' to 1.3."
             );
         }
 

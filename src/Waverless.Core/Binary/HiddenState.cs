@@ -6,6 +6,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Waverless.Compatibility;
 
 namespace Waverless.Binary;
 
@@ -21,7 +22,6 @@ internal static class HiddenState
         | BindingFlags.NonPublic
         | BindingFlags.DeclaredOnly;
 
-    private const string SkipSwitch = "Waverless.SkipReadOnlyMembers";
     private const string Reason = "Fields are inspected only where dynamic code is supported.";
 
     /// <summary>Returns the condition of a member's <c>[JsonIgnore]</c>. Null if it has none.</summary>
@@ -30,18 +30,24 @@ internal static class HiddenState
             ?.GetCustomAttribute<JsonIgnoreAttribute>(inherit: false)
             ?.Condition;
 
-    /// <summary>Returns whether a runtime option turns off the restoring of read-only members.</summary>
-    /// <remarks>Not a setting of the host, because code also reads values without a host.</remarks>
-    public static bool SkipsReadOnlyMembers(Type type) =>
-        (
-            AppContext.TryGetSwitch($"{SkipSwitch}.{type}", out var skips)
-            || AppContext.TryGetSwitch(SkipSwitch, out skips)
-        ) && skips;
+    /// <summary>Returns whether the constructor could compute a member from the other members.</summary>
+    public static bool CanBeDerived(JsonPropertyInfo property, JsonTypeInfo owner) =>
+        owner.Properties.Any(one => one.AssociatedParameter is { IsMemberInitializer: false })
+        && property.AttributeProvider switch
+        {
+            FieldInfo field => field.IsInitOnly,
+            PropertyInfo { SetMethod: null } one => BackingFieldOf(one) is { IsInitOnly: true }
+                || (
+                    FieldOf(one) is { IsInitOnly: true, FieldType: var type }
+                    && (type.IsValueType || type == typeof(string))
+                ),
+            _ => false,
+        };
 
     /// <summary>Gives a read-only member a setter, if the member has a value of its own.</summary>
     public static ContractTraits AddSetter(
         JsonPropertyInfo property,
-        Type created,
+        JsonTypeInfo created,
         JsonSerializerOptions options
     )
     {
@@ -49,11 +55,7 @@ internal static class HiddenState
             property.AttributeProvider is FieldInfo
                 ? property.Options.IgnoreReadOnlyFields
                 : property.Options.IgnoreReadOnlyProperties;
-        if (
-            isIgnored
-            || SkipsReadOnlyMembers(created)
-            || IgnoreConditionOf(property) == JsonIgnoreCondition.WhenReading
-        )
+        if (isIgnored || IgnoreConditionOf(property) == JsonIgnoreCondition.WhenReading)
         {
             return ContractTraits.None;
         }
@@ -108,13 +110,19 @@ internal static class HiddenState
             | ContractTraits.CanLoseState
             | TraitsOfGetter(view, shown);
 
-        void Restore(Action<object, object?> set, FieldInfo? state) =>
+        void Restore(Action<object, object?> set, FieldInfo? state)
+        {
+            var name = ((MemberInfo)property.AttributeProvider!).Name;
+            var watched = CanBeDerived(property, created)
+                ? StaleMemberScope.Watch(created.Type, name, property, set)
+                : set;
             property.Set = property.IsExtensionData
                 ? set
-                : new RestoredMember(property, set, state, options)
+                : new RestoredMember(property, watched, state, options)
                 {
-                    IsConstant = state is not null && ConstantFields.Contains(state, created),
+                    IsConstant = state is not null && ConstantFields.Contains(state, created.Type),
                 }.Set;
+        }
     }
 
     /// <summary>Returns whether values of a type are callbacks, caches, locks or services.</summary>

@@ -14,13 +14,12 @@ namespace Waverless.Binary;
 /// </summary>
 internal sealed class JsonCodec
 {
-    private static readonly ConditionalWeakTable<JsonTypeInfo, JsonCodec> _codecs = [];
-    private static readonly ConditionalWeakTable<JsonSerializerOptions, WholeContract> _whole = [];
-
+    private readonly Cache _cache;
     private readonly JsonTypeInfo _declared;
     private readonly bool _isStored;
     private readonly bool _checksSubtypes;
     private readonly bool _canLoseState;
+    private readonly bool _canBeStale;
     private readonly bool _rebuildsState;
     private readonly PartialContracts? _partial;
     private readonly Loss? _omittedField;
@@ -29,8 +28,15 @@ internal sealed class JsonCodec
     private readonly JsonDialect[] _dialects = [];
     private readonly Lazy<JsonTypeInfo?> _base;
 
-    private JsonCodec(JsonTypeInfo declared, bool isStored, bool isWhole = false)
+    private JsonCodec(
+        JsonTypeInfo declared,
+        Cache cache,
+        bool isStored,
+        bool isWhole = false,
+        bool canBeStale = false
+    )
     {
+        (_cache, _canBeStale) = (cache, canBeStale);
         (_declared, Contract, _isStored) = (declared, declared, isStored);
         _base = new(() => PolymorphicBase.Find(declared), LazyThreadSafetyMode.PublicationOnly);
         if (isWhole || declared.Options.TypeInfoResolver is null)
@@ -48,8 +54,11 @@ internal sealed class JsonCodec
             if (!isWriteOnly && IsFromResolver(declared))
             {
                 var whole = isStored
-                    ? new WholeContract(declared.Options, isStored)
-                    : _whole.GetValue(declared.Options, static one => new(one, isStored: false));
+                    ? new WholeContract(declared.Options, isStored, cache.SkipsReadOnly)
+                    : cache.Contracts.GetValue(
+                        declared.Options,
+                        one => new(one, isStored: false, cache.SkipsReadOnly)
+                    );
                 var extended = whole.Options.GetTypeInfo(declared.Type);
                 var own = whole.TraitsOf(extended);
 
@@ -73,6 +82,7 @@ internal sealed class JsonCodec
                     || (
                         (HasAddedMembers || isStored) && all.HasFlag(ContractTraits.MayBeUnreadable)
                     );
+                _canBeStale = all.HasFlag(ContractTraits.CanBeStale);
                 _defaults = InitDefaults.Of(Contract);
                 _nested = isStored ? NestedDefaults.Of(Contract) : null;
                 _dialects = JsonDialect.Of(Contract);
@@ -104,15 +114,26 @@ internal sealed class JsonCodec
     /// <summary>Whether a value can contain an <see cref="IAsyncEnumerable{T}"/>.</summary>
     public bool HasAsyncSequence { get; }
 
+    /// <summary>Whether the codec has the current rule of <see cref="ReadOnlyMembers"/>.</summary>
+    public bool IsCurrent => _cache == Cache.Current;
+
     /// <summary>Returns the codec for payloads and values of keys.</summary>
-    public static JsonCodec Of(JsonTypeInfo type) =>
-        _codecs.GetValue(type, static type => new JsonCodec(type, isStored: false));
+    public static JsonCodec Of(JsonTypeInfo type)
+    {
+        var current = Cache.Current;
+        return current.Codecs.GetOrAdd(
+            type,
+            static (type, cache) => new JsonCodec(type, cache, isStored: false),
+            current
+        );
+    }
 
     /// <summary>Creates a codec for values that are always read as the same type.</summary>
     /// <param name="type">Contract of the values.</param>
     /// <param name="isWhole">Whether the contract already has all members that it can store.</param>
-    public static JsonCodec ForStored(JsonTypeInfo type, bool isWhole) =>
-        new(type, isStored: true, isWhole);
+    /// <param name="canBeStale">Whether such a contract reports to <see cref="StaleMemberScope"/>.</param>
+    public static JsonCodec ForStored(JsonTypeInfo type, bool isWhole, bool canBeStale) =>
+        new(type, Cache.Current, isStored: true, isWhole, canBeStale);
 
     /// <summary>Serializes a value.</summary>
     /// <exception cref="NotSupportedException">The policy refuses a loss.</exception>
@@ -178,7 +199,11 @@ internal sealed class JsonCodec
 
         // An entity that cannot be read at all fails with every policy.
         var json = Serialize(value, out var scope);
-        if ((_canLoseState || scope is { HasOmissions: true }) && (_isStored || losses.IsWatched))
+        var canDiffer =
+            _canLoseState
+            || scope is { HasOmissions: true }
+            || (_canBeStale && losses.IncludesStale);
+        if (canDiffer && (_isStored || losses.IsWatched))
         {
             Check(value, json, scope, losses);
         }
@@ -235,7 +260,7 @@ internal sealed class JsonCodec
     private static JsonCodec Cached<T>(JsonTypeInfo<T> type)
     {
         ArgumentNullException.ThrowIfNull(type);
-        return Last<T>.Codec is { } last && last._declared == type
+        return Last<T>.Codec is { IsCurrent: true } last && last._declared == type
             ? last
             : Last<T>.Codec = Of(type);
     }
@@ -360,6 +385,7 @@ internal sealed class JsonCodec
     private void Check<T>(T value, byte[] json, WriteScope? scope, LossPolicy losses)
     {
         var (restored, isRead, ofCopy) = (json, false, default(WriteScope));
+        using var stale = _canBeStale && losses.IncludesStale ? new StaleMemberScope() : null;
         try
         {
             var copy = Read<T>(json);
@@ -380,12 +406,7 @@ internal sealed class JsonCodec
 
         var omitted = scope?.FindLoss(ofCopy, Contract);
         losses.Report(
-            omitted is not null
-            && (
-                omitted.IsCorruption
-                || losses == LossPolicy.Refuse
-                || losses == LossPolicy.RefuseAll
-            )
+            omitted is not null && (omitted.IsCorruption || losses.IsStrict)
                 ? omitted with
                 {
                     Message = AddPath(value, omitted.Message),
@@ -404,6 +425,7 @@ internal sealed class JsonCodec
         }
 
         losses.Report(scope?.FindHiddenLoss(ofCopy));
+        losses.Report(stale?.Found);
 
         JsonNode? Parse(byte[] text) =>
             JsonNode.Parse(text, null, new() { MaxDepth = Contract.Options.MaxDepth });
@@ -423,6 +445,21 @@ internal sealed class JsonCodec
                 ? failure.Message
                 : loss;
         }
+    }
+
+    /// <summary>The codecs and contracts for one rule of <see cref="ReadOnlyMembers"/>.</summary>
+    private sealed class Cache
+    {
+        private static readonly Cache Restoring = new();
+        private static readonly Cache Skipping = new();
+
+        public static Cache Current => ReadOnlyMembers.AreSkipped ? Skipping : Restoring;
+
+        public bool SkipsReadOnly => this == Skipping;
+
+        public ConditionalWeakTable<JsonTypeInfo, JsonCodec> Codecs { get; } = [];
+
+        public ConditionalWeakTable<JsonSerializerOptions, WholeContract> Contracts { get; } = [];
     }
 
     /// <summary>Avoids the table lookup. Most types have only one contract.</summary>

@@ -29,15 +29,17 @@ internal sealed class WholeContract
     private readonly ConcurrentDictionary<Type, ContractTraits> _traits = [];
     private readonly JsonSerializerOptions _declared;
     private readonly bool _isStored;
+    private readonly bool _skipsReadOnly;
 
     /// <param name="declared">Options with a resolver.</param>
     /// <param name="isStored">
     /// Whether values are always read as the type with which they were written. Otherwise, a value of an
     /// abstract type is accepted, because the receiver can read it as another type.
     /// </param>
-    public WholeContract(JsonSerializerOptions declared, bool isStored)
+    /// <param name="skipsReadOnly">Whether read-only members keep the values of the constructor.</param>
+    public WholeContract(JsonSerializerOptions declared, bool isStored, bool skipsReadOnly)
     {
-        (_declared, _isStored) = (declared, isStored);
+        (_declared, _isStored, _skipsReadOnly) = (declared, isStored, skipsReadOnly);
         Options = new JsonSerializerOptions(declared)
         {
             IncludeFields = true,
@@ -190,9 +192,16 @@ internal sealed class WholeContract
                 }
             }
 
-            if (!IsRestored(property, info) && !IsInfrastructure(property))
+            if (
+                !IsRestored(property, info)
+                && !IsInfrastructure(property)
+                && !(ReadOnlyMembers.OptionFor(info.Type) ?? _skipsReadOnly)
+            )
             {
-                traits |= HiddenState.AddSetter(property, info.Type, Options);
+                traits |= HiddenState.AddSetter(property, info, Options);
+                traits |= HiddenState.CanBeDerived(property, info)
+                    ? ContractTraits.CanBeStale
+                    : ContractTraits.None;
             }
 
             if (IsRestored(property, info) && OmitsOtherValue(property, sample))
@@ -341,4 +350,7 @@ internal enum ContractTraits
 
     /// <summary>Only asynchronous serialization can write the type.</summary>
     IsAsync = 64,
+
+    /// <summary>A restored member can be an outdated result of the constructor.</summary>
+    CanBeStale = 128,
 }

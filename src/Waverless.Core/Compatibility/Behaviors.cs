@@ -6,6 +6,8 @@ namespace Waverless.Compatibility;
 /// </summary>
 internal sealed record Behaviors
 {
+    public DefaultsLevel Level { get; init; }
+
     /// <summary>Reports the traps that <c>Waverless:Defaults</c> would remove.</summary>
     public TrapWarnings Traps { get; init; } = TrapWarnings.None;
 
@@ -13,9 +15,20 @@ internal sealed record Behaviors
     /// <value>Null refuses only corruption.</value>
     public bool? RefuseLossyValues { get; init; }
 
+    /// <summary>Whether the losses that 1.1.0 did not detect are exempt from the refusal.</summary>
+    public bool AcceptHiddenLosses { get; init; }
+
+    /// <summary>Whether the refusal includes get-only members that can be outdated.</summary>
+    public bool RefuseStaleMembers { get; init; }
+
+    /// <summary>Whether members without a public setter keep the values of the constructor.</summary>
+    public bool SkipReadOnlyMembers { get; init; }
+
     public LossPolicy Losses =>
         RefuseLossyValues switch
         {
+            true when AcceptHiddenLosses => LossPolicy.Refuse,
+            true when RefuseStaleMembers => LossPolicy.RefuseStale,
             true => LossPolicy.RefuseAll,
             false => LossPolicy.Ignore,
             null => DefaultLosses,
@@ -180,7 +193,22 @@ internal sealed record Behaviors
     /// <summary>Whether the events of all keys count toward one backlog limit of their app.</summary>
     public bool SharedBacklog { get; init; }
 
-    /// <summary>Whether doubtful endpoints and database settings stop the host.</summary>
+    /// <summary>Whether lenient binding also refuses to start a workflow without its input.</summary>
+    public bool RequireWorkflowInput { get; init; }
+
+    /// <summary>Whether the web server's limit also applies to a function with its own limit.</summary>
+    public bool KeepServerBodyLimit { get; init; }
+
+    /// <summary>Whether custom runtimes of 1.0.0 get no extra time at deadlines and unloads.</summary>
+    public bool InterruptAllRuntimes { get; init; }
+
+    /// <summary>Whether declarations that an endpoint would ignore stop the host.</summary>
+    public bool StrictEndpoints { get; init; }
+
+    /// <summary>Whether another cluster name or a missing schema stops the host.</summary>
+    public bool RefuseClusterAliases { get; init; }
+
+    /// <summary>Whether doubtful settings and unreadable apps stop the host.</summary>
     public bool StrictStartup { get; init; }
 
     /// <summary>Whether all attributes of delegates, overridden methods and interfaces apply.</summary>

@@ -8,7 +8,11 @@ internal sealed class LossPolicy(Action<Loss> report)
     public static LossPolicy RefuseAll { get; } =
         new(static loss => throw new NotSupportedException(loss.Message));
 
-    /// <summary>Refuses the losses that 1.1.0 refused, for its scripts and running workflows.</summary>
+    /// <summary>Refuses all losses, and get-only members that can be outdated.</summary>
+    public static LossPolicy RefuseStale { get; } =
+        new(static loss => throw new NotSupportedException(loss.Message)) { IncludesStale = true };
+
+    /// <summary>Refuses the losses that 1.1.0 refused, for its level, scripts and workflows.</summary>
     public static LossPolicy Refuse { get; } =
         new(static loss => RefuseAll.Report(loss.WasAccepted ? null : loss));
 
@@ -18,13 +22,19 @@ internal sealed class LossPolicy(Action<Loss> report)
     /// <summary>Whether values must be checked.</summary>
     public bool IsWatched => this != Ignore;
 
+    /// <summary>Whether the policy receives the losses with <see cref="Loss.IsStale"/>.</summary>
+    public bool IncludesStale { get; init; }
+
+    /// <summary>Whether omissions throw too.</summary>
+    public bool IsStrict => this == Refuse || this == RefuseAll || this == RefuseStale;
+
     /// <summary>Returns the policy of a service. Implementations by users have none.</summary>
     public static LossPolicy Of(object? service) => (service as IHasLossPolicy)?.Losses ?? Ignore;
 
     /// <summary>Reports a loss. Null has no effect.</summary>
     public void Report(Loss? loss)
     {
-        if (loss is not null)
+        if (loss is not null && (IncludesStale || !loss.IsStale))
         {
             report(loss);
         }
@@ -39,12 +49,16 @@ internal sealed record Loss(string Message, bool IsCorruption = false)
     /// <summary>Whether 1.1.0 did not detect this kind of loss.</summary>
     public bool WasAccepted { get; init; }
 
+    /// <summary>Whether the JSON keeps a get-only member that can be outdated.</summary>
+    public bool IsStale { get; init; }
+
     /// <summary>Returns the first corruption, or else the first loss. Null if there is none.</summary>
     public static Loss? Worst(params IEnumerable<Loss?> losses) =>
         losses
             .OfType<Loss>()
             .MaxBy(loss =>
                 loss.IsCorruption ? 2
+                : loss.IsStale ? -1
                 : loss.WasAccepted ? 0
                 : 1
             );

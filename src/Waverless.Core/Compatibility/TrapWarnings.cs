@@ -26,7 +26,7 @@ internal sealed partial class TrapWarnings(ILogger logger)
     public void Report(
         string behavior,
         string trap,
-        string advice = "For the safer behavior, set 'Waverless:Defaults' to '1.2'"
+        string advice = "For the safer behavior, set 'Waverless:Defaults' to '1.3'"
     )
     {
         if (_silenced.TryAdd(behavior, true))
@@ -34,6 +34,18 @@ internal sealed partial class TrapWarnings(ILogger logger)
             TrapMet(logger, trap, advice, behavior);
         }
     }
+
+    /// <summary>Logs the setting that a host without a level should add.</summary>
+    public void SuggestLevel() => LevelMissing(logger);
+
+    [LoggerMessage(
+        1302,
+        LogLevel.Information,
+        "This host has no level of defaults. Add the line \"Waverless:Defaults\": \"1.3\" to "
+            + "appsettings.json. To keep the behavior of release 1.0.0 or 1.1.0, use \"1.0\" or \"1.1\". "
+            + "Before you change an existing host, see docs/guides/upgrade.md."
+    )]
+    private static partial void LevelMissing(ILogger logger);
 
     [LoggerMessage(
         1300,

@@ -10,253 +10,109 @@ namespace Waverless.Hosting;
 /// </summary>
 internal static class BehaviorSettings
 {
-    private const string Latest = "1.2";
+    private const string Expected = "'1.0', '1.1', '1.2' or '1.3'";
+
+    /// <summary>Returns the level that a value of the setting names. Null if the value is invalid.</summary>
+    public static DefaultsLevel? LevelOf(string? defaults) =>
+        defaults switch
+        {
+            null or "" => DefaultsLevel.None,
+            "1.0" => DefaultsLevel.V10,
+            "1.1" => DefaultsLevel.V11,
+            "1.2" => DefaultsLevel.V12,
+            "1.3" => DefaultsLevel.V13,
+            _ => null,
+        };
 
     public static Behaviors Resolve(WaverlessOptions options, ILoggerFactory loggers)
     {
-        var isLatest = options.Defaults == Latest;
-        var traps = isLatest ? TrapWarnings.None : new(loggers.CreateLogger("Waverless.Defaults"));
+        var set = options.Compatibility;
+        var level = LevelOf(options.Defaults) ?? DefaultsLevel.None;
+        var only10 = level == DefaultsLevel.V10;
+        var only11 = level == DefaultsLevel.V11;
+        var from11 = level >= DefaultsLevel.V11;
+        var from12 = level >= DefaultsLevel.V12;
+        var from13 = level >= DefaultsLevel.V13;
         return new()
         {
-            Traps = traps,
-            StopAbandonedWork = Choose(
-                nameof(Behaviors.StopAbandonedWork),
-                options.Compatibility.StopAbandonedWork,
-                isLatest
-            ),
-            FailJobsOnErrorStatus = Choose(
-                nameof(Behaviors.FailJobsOnErrorStatus),
-                options.Compatibility.FailJobsOnErrorStatus,
-                isLatest
-            ),
-            RunFiltersInFunction = options.Compatibility.RunFiltersInFunction ?? isLatest,
-            AuthorizeUsers = options.Compatibility.AuthorizeUsers ?? isLatest,
-            KeepLargeResults = options.Compatibility.KeepLargeResults ?? isLatest,
-            CompleteReads = Choose(
-                nameof(Behaviors.CompleteReads),
-                options.Compatibility.CompleteReads,
-                isLatest
-            ),
-            LongTransactions = Choose(
-                nameof(Behaviors.LongTransactions),
-                options.Compatibility.LongTransactions,
-                isLatest
-            ),
-            StrictJobs = Choose(
-                nameof(Behaviors.StrictJobs),
-                options.Compatibility.StrictJobs,
-                isLatest
-            ),
-            StrictTimers = Choose(
-                nameof(Behaviors.StrictTimers),
-                options.Compatibility.StrictTimers,
-                isLatest
-            ),
-            FailFastOnTooLarge = Choose(
-                nameof(Behaviors.FailFastOnTooLarge),
-                options.Compatibility.FailFastOnTooLarge,
-                isLatest
-            ),
-            ClassifyBatchErrors = options.Compatibility.ClassifyBatchErrors ?? isLatest,
-            DeadLetterUnreadableKeys = Choose(
-                nameof(Behaviors.DeadLetterUnreadableKeys),
-                options.Compatibility.DeadLetterUnreadableKeys,
-                isLatest
-            ),
-            InheritPriority = Choose(
-                nameof(Behaviors.InheritPriority),
-                options.Compatibility.InheritPriority,
-                isLatest
-            ),
-            JoinServices = Choose(
-                nameof(Behaviors.JoinServices),
-                options.Compatibility.JoinServices,
-                isLatest
-            ),
-            PropagateContext = Choose(
-                nameof(Behaviors.PropagateContext),
-                options.Compatibility.PropagateContext,
-                isLatest
-            ),
-            RequireCgiAnswer = Choose(
-                nameof(Behaviors.RequireCgiAnswer),
-                options.Compatibility.RequireCgiAnswer,
-                isLatest
-            ),
-            CountGuestMemory = Choose(
-                nameof(Behaviors.CountGuestMemory),
-                options.Compatibility.CountGuestMemory,
-                isLatest
-            ),
-            KeepScriptRestrictions = Choose(
-                nameof(Behaviors.KeepScriptRestrictions),
-                options.Compatibility.KeepScriptRestrictions,
-                isLatest
-            ),
-            DeclareCalls = Choose(
-                nameof(Behaviors.DeclareCalls),
-                options.Compatibility.DeclareCalls,
-                isLatest
-            ),
-            TypedScripts = Choose(
-                nameof(Behaviors.TypedScripts),
-                options.Compatibility.TypedScripts,
-                isLatest
-            ),
-            StrictCalls = Choose(
-                nameof(Behaviors.StrictCalls),
-                options.Compatibility.StrictCalls,
-                isLatest
-            ),
-            RethrowExceptions = Choose(
-                nameof(Behaviors.RethrowExceptions),
-                options.Compatibility.RethrowExceptions,
-                isLatest
-            ),
-            StrictReplay = Choose(
-                nameof(Behaviors.StrictReplay),
-                options.Compatibility.StrictReplay,
-                isLatest
-            ),
-            StrictWorkflowIds = Choose(
-                nameof(Behaviors.StrictWorkflowIds),
-                options.Compatibility.StrictWorkflowIds,
-                isLatest
-            ),
-            UseHostJson = Choose(
-                nameof(Behaviors.UseHostJson),
-                options.Compatibility.UseHostJson,
-                isLatest
-            ),
-            DeleteUnusedSets = Choose(
-                nameof(Behaviors.DeleteUnusedSets),
-                options.Compatibility.DeleteUnusedSets,
-                isLatest
-            ),
-            DenyUndeclaredBuckets = Choose(
-                nameof(Behaviors.DenyUndeclaredBuckets),
-                options.Compatibility.DenyUndeclaredBuckets,
-                isLatest
-            ),
-            MergeAtQuota = Choose(
-                nameof(Behaviors.MergeAtQuota),
-                options.Compatibility.MergeAtQuota,
-                isLatest
-            ),
-            EndLimitHolds = Choose(
-                nameof(Behaviors.EndLimitHolds),
-                options.Compatibility.EndLimitHolds,
-                isLatest
-            ),
-            HideHttpContext = Choose(
-                nameof(Behaviors.HideHttpContext),
-                options.Compatibility.HideHttpContext,
-                isLatest
-            ),
-            QueryBeyondIndexes = Choose(
-                nameof(Behaviors.QueryBeyondIndexes),
-                options.Compatibility.QueryBeyondIndexes,
-                isLatest
-            ),
-            StrictEntities = Choose(
-                nameof(Behaviors.StrictEntities),
-                options.Compatibility.StrictEntities,
-                isLatest
-            ),
-            ThrowOnRefusedWrites = Choose(
-                nameof(Behaviors.ThrowOnRefusedWrites),
-                options.Compatibility.ThrowOnRefusedWrites,
-                isLatest
-            ),
-            StrictCancellation = Choose(
-                nameof(Behaviors.StrictCancellation),
-                options.Compatibility.StrictCancellation,
-                isLatest
-            ),
-            EraseHistory = Choose(
-                nameof(Behaviors.EraseHistory),
-                options.Compatibility.EraseHistory,
-                isLatest
-            ),
-            EraseWaitingEvents = Choose(
-                nameof(Behaviors.EraseWaitingEvents),
-                options.Compatibility.EraseWaitingEvents,
-                isLatest
-            ),
+            Level = level,
+            Traps = level == DefaultsLevel.None ? WatchTraps(set, loggers) : TrapWarnings.None,
+
+            ResumeCancelledBranches = set.ResumeCancelledBranches ?? only10,
+            SharedBacklog = set.SharedBacklog ?? only10,
+            KeepKeyPartsEscaped = set.KeepKeyPartsEscaped ?? only10,
+            RestrictHealthChecks = set.RestrictHealthChecks ?? only10,
+            SkipObjectValidation = set.SkipObjectValidation ?? only10,
+            ReadCommittedSql = set.ReadCommittedSql ?? only10,
+            TreatCancelledAsEnded = set.TreatCancelledAsEnded ?? only10,
+            SkipReadOnlyMembers = only10,
+
+            InterruptCancelledSteps = set.InterruptCancelledSteps ?? only11,
+            AcceptHiddenLosses = set.RefuseLossyValues is null && only11,
+            RequireWorkflowInput = only11,
+            KeepServerBodyLimit = only11,
+            InterruptAllRuntimes = only11,
+
+            StopAbandonedWork = set.StopAbandonedWork ?? from11,
+            FailJobsOnErrorStatus = set.FailJobsOnErrorStatus ?? from11,
+            FailFastOnTooLarge = set.FailFastOnTooLarge ?? from11,
+            InheritPriority = set.InheritPriority ?? from11,
+            HideWorkflowTimers = set.HideWorkflowTimers ?? from11,
+            RefuseLossyValues = set.RefuseLossyValues ?? (from11 ? true : null),
+            StrictEndpoints = set.StrictStartup ?? from11,
+            RefuseClusterAliases = set.StrictStartup ?? from11,
+
+            KeepLargeResults = set.KeepLargeResults ?? from12,
+            AuthorizeUsers = set.AuthorizeUsers ?? from12,
+            RunFiltersInFunction = set.RunFiltersInFunction ?? from12,
+            ClassifyBatchErrors = set.ClassifyBatchErrors ?? from12,
+            StrictTimers = set.StrictTimers ?? from12,
+            StrictJobs = set.StrictJobs ?? from12,
+            LongTransactions = set.LongTransactions ?? from12,
+            CompleteReads = set.CompleteReads ?? from12,
+            DeadLetterUnreadableKeys = set.DeadLetterUnreadableKeys ?? from12,
+            EraseWaitingEvents = set.EraseWaitingEvents ?? from12,
+            EraseHistory = set.EraseHistory ?? from12,
+            StrictCancellation = set.StrictCancellation ?? from12,
+            ThrowOnRefusedWrites = set.ThrowOnRefusedWrites ?? from12,
+            StrictEntities = set.StrictEntities ?? from12,
+            QueryBeyondIndexes = set.QueryBeyondIndexes ?? from12,
+            HideHttpContext = set.HideHttpContext ?? from12,
+            EndLimitHolds = set.EndLimitHolds ?? from12,
+            MergeAtQuota = set.MergeAtQuota ?? from12,
+            DeleteUnusedSets = set.DeleteUnusedSets ?? from12,
+            DenyUndeclaredBuckets = set.DenyUndeclaredBuckets ?? from12,
+            UseHostJson = set.UseHostJson ?? from12,
+            StrictWorkflowIds = set.StrictWorkflowIds ?? from12,
+            StrictReplay = set.StrictReplay ?? from12,
+            RethrowExceptions = set.RethrowExceptions ?? from12,
+            TypedScripts = set.TypedScripts ?? from12,
+            StrictCalls = set.StrictCalls ?? from12,
+            DeclareCalls = set.DeclareCalls ?? from12,
+            CountGuestMemory = set.CountGuestMemory ?? from12,
+            RequireCgiAnswer = set.RequireCgiAnswer ?? from12,
+            KeepScriptRestrictions = set.KeepScriptRestrictions ?? from12,
+            PropagateContext = set.PropagateContext ?? from12,
+            JoinServices = set.JoinServices ?? from12,
+            StrictStartup = set.StrictStartup ?? from12,
+            ApplyAllAttributes = set.ApplyAllAttributes ?? from12,
+            StandByWhenIsolated = set.StandByWhenIsolated ?? from12,
+            GradualUpdates = set.GradualUpdates ?? from12,
+            KeepLocalCopies = set.KeepLocalCopies ?? from12,
+            ReserveSqlConnections = set.ReserveSqlConnections ?? from12,
+            ConnectContextsLate = set.ConnectContextsLate ?? from12,
+            CompleteContexts = set.CompleteContexts ?? from12,
+            LabelSqlTransactions = set.LabelSqlTransactions ?? from12,
+            StrictBinding = from12,
             ChangeLogBytesMax =
-                options.ChangeLogBytesMax
-                ?? (isLatest ? StorageLimits.ChangeLogBytesDefault : null),
+                options.ChangeLogBytesMax ?? (from12 ? StorageLimits.ChangeLogBytesDefault : null),
             ChangeLogRetention =
-                options.ChangeLogRetention ?? (isLatest ? TimeSpan.FromDays(7) : null),
+                options.ChangeLogRetention ?? (from12 ? TimeSpan.FromDays(7) : null),
             DataFolderLockTimeout =
-                options.DataFolderLockTimeout ?? TimeSpan.FromSeconds(isLatest ? 100 : 0),
-            HideWorkflowTimers = Choose(
-                nameof(Behaviors.HideWorkflowTimers),
-                options.Compatibility.HideWorkflowTimers,
-                isLatest
-            ),
-            ResumeCancelledBranches = options.Compatibility.ResumeCancelledBranches ?? false,
-            InterruptCancelledSteps = Choose(
-                nameof(Behaviors.InterruptCancelledSteps),
-                options.Compatibility.InterruptCancelledSteps,
-                false
-            ),
-            SharedBacklog = options.Compatibility.SharedBacklog ?? false,
-            RefuseLossyValues = options.Compatibility.RefuseLossyValues ?? (isLatest ? true : null),
-            KeepKeyPartsEscaped = options.Compatibility.KeepKeyPartsEscaped ?? false,
-            StrictBinding = Choose(nameof(Behaviors.StrictBinding), null, isLatest),
-            ApplyAllAttributes = Choose(
-                nameof(Behaviors.ApplyAllAttributes),
-                options.Compatibility.ApplyAllAttributes,
-                isLatest
-            ),
-            StrictStartup = Choose(
-                nameof(Behaviors.StrictStartup),
-                options.Compatibility.StrictStartup,
-                isLatest
-            ),
-            StandByWhenIsolated = Choose(
-                nameof(Behaviors.StandByWhenIsolated),
-                options.Compatibility.StandByWhenIsolated,
-                isLatest
-            ),
-            GradualUpdates = options.Compatibility.GradualUpdates ?? isLatest,
-            KeepLocalCopies = options.Compatibility.KeepLocalCopies ?? isLatest,
-            RestrictHealthChecks = options.Compatibility.RestrictHealthChecks == true,
-            SkipObjectValidation = options.Compatibility.SkipObjectValidation == true,
-            LabelSqlTransactions = Choose(
-                nameof(Behaviors.LabelSqlTransactions),
-                options.Compatibility.LabelSqlTransactions,
-                isLatest
-            ),
-            CompleteContexts = Choose(
-                nameof(Behaviors.CompleteContexts),
-                options.Compatibility.CompleteContexts,
-                isLatest
-            ),
-            ConnectContextsLate = Choose(
-                nameof(Behaviors.ConnectContextsLate),
-                options.Compatibility.ConnectContextsLate,
-                isLatest
-            ),
-            ReserveSqlConnections = Choose(
-                nameof(Behaviors.ReserveSqlConnections),
-                options.Compatibility.ReserveSqlConnections,
-                isLatest
-            ),
-            ReadCommittedSql = options.Compatibility.ReadCommittedSql == true,
-            TreatCancelledAsEnded = options.Compatibility.TreatCancelledAsEnded == true,
+                options.DataFolderLockTimeout ?? TimeSpan.FromSeconds(from12 ? 100 : 0),
+
+            RefuseStaleMembers = from13,
         };
-
-        bool Choose(string behavior, bool? chosen, bool otherwise)
-        {
-            if (chosen is not null)
-            {
-                traps.Silence(behavior);
-            }
-
-            return chosen ?? otherwise;
-        }
     }
 
     /// <summary>Returns a message for each invalid value and each unknown option.</summary>
@@ -264,13 +120,12 @@ internal static class BehaviorSettings
     {
         if (options.HasNestedDefaults)
         {
-            yield return $"Waverless:Defaults is a list or a section; expected '{Latest}'.";
+            yield return $"Waverless:Defaults is a list or a section; expected {Expected}.";
         }
 
-        if (options.Defaults is not (null or "" or Latest))
+        if (LevelOf(options.Defaults) is null)
         {
-            yield return $"Waverless:Defaults is '{options.Defaults}'; expected '{Latest}', or no value "
-                + "for the behavior of earlier versions.";
+            yield return $"Waverless:Defaults is '{options.Defaults}'; expected {Expected}.";
         }
 
         string[] known =
@@ -284,5 +139,22 @@ internal static class BehaviorSettings
             var expected = Suggestion.For(key, known) ?? string.Join(" or ", known);
             yield return $"Waverless:Compatibility:{key} is not an option; expected {expected}.";
         }
+    }
+
+    private static TrapWarnings WatchTraps(
+        WaverlessCompatibilityOptions set,
+        ILoggerFactory loggers
+    )
+    {
+        var traps = new TrapWarnings(loggers.CreateLogger("Waverless.Defaults"));
+        foreach (var option in typeof(WaverlessCompatibilityOptions).GetProperties())
+        {
+            if (option.GetValue(set) is not null)
+            {
+                traps.Silence(option.Name);
+            }
+        }
+
+        return traps;
     }
 }

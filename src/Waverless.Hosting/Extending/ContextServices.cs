@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Options;
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Invocations;
@@ -65,10 +64,8 @@ internal sealed class ContextServices(IServiceProvider root, ContextRule rule)
             { StrictWorkflowIds: false } => nameof(Behaviors.StrictWorkflowIds),
             _ => null,
         };
-        return services.GetRequiredService<IOptions<WaverlessOptions>>().Value.Defaults
-                is null
-                    or ""
-                ? "needs the defaults of 1.2. Call UseDefaults(\"1.2\"), or set 'Waverless:Defaults'"
+        return behaviors.Level < DefaultsLevel.V12
+                ? "needs the defaults of 1.2 or later. Call UseDefaults(\"1.3\"), or set 'Waverless:Defaults'"
             : off is not null
                 ? $"relies on 'Waverless:Compatibility:{off}', which is false. Remove that setting"
             : services.GetService<CarriedServices>() is { HasTenant: true }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps.Packaging;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Hosting.Logs;
 using Waverless.Hosting.Threads;
@@ -29,13 +30,16 @@ internal static class HostExtensions
 
         CheckClaims(all);
         var added = services.GetServices<AddedRuntime>().ToList();
+        var interruptsAll = services.GetRequiredService<Behaviors>().InterruptAllRuntimes;
         var parts = PartsOf(services);
         return
         [
             .. all.OrderBy(IsBuiltIn)
                 .Select(runtime =>
                     IsBuiltIn(runtime) ? runtime
-                    : runtime.ArtifactFiles.Count > 0 || added.Contains(new(runtime.GetType()))
+                    : interruptsAll
+                    || runtime.ArtifactFiles.Count > 0
+                    || added.Contains(new(runtime.GetType()))
                         ? new GuardedRuntime(runtime, parts, threadsMax)
                     : new GuardedRuntime(runtime, parts, threadsMax)
                     {

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -49,7 +50,7 @@ internal sealed class InjectedServices(Node node, IEnumerable<FunctionRegistrati
     public static void AddUnkeyed(IServiceCollection services, IConfiguration settings)
     {
         if (
-            settings["Defaults"] is { Length: > 0 }
+            BehaviorSettings.LevelOf(settings["Defaults"]) >= DefaultsLevel.V12
             || (bool.TryParse(settings["Compatibility:JoinServices"], out var joins) && joins)
         )
         {

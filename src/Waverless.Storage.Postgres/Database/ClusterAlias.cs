@@ -17,12 +17,12 @@ internal sealed record ClusterAlias(string Key)
     /// <summary>Returns whether the host may add an alias, and if so reports the trap.</summary>
     public static bool Permits(Behaviors behaviors, string trap)
     {
-        if (!behaviors.StrictStartup)
+        if (!behaviors.RefuseClusterAliases)
         {
             behaviors.Traps.Report(nameof(Behaviors.StrictStartup), trap);
         }
 
-        return !behaviors.StrictStartup;
+        return !behaviors.RefuseClusterAliases;
     }
 
     public async Task<bool> ExistsAsync(Session session, string schema, CancellationToken ct)

@@ -77,7 +77,7 @@ internal sealed class ApplicationDatabase(IServiceProvider services) : IAsyncDis
         {
             // Tests of earlier versions can rely on their functions not reaching the configured database.
             throw new InvalidOperationException(
-                "SQL in a test host needs UseDefaults(\"1.2\"). It then runs in the database of UsePostgres."
+                "SQL in a test host needs UseDefaults(\"1.3\"). It then runs in the database of UsePostgres."
             );
         }
 

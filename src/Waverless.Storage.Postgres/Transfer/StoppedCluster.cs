@@ -77,7 +77,7 @@ internal sealed class StoppedCluster(PostgresConnections connections, ClusterTab
         var connections = await ClusterTables.ConnectAsync(
             sources,
             schema: null,
-            new() { StrictStartup = true },
+            new() { RefuseClusterAliases = true },
             ct
         );
         if (!mayCreate && !await ClusterTables.ExistAsync(connections, ct))

@@ -10,7 +10,7 @@ using Waverless.Workflows;
 
 namespace Waverless.EndToEnd.Endpoints;
 
-/// <summary>Web hosts that were written for 1.0.0.</summary>
+/// <summary>Web hosts that were written for 1.0.0 or 1.1.0.</summary>
 public sealed class ReleasedHostTests
 {
     private const string Site = "https://site.example";
@@ -226,6 +226,44 @@ public sealed class ReleasedHostTests
 
         Assert.Equal(200, (await host.PostAsync("/a/f", """{"stay":{"from":2,"to":1}}""")).Status);
         Assert.Equal(400, (await host.PostAsync("/a/f", """{"first":{"count":0}}""")).Status);
+    }
+
+    [Fact]
+    public async Task The_second_level_rejects_only_the_requests_that_its_release_rejected()
+    {
+        await using var host = await WebHost.StartAsync(
+            w =>
+                w.UseDefaults("1.1")
+                    .AddFunction("a/text", [EnableCors] (string text) => text, f => f.Body(100_000))
+                    .AddWorkflow(
+                        "a/flow",
+                        (WorkflowContext _, int count) => Task.FromResult(count),
+                        f => f.Post()
+                    ),
+            b =>
+            {
+                b.Configuration["Waverless:SettingOfTheHost"] = "1";
+                b.WebHost.ConfigureKestrel(kestrel => kestrel.Limits.MaxRequestBodySize = 1_000);
+            }
+        );
+
+        Assert.Equal("200 a", $"{await host.PostAsync("/a/text", "a")}");
+        Assert.Equal(400, (await host.PostAsync("/a/flow", "")).Status);
+        Assert.Equal(413, (await host.PostAsync("/a/text", new('x', 2_000))).Status);
+    }
+
+    [Fact]
+    public async Task The_second_level_rejects_custom_binding_unless_the_option_is_off()
+    {
+        await Assert.ThrowsAsync<InvalidOperationException>(() => StartAsync(null));
+        await using var host = await StartAsync(false);
+
+        static Task<WebHost> StartAsync(bool? isStrict) =>
+            WebHost.StartAsync(w =>
+                w.UseDefaults("1.1")
+                    .Configure(o => o.Compatibility.StrictStartup = isStrict)
+                    .AddFunction("a/f", (Page page) => page.Number)
+            );
     }
 
     private static int CountWarnings(TestLog log, string behavior) =>

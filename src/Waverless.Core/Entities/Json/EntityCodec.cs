@@ -10,10 +10,14 @@ namespace Waverless.Entities.Json;
 internal sealed class EntityCodec<T>(JsonTypeInfo<T> json)
     where T : class, IEntity<T>
 {
-    private readonly JsonCodec _codec = JsonCodec.ForStored(
-        json,
-        isWhole: json.Options.TypeInfoResolver is EntityContract or EntityJson<T>
-    );
+    private JsonCodec Codec =>
+        field is { IsCurrent: true }
+            ? field
+            : field = JsonCodec.ForStored(
+                json,
+                isWhole: json.Options.TypeInfoResolver is EntityContract or EntityJson<T>,
+                canBeStale: json.Options.TypeInfoResolver is EntityContract { CanBeStale: true }
+            );
 
     /// <exception cref="NotSupportedException">The JSON would be read as another value.</exception>
     public byte[] Write(T entity, LossPolicy losses)
@@ -23,7 +27,7 @@ internal sealed class EntityCodec<T>(JsonTypeInfo<T> json)
             losses.Report(WholeContract.LossOfSubtype(entity.GetType(), typeof(T)));
         }
 
-        var bytes = _codec.Write(entity, losses);
+        var bytes = Codec.Write(entity, losses);
         if (
             json.Options.TypeInfoResolver is EntityContract { HasUnstoredMembers: true } generated
             && losses.IsWatched
@@ -36,7 +40,7 @@ internal sealed class EntityCodec<T>(JsonTypeInfo<T> json)
         return bytes;
     }
 
-    public T? Read(ReadOnlySpan<byte> bytes) => _codec.Read<T>(ScriptMarks.Round(bytes, json));
+    public T? Read(ReadOnlySpan<byte> bytes) => Codec.Read<T>(ScriptMarks.Round(bytes, json));
 
     private bool KeepsSubtype(Type type) =>
         json.Kind != JsonTypeInfoKind.Object

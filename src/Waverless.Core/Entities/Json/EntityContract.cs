@@ -27,6 +27,9 @@ public sealed class EntityContract : IJsonTypeInfoResolver
     /// <summary>Whether a type has members with state that the JSON does not contain.</summary>
     internal bool HasUnstoredMembers => _unstored.Count > 0;
 
+    /// <summary>Whether a member can be an outdated result of a constructor.</summary>
+    internal bool CanBeStale { get; private set; }
+
     /// <summary>Returns the converter that an attribute names, for a type.</summary>
     /// <typeparam name="TValue">The type.</typeparam>
     /// <param name="converter">A converter or a converter factory.</param>
@@ -167,10 +170,12 @@ public sealed class EntityContract : IJsonTypeInfoResolver
         get ??= target is FieldInfo source
             ? owner => (TValue)source.GetValue(owner)!
             : ((PropertyInfo)target!).GetMethod!.CreateDelegate<Func<TClass, TValue>>();
+        var isReadOnly = set is null && target is FieldInfo { IsInitOnly: true };
+        var canBeStale = isReadOnly && _arguments.Count > 0;
+        var isSkipped = isReadOnly ? ReadOnlyMembers.OptionFor(typeof(TClass)) : false;
+        CanBeStale |= canBeStale;
         set ??= target switch
         {
-            FieldInfo { IsInitOnly: true } when HiddenState.SkipsReadOnlyMembers(typeof(TClass)) =>
-                static (_, _) => { },
             FieldInfo constant when ConstantFields.Contains(constant, typeof(TClass)) => (
                 owner,
                 value
@@ -198,14 +203,27 @@ public sealed class EntityContract : IJsonTypeInfoResolver
                     DeclaringType = typeof(TClass),
                     PropertyName = name,
                     Getter = owner => get((TClass)owner),
-                    Setter = set is null ? null : (owner, value) => set((TClass)owner, value!),
+                    Setter = set is null ? null : Restore,
                 }
             );
             configure?.Invoke(info);
             WholeContract.ReadQuotedNumbers(info);
+            if (canBeStale && info is { Get: not null, Set: { } restore })
+            {
+                info.Set = StaleMemberScope.Watch(typeof(TClass), name, info, restore);
+            }
+
             return info;
         });
         return this;
+
+        void Restore(object owner, TValue? value)
+        {
+            if (!(isSkipped ?? ReadOnlyMembers.AreSkipped))
+            {
+                set!((TClass)owner, value!);
+            }
+        }
     }
 
     /// <summary>

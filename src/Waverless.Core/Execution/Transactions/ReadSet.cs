@@ -344,7 +344,7 @@ internal sealed class ReadSet(InvocationRun run, int? bytesMax = null)
             InvocationStatus.TooManyReads,
             $"'{run.Function.Address}' read more than {bound} in one run. Scan a single range, which can "
                 + "contain any number of keys, or use 'isolation: snapshot'."
-                + (bytesMax is null ? " 'Waverless:Defaults' 1.2 raises this limit." : "")
+                + (bytesMax is null ? " 'Waverless:Defaults' 1.2 or later raises this limit." : "")
         );
 
     /// <summary>

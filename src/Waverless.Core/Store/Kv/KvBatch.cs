@@ -43,7 +43,8 @@ public sealed class KvBatch
     internal Loss? Loss { get; private set; }
 
     /// <summary>Keeps a loss for the commit, because a batch belongs to no host until then.</summary>
-    internal LossPolicy Losses => field ??= new(loss => Loss = Loss.Worst(Loss, loss));
+    internal LossPolicy Losses =>
+        field ??= new(loss => Loss = Loss.Worst(Loss, loss)) { IncludesStale = true };
 
     /// <summary>Number of conditions, writes, messages and timers.</summary>
     public int Count => Commit.OperationCount + _messages.Count + (Timers?.Count ?? 0);

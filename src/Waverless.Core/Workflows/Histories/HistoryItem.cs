@@ -165,20 +165,20 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     public static HistoryItem Start(
         long timeMs,
         ReadOnlyMemory<byte> input,
-        bool? refusesLoss = true,
-        bool isStrict = false
+        Behaviors? behaviors = null
     ) =>
         new(HistoryKind.Started, 0, timeMs)
         {
             Data = input,
             Type = WholeValues,
             Name =
-                refusesLoss switch
+                behaviors switch
                 {
-                    true => ExactValues,
-                    false => LossyValues,
-                    null => PartialValues,
-                } + (isStrict ? Strict : ""),
+                    { AcceptHiddenLosses: true } => "",
+                    { RefuseLossyValues: false } => LossyValues,
+                    { RefuseLossyValues: null } => PartialValues,
+                    _ => ExactValues,
+                } + (behaviors is { StrictCancellation: true } ? Strict : ""),
         };
 
     /// <summary>Returns the settings that the first item of a run records.</summary>

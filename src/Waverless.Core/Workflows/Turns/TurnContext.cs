@@ -96,8 +96,7 @@ internal sealed class TurnContext
         HistoryItem.Start(
             NowMs,
             InputType is null ? input : KeyCopies.FillInput(Function, InputType, input),
-            Function.Behaviors.RefuseLossyValues,
-            Host.Behaviors.StrictCancellation
+            Host.Behaviors
         );
 
     public long NowMs => Now.ToUnixTimeMilliseconds();

@@ -211,7 +211,11 @@ internal static class WorkflowFunction
         return json.AsSpan().StartsWith("\uFEFF"u8) ? json[3..] : json;
 
         bool AcceptsMissing() =>
-            isOptional || !StrictBinding.Prevents(context, "started a workflow without its input");
+            isOptional
+            || !(
+                context.Behaviors.RequireWorkflowInput
+                || StrictBinding.Prevents(context, "started a workflow without its input")
+            );
     }
 
     /// <summary>Returns whether a message can come from another system.</summary>

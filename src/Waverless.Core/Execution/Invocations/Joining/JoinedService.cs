@@ -79,7 +79,7 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
             commits.Outbox?.Join(transaction)
                 ?? throw new InvalidOperationException(
                     "InTransaction needs a host that calls UsePostgres, and that sets 'Waverless:Defaults' "
-                        + "to '1.2' or 'Waverless:Compatibility:JoinServices' to true."
+                        + "to '1.3' or 'Waverless:Compatibility:JoinServices' to true."
                 )
         );
     }

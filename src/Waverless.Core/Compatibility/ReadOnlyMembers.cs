@@ -1,0 +1,110 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Waverless.Compatibility;
+
+/// <summary>Decides whether reads restore the members that have no public setter.</summary>
+internal static class ReadOnlyMembers
+{
+    public const string SkipSwitch = "Waverless.SkipReadOnlyMembers";
+
+    /// <summary>Whether the hosts of this process have the defaults of 1.0.</summary>
+    public static bool AreSkipped { get; set; }
+
+    /// <summary>Returns whether a runtime option skips the members of a type. Null if none is set.</summary>
+    public static bool? OptionFor(Type type) =>
+        AppContext.TryGetSwitch($"{SkipSwitch}.{type}", out var skips)
+        || AppContext.TryGetSwitch(SkipSwitch, out skips)
+            ? skips
+            : null;
+}
+
+/// <summary>
+/// Finds a get-only member whose value one synchronous read replaces. Such a member is either state or an
+/// outdated result of the constructor, and only a declaration can distinguish the two.
+/// </summary>
+internal sealed class StaleMemberScope : IDisposable
+{
+    private readonly StaleMemberScope? _outer = Current;
+
+    public StaleMemberScope() => Current = this;
+
+    /// <summary>Describes the first such member. Null if there is none.</summary>
+    public Loss? Found { get; private set; }
+
+    [field: ThreadStatic]
+    private static StaleMemberScope? Current { get; set; }
+
+    /// <summary>Returns a setter that reports to the current scope if the member's value changes.</summary>
+    public static Action<object, object?> Watch(
+        Type type,
+        string name,
+        JsonPropertyInfo member,
+        Action<object, object?> set
+    )
+    {
+        // The option for one type declares the members of a type that the user cannot change.
+        if (AppContext.TryGetSwitch($"{ReadOnlyMembers.SkipSwitch}.{type}", out _))
+        {
+            return set;
+        }
+
+        var options = new Lazy<JsonSerializerOptions>(() => OptionsOf(member));
+        var loss = new Loss(
+            $"'{type.Name}.{name}' is get-only and differs from the value that the constructor gives "
+                + "it, so it can be outdated. To compute the member on each read, declare it with '=>'. "
+                + "To store it, declare it with '{ get; private init; }'."
+        )
+        {
+            IsStale = true,
+        };
+        return (owner, value) =>
+        {
+            if (Current is not { Found: null } scope)
+            {
+                set(owner, value);
+                return;
+            }
+
+            var built = member.Get!(owner);
+            set(owner, value);
+            var stored = member.Get(owner);
+            if (!Equals(built, stored) && !HaveSameJson(built, stored))
+            {
+                scope.Found = loss;
+            }
+        };
+
+        bool HaveSameJson(object? built, object? stored)
+        {
+            try
+            {
+                var contract = options.Value.GetTypeInfo(member.PropertyType);
+                return JsonSerializer
+                    .SerializeToUtf8Bytes(built, contract)
+                    .AsSpan()
+                    .SequenceEqual(JsonSerializer.SerializeToUtf8Bytes(stored, contract));
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                // An initial value such as a default ImmutableArray has no JSON.
+                return false;
+            }
+        }
+    }
+
+    public void Dispose() => Current = _outer;
+
+    private static JsonSerializerOptions OptionsOf(JsonPropertyInfo member)
+    {
+        if (member.CustomConverter is not { } converter)
+        {
+            return member.Options;
+        }
+
+        var options = new JsonSerializerOptions(member.Options);
+        options.Converters.Insert(0, converter);
+        options.MakeReadOnly();
+        return options;
+    }
+}

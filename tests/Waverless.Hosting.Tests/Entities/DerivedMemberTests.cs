@@ -1,0 +1,176 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using System.Text.Json.Serialization;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Waverless.Entities;
+using Waverless.Kv;
+
+namespace Waverless.Hosting.Entities;
+
+/// <summary>Get-only members that a constructor computes, at each level of defaults.</summary>
+public sealed class DerivedMemberTests
+{
+    private static readonly Tile Stale = new Tile(1, 2) with { Side = 3 };
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public Task The_newest_level_refuses_an_outdated_member_and_names_the_fix() =>
+        RunAsync(
+            "1.3",
+            async store =>
+            {
+                Func<Task>[] writes =
+                [
+                    async () => _ = await store.SaveAsync(Stale, ct: Ct),
+                    async () =>
+                        _ = await store.SetJsonAsync("k", Stale, TileJson.Default.Tile, ct: Ct),
+                    async () => _ = await store.SetJsonAsync("k", new List<Tile> { Stale }, ct: Ct),
+                    async () => _ = await store.CommitAsync(new KvBatch().SetJson("k", Stale), Ct),
+                ];
+                foreach (var write in writes)
+                {
+                    var refusal = await Assert.ThrowsAsync<NotSupportedException>(write);
+                    Assert.Contains("'Tile.Area'", refusal.Message);
+                    Assert.Contains("'=>'", refusal.Message);
+                }
+
+                Assert.Null(await store.GetAsync(Tile.KeyOf(1), Ct));
+            }
+        );
+
+    [Fact]
+    public Task The_newest_level_keeps_current_members_and_declared_state() =>
+        RunAsync(
+            "1.3",
+            async store =>
+            {
+                var (tile, route) = (new Tile(1, 3), new Route("a/b"));
+                _ = await store.SaveAsync(tile, ct: Ct);
+                _ = await store.SetJsonAsync("k", route, ct: Ct);
+
+                Assert.Equal(tile, await store.GetAsync(Tile.KeyOf(1), Ct));
+                Assert.Equivalent(route, await store.GetJsonAsync<Route>("k", Ct));
+            }
+        );
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("1.1")]
+    [InlineData("1.2")]
+    public Task Other_levels_keep_the_stored_value(string level) =>
+        RunAsync(level, store => AssertAreaAsync(store, 4));
+
+    [Theory]
+    [InlineData("1.1", false)]
+    [InlineData("1.2", true)]
+    public Task A_hidden_loss_is_refused_only_by_the_releases_that_detect_it(
+        string level,
+        bool isRefused
+    ) =>
+        RunAsync(
+            level,
+            async store =>
+            {
+                var failure = await Record.ExceptionAsync(async () =>
+                    _ = await store.SetJsonAsync("k", new Login { Pin = 7 }, ct: Ct)
+                );
+
+                Assert.Equal(isRefused ? typeof(NotSupportedException) : null, failure?.GetType());
+            }
+        );
+
+    [FullRunFact]
+    public async Task The_first_level_works_in_a_process_of_its_own()
+    {
+        const string Method = nameof(The_first_level_computes_the_member_and_excludes_other_levels);
+        var start = new ProcessStartInfo(
+            Environment.ProcessPath!,
+            ["-explicit", "only", "-method", $"*.{Method}"]
+        )
+        {
+            RedirectStandardOutput = true,
+        };
+        using var run = Process.Start(start)!;
+        var output = await run.StandardOutput.ReadToEndAsync(Ct);
+        await run.WaitForExitAsync(Ct);
+
+        Assert.True(run.ExitCode == 0, output);
+        Assert.Contains("Total: 1,", output);
+    }
+
+    [Fact(Explicit = true)]
+    public async Task The_first_level_computes_the_member_and_excludes_other_levels()
+    {
+        foreach (
+            var (level, area, other) in new[]
+            {
+                ("1.2", 4, "1.0"),
+                ("1.0", 9, "1.3"),
+                ("", 4, "1.0"),
+            }
+        )
+        {
+            await RunAsync(
+                level,
+                async store =>
+                {
+                    var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+                        RunAsync(other, _ => Task.CompletedTask)
+                    );
+                    Assert.Contains("cannot share its process", refusal.Message);
+
+                    await RunAsync(level, second => AssertAreaAsync(second, area));
+                    await AssertAreaAsync(store, area);
+                }
+            );
+        }
+    }
+
+    private static async Task AssertAreaAsync(IKvStore store, int area)
+    {
+        _ = await store.SaveAsync(Stale, ct: Ct);
+        _ = await store.CommitAsync(new KvBatch().SetJson("k", Stale), Ct);
+
+        Assert.Equal(area, (await store.GetAsync(Tile.KeyOf(1), Ct))!.Area);
+        Assert.Equal(area, (await store.GetJsonAsync<Tile>("k", Ct))!.Area);
+    }
+
+    private static async Task RunAsync(string level, Func<IKvStore, Task> test)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(
+            new() { Args = [$"Waverless:Defaults={level}"] }
+        );
+        builder.Services.AddWaverless(waverless => waverless.UseMemory());
+        using var host = builder.Build();
+        await host.StartAsync(Ct);
+        await test(host.Services.GetRequiredKeyedService<IKvStore>("app"));
+        await host.StopAsync(Ct);
+    }
+
+    private sealed record Route(string Path)
+    {
+        public ImmutableArray<string> Parts { get; } = [.. Path.Split('/')];
+
+        public Guid Token { get; private init; } = Guid.NewGuid();
+    }
+
+    private sealed class Login
+    {
+        public int Pin { private get; set; }
+
+        public override string ToString() => $"{Pin}";
+    }
+}
+
+[Entity("tile_{Id}")]
+internal sealed partial record Tile(int Id, int Side)
+{
+    public int Area { get; } = Side * Side;
+
+    public Guid Serial { get; private init; } = Guid.NewGuid();
+}
+
+[JsonSerializable(typeof(Tile))]
+internal sealed partial class TileJson : JsonSerializerContext;
