@@ -25,6 +25,7 @@ public class RoutingBenchmarks
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddWaverless(waverless =>
             waverless
+                .UseDefaults("1.3")
                 .AddFunction("hello/greet", () => "hello world")
                 .Configure(options => options.DataFolder = _data.At("node"))
         );

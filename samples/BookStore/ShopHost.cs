@@ -19,7 +19,7 @@ internal static class ShopHost
         builder.Logging.SetMinimumLevel(LogLevel.Warning);
         builder.Services.AddWaverless(waverless =>
             waverless
-                .UseDefaults("1.2")
+                .UseDefaults("1.3")
                 .AddApps("apps")
                 .Configure(options => options.DataFolder = Path.GetFullPath(arguments.Data))
         );

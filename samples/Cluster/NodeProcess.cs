@@ -25,7 +25,7 @@ internal static class NodeProcess
         using var counts = new InvocationCounts();
         builder.Services.AddWaverless(waverless =>
         {
-            waverless.UseDefaults("1.2");
+            waverless.UseDefaults("1.3");
             waverless
                 .AddApps("apps")
                 .AddGeneratedFunctions()

@@ -13,7 +13,7 @@ var log = new LogCheck();
 log.Watch(builder.Logging);
 builder.Services.AddWaverless(waverless =>
 {
-    waverless.UseDefaults("1.2");
+    waverless.UseDefaults("1.3");
     waverless.UseMemory().AddApps(AppFolder("fn2"));
     foreach (var language in languages)
     {

@@ -34,11 +34,13 @@ public sealed class BenchmarkNode : IAsyncDisposable
         builder.Logging.ClearProviders();
         builder.Services.AddWaverless(configure);
         builder.Services.AddWaverless(waverless =>
-            waverless.Configure(options =>
-            {
-                options.DataFolder = dataFolder;
-                options.Durability = durability;
-            })
+            waverless
+                .UseDefaults("1.3")
+                .Configure(options =>
+                {
+                    options.DataFolder = dataFolder;
+                    options.Durability = durability;
+                })
         );
         var host = builder.Build();
         await host.StartAsync();

@@ -23,7 +23,7 @@ builder.Services.AddWaverless(waverless =>
             rabbit.Consume(Broker.Input, "shop/accept").Publish("shop/accepted", "", Broker.Output)
     );
 #endif
-    waverless.AddGeneratedFunctions();
+    waverless.UseDefaults("1.3").AddGeneratedFunctions();
     waverless.AddWorkflow(
         "flows/steps",
         async (WorkflowContext flow, Size size) =>

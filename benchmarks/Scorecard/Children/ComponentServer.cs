@@ -20,6 +20,7 @@ internal static class ComponentServer
     public static void Add(IServiceCollection services, TemporaryFolder data) =>
         services.AddWaverless(waverless =>
             waverless
+                .UseDefaults("1.3")
                 .AddApps(GuestApps.Component)
                 .Configure(options => options.DataFolder = data.At("node"))
         );

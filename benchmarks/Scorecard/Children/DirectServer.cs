@@ -38,7 +38,10 @@ internal static class DirectServer
         }
 
         services.AddWaverless(waverless =>
-            waverless.AddApps(app).Configure(options => options.DataFolder = data.At("node"))
+            waverless
+                .UseDefaults("1.3")
+                .AddApps(app)
+                .Configure(options => options.DataFolder = data.At("node"))
         );
     }
 

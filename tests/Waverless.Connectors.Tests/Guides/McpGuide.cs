@@ -61,7 +61,7 @@ public sealed class McpGuide
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddAuthorization().AddAuthentication().AddBearerToken();
         builder.Services.AddWaverless(waverless =>
-            waverless.UseDefaults("1.2").UseMemory().AddStockFunctions()
+            waverless.UseDefaults("1.3").UseMemory().AddStockFunctions()
         );
 
         builder.Services.AddMcpServer().WithWaverlessTools();

@@ -17,7 +17,7 @@ public sealed class EntitiesGuide
     public async Task Optional_filters_need_no_index_for_their_combination(string? room)
     {
         await using var host = await GuideHost.StartAsync(waverless =>
-            waverless.UseDefaults("1.2")
+            waverless.UseDefaults("1.3")
         );
         var store = host.Store("hotel");
         var booking = new Booking(Guid.NewGuid(), "2", DateTimeOffset.UnixEpoch, "Ann");

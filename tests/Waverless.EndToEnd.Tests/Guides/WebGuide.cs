@@ -150,7 +150,7 @@ public sealed class WebGuide : IDisposable
         var builder = WebApplication.CreateBuilder(args);
         builder.Services.AddWaverless(waverless =>
             waverless
-                .UseDefaults("1.2")
+                .UseDefaults("1.3")
                 .AddFunction("hello/greet", (string name) => $"hello {name}")
         );
         var app = builder.Build();

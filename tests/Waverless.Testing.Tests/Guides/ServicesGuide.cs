@@ -14,7 +14,7 @@ public sealed class ServicesGuide
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
         {
             waverless
-                .UseDefaults("1.2")
+                .UseDefaults("1.3")
                 .AddFunction("billing/mail", (Bill bill) => { }, f => f.OnMessage());
             waverless.Services.AddScoped<Billing>();
             waverless.AddFunction(
@@ -34,7 +34,7 @@ public sealed class ServicesGuide
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
             waverless
-                .UseDefaults("1.2")
+                .UseDefaults("1.3")
                 .AddFunction(
                     "billing/pay",
                     async (IKvStore store) =>

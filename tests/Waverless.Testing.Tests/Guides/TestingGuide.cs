@@ -115,7 +115,7 @@ public sealed class TestingGuide
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
             waverless
-                .UseDefaults("1.2")
+                .UseDefaults("1.3")
                 .AddFunction("text/upper", (string text) => text.ToUpperInvariant())
         );
 
