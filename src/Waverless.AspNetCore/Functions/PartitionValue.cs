@@ -74,8 +74,7 @@ internal static class PartitionValue
     )
     {
         if (
-            function.Manifest.PartitionBy is not { Places: [var place, ..] } source
-            || !(place.IsExclusive || source.IsTenant)
+            function.Manifest.PartitionBy is not { HasCopies: true, Places: [var place, ..] } source
         )
         {
             return null;
@@ -98,7 +97,8 @@ internal static class PartitionValue
                 is not { } key
             || !place.ParseOnly([.. form[name].OfType<string>()]).Contradicts(key)
             || (
-                form[name] is [var only]
+                !source.ComparesDefaults
+                && form[name] is [var only]
                 && declared.Parameters.Any(one =>
                     one.Part == RequestPart.Form
                     && place.IsUnset(

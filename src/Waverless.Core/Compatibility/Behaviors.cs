@@ -52,6 +52,15 @@ internal sealed record Behaviors
     /// <summary>Whether key triggers receive the parts of a key without unescaping.</summary>
     public bool KeepKeyPartsEscaped { get; init; }
 
+    /// <summary>Whether the key of a header or query parameter ignores the arguments with its name.</summary>
+    public bool KeepKeyArguments { get; init; }
+
+    /// <summary>Whether 0 and an empty Guid contradict a partition key, instead of receiving it.</summary>
+    public bool CompareDefaultKeys { get; init; }
+
+    /// <summary>Whether a partition key keeps its spelling although entities give it a type.</summary>
+    public bool KeepKeySpellings { get; init; }
+
     /// <summary>Default of <c>Waverless:Http:StrictBinding</c>.</summary>
     public bool StrictBinding { get; init; }
 

@@ -263,8 +263,16 @@ public sealed class InvocationRequest
     {
         var copy = (InvocationRequest)MemberwiseClone();
         (copy._partitionKey, copy.Payload) = (partitionKey, payload);
+        if (_partitionKey is not null && _partitionKey != partitionKey)
+        {
+            copy._rare = (_rare ?? new()) with { GivenKey = _partitionKey };
+        }
+
         return copy;
     }
+
+    /// <summary>The caller's partition key, if this node has converted it. Otherwise null.</summary>
+    internal string? GivenKey => _rare?.GivenKey;
 
     /// <summary>Returns the call with the time that is left after it has waited.</summary>
     internal InvocationRequest After(TimeSpan waited)
@@ -300,6 +308,7 @@ public sealed class InvocationRequest
         string? PathBase = null,
         HttpSender? Sender = null,
         WorkContext Context = default,
-        bool IsLastAttempt = false
+        bool IsLastAttempt = false,
+        string? GivenKey = null
     );
 }

@@ -9,6 +9,8 @@ namespace Waverless.Repartitioning;
 /// <remarks>The findings come from the stored data, so a restart finds them again.</remarks>
 internal sealed class LeftoverSurvey(LayoutParts parts, LayoutStore store)
 {
+    private const int SpellingsMax = 100_000;
+
     // In a cluster, partitions arrive one by one, and the calls of the old version must end.
     private static readonly TimeSpan StartDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RepeatInterval = TimeSpan.FromMinutes(1);
@@ -75,8 +77,14 @@ internal sealed class LeftoverSurvey(LayoutParts parts, LayoutStore store)
                 return;
             }
 
-            Report(WorkKind.TimerSurvey, app is null ? null : await FindTimerAsync(app));
+            var leftover = app is null ? null : await FindTimerAsync(app);
+            Report(WorkKind.TimerSurvey, leftover);
             Report(WorkKind.KeySurvey, app is null ? null : await SurveyKeysAsync(app));
+            if (leftover is not null && app is { Manifest.KeyType: not null })
+            {
+                app.TimerSpellings ??= await ReadSpellingsAsync(app);
+            }
+
             if (app?.Manifest.Tenancy is not null)
             {
                 foreach (
@@ -131,6 +139,20 @@ internal sealed class LeftoverSurvey(LayoutParts parts, LayoutStore store)
                 )
                 .FirstOrDefaultAsync(finding => finding is not null)
             : null;
+
+    // Work that has inherited its key lacks the spelling under which its timers are stored.
+    private ValueTask<ILookup<string, string>> ReadSpellingsAsync(DeployedApp app) =>
+        Enumerable
+            .Range(0, app.Partitions.Count)
+            .ToAsyncEnumerable()
+            .SelectMany(number =>
+                store.AllAsync(number, KeyArea.System, KvRange.Prefix("timer/k/"))
+            )
+            .Select(entry => TimerKeys.ScopeOf(entry.Key.Span)!)
+            .Where(key => app.Manifest.OtherSpelling(key) is not null)
+            .Distinct()
+            .Take(SpellingsMax)
+            .ToLookupAsync(app.Manifest.StandardKey);
 
     private async Task<string?> SurveyKeysAsync(DeployedApp app)
     {

@@ -30,6 +30,9 @@ internal static class TimerPauses
         string? fairnessKey
     ) =>
         rules.IsPaused(function)
-        || rules.Find(new RuleScope(function.App, name, scope, IsTimer: true)).IsPaused
+        || rules
+            .OtherSpellingsOf(function.App, scope)
+            .Append(scope)
+            .Any(key => rules.Find(new RuleScope(function.App, name, key, IsTimer: true)).IsPaused)
         || (fairnessKey is not null && rules.IsPaused(function, fairnessKey));
 }

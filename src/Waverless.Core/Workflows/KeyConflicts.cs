@@ -20,8 +20,7 @@ internal static class KeyConflicts
         string? startKey
     )
     {
-        string Respell(string stored) =>
-            PartitionKeySource.Respell(stored, function.App.Manifest.KeyType);
+        string Respell(string stored) => function.App.Manifest.StandardKey(stored);
         var key = request.IsStart ? startKey : request.SenderKey;
         if (
             key == run.Key

@@ -53,6 +53,7 @@ internal sealed class AppSources
                 ?.IsTenant =
                     Tenants?.Excluded.Contains(applied.Address.App) == false
                     && applied.Manifest.Tenants != TenantMode.Across;
+            applied.Declaration.Partition?.Behaviors = behaviors;
             return applied;
         });
 

@@ -204,7 +204,8 @@ internal sealed class AppStartup(
                 sources.Shares,
                 sources.Settings,
                 sources.Rules,
-                sources.Tenants
+                sources.Tenants,
+                behaviors.KeepKeySpellings
             )
             .Select(package =>
                 package.WithCode(CodeVersion is { Length: > 0 } set ? set : ProgramVersion.Current)

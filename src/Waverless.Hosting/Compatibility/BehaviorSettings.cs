@@ -53,6 +53,9 @@ internal static class BehaviorSettings
             KeepServerBodyLimit = only11,
             InterruptAllRuntimes = only11,
 
+            KeepKeyArguments = only10 || only11,
+            KeepKeySpellings = only10 || only11,
+
             StopAbandonedWork = set.StopAbandonedWork ?? from11,
             FailJobsOnErrorStatus = set.FailJobsOnErrorStatus ?? from11,
             FailFastOnTooLarge = set.FailFastOnTooLarge ?? from11,
@@ -112,6 +115,7 @@ internal static class BehaviorSettings
                 options.DataFolderLockTimeout ?? TimeSpan.FromSeconds(from12 ? 100 : 0),
 
             RefuseStaleMembers = from13,
+            CompareDefaultKeys = from13,
         };
     }
 

@@ -34,7 +34,8 @@ public sealed class CallKeyTests
         ("query?tenant=1&tenant=2", null, null, 400, "more than once"),
         ("query?tenant=x", null, null, 400, "Int64"),
         ("query", null, null, 400, "query parameter"),
-        ("header", """{"tenant":"b"}""", "a", 200, "a"),
+        ("header", """{"tenant":"b"}""", "a", 400, "differs"),
+        ("header", """{"tenant":"a"}""", "a", 200, "a"),
         ("filled?page=1", null, "007", 200, "7 1"),
         ("filled?page=1&tenant=7", null, "007", 200, "7 1"),
         ("filled?page=1&tenant=8", null, "007", 400, "differs"),
@@ -42,8 +43,8 @@ public sealed class CallKeyTests
         ("lone", "\"b\"", "a", 400, "differs"),
         ("copied", "{}", "a", 200, "a"),
         ("copied", """{"TENANT":null}""", "a", 200, "a"),
-        ("copied", """{"tenant":"a","Tenant":"b"}""", "a", 200, "a"),
-        ("copied", """{"tenant":"b"}""", "a", 200, "a"),
+        ("copied", """{"tenant":"a","Tenant":"b"}""", "a", 400, "differs"),
+        ("copied", """{"tenant":"b"}""", "a", 400, "differs"),
         ("header", """{"tenant":"b"}""", null, 400, "X-Tenant"),
         ("header", "{}", "a,b", 400, "more than once"),
         ("bound", null, "007", 200, "7"),
@@ -116,7 +117,7 @@ public sealed class CallKeyTests
                     }
                 )
         );
-        const string Body = """{"tenant":"other"}""";
+        const string Body = """{"tenant":"a"}""";
 
         Assert.Equal((200, "a"), await SendAsync(node.Client, "claim", Body, "a"));
         Assert.Equal(401, (await SendAsync(node.Client, "claim", Body, null)).Status);
@@ -150,7 +151,7 @@ public sealed class CallKeyTests
     {
         const string History = "../_waverless/api/v1/invocations";
         await using var node = await WebNode.StartAsync(w => Add(w, isGenerated: true));
-        await SendAsync(node.Client, "header", """{"tenant":"other"}""", "acme");
+        await SendAsync(node.Client, "header", "{}", "acme");
         string? id = null;
         await Eventually.HoldsAsync(async () =>
         {

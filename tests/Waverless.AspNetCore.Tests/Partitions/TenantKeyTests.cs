@@ -115,8 +115,7 @@ public sealed class TenantKeyTests
         node.Client.DefaultRequestHeaders.Add("Prefer", "respond-async");
         foreach (var path in new[] { "job", "flow" })
         {
-            Assert.Equal(isStrict ? "403" : "202", await PostAsync(path, """{"shop":8}"""));
-            Assert.True(isStrict || await seen.Reader.ReadAsync() == 7);
+            Assert.Equal("403", await PostAsync(path, """{"shop":8}"""));
             Assert.Equal("202", await PostAsync(path, """{"shop":0}"""));
             Assert.Equal(7, await seen.Reader.ReadAsync());
             Assert.Equal("202", await PostAsync(path, "{}"));

@@ -108,6 +108,9 @@ internal sealed class DeployedApp
 
     public LayoutGate LayoutGate { get; init; } = new();
 
+    /// <summary>The other spellings of the keys that have timers. Null until a survey finds some.</summary>
+    public ILookup<string, string>? TimerSpellings { get; set; }
+
     /// <summary>Whether the app was removed. Invocations that still run cannot commit.</summary>
     public bool IsRemoved
     {

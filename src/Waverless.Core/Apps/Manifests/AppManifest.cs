@@ -58,6 +58,35 @@ public sealed record AppManifest
     /// <summary>The type of all partition keys of the app. Null if a key can be plain text.</summary>
     internal Type? KeyType { get; init; }
 
+    /// <summary>The type that entities give to all keys of an app without tenants, or null.</summary>
+    /// <remarks>Only some levels use it as <see cref="KeyType"/>, so records can have any spelling.</remarks>
+    internal Type? InferredKeyType { get; init; }
+
+    /// <summary>Returns the standard spelling of a stored partition key, at every level.</summary>
+    internal string StandardKey(string key) =>
+        PartitionKeySource.Respell(key, KeyType ?? InferredKeyType);
+
+    /// <summary>Returns the key that work has at other levels. Null if that is the same key.</summary>
+    /// <param name="key">Partition key of the work, in normal form. Null if it has none.</param>
+    /// <param name="sent">Keys that the sender has written, in normal form.</param>
+    internal string? OtherSpelling(string? key, params ReadOnlySpan<string?> sent)
+    {
+        if (key is null || InferredKeyType is null)
+        {
+            return null;
+        }
+
+        foreach (var one in sent)
+        {
+            if (one is not null && one != key && StandardKey(one) == key)
+            {
+                return one;
+            }
+        }
+
+        return StandardKey(key) is var standard && standard != key ? standard : null;
+    }
+
     /// <summary>Returns the normal form of any spelling of a partition key.</summary>
     internal string EncodeKey(string text) =>
         Kv.PartitionKeyText.Encode(PartitionKeyPlace.Respell(text, KeyType));

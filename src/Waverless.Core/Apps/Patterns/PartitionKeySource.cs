@@ -41,8 +41,15 @@ internal sealed class PartitionKeySource(string name)
     /// <summary>Returns whether the copy in the payload is bound. A simple parameter can ignore it.</summary>
     public Func<bool> BindsPayload { get; set; } = static () => true;
 
-    /// <summary>Returns whether the key replaces another value of a JSON member, without a refusal.</summary>
-    public Func<bool> ReplacesMember { get; set; } = static () => false;
+    /// <summary>Whether the arguments with the key's name receive the key, including form fields.</summary>
+    public bool HasCopies { get; set; }
+
+    /// <summary>Whether a copy with the default value of its type is compared like any other.</summary>
+    public bool ComparesDefaults { get; set; }
+
+    /// <summary>A source that finds the key in the spelling of the input.</summary>
+    public PartitionKeySource Verbatim =>
+        field ??= new(Name) { Places = [.. Places.Select(one => one with { AppKeyType = null })] };
 
     /// <summary>The payload member that contains the key. Null if there is none.</summary>
     public PartitionKeyPlace? Member =>
@@ -152,13 +159,16 @@ internal sealed class PartitionKeySource(string name)
         {
             if (
                 place.Part == KeyInputPart.Payload
-                && (place.Path.IsEmpty ? isGiven || !BindsPayload() : ReplacesMember())
+                && place.Path.IsEmpty
+                && (isGiven || !BindsPayload())
             )
             {
                 continue;
             }
 
-            var copy = place.ReadCopy(input, payload);
+            var copy = ComparesDefaults
+                ? place.Read(input, payload)
+                : place.ReadCopy(input, payload);
             if (copy.NeedsPayload || copy == PartitionKeyPlace.NotJson)
             {
                 return copy;

@@ -9,7 +9,7 @@ using Waverless.Kv.Transfer;
 namespace Waverless.Flow;
 
 /// <summary>The node's copy of the pauses, weights, quotas and limits that operators have set.</summary>
-/// <remarks>Thread-safe. Reads take no lock, and allocate only to encode a key.</remarks>
+/// <remarks>Thread-safe. Reads take a lock only to index the spellings of keys after a change.</remarks>
 /// <param name="catalog">Supplies the former names of functions.</param>
 /// <param name="weights">The weights that the host declares, by normalized key.</param>
 internal sealed class FlowRules(
@@ -26,6 +26,9 @@ internal sealed class FlowRules(
     private readonly Lock _lock = new();
     private readonly RulePage?[] _pages = new RulePage[RulePage.Count];
     private volatile ConcurrentDictionary<RuleScope, Rule>? _rules;
+
+    // For each type of key, the keys that have rules or weights, by their standard spelling.
+    private volatile ImmutableDictionary<Type, ILookup<string, string>>? _spellings;
     private volatile bool _isLoaded = true;
     private volatile int _pauses;
     private volatile int _resumes;
@@ -104,6 +107,15 @@ internal sealed class FlowRules(
         }
 
         key = RuleScope.Encode(key);
+        if (
+            weights?.ContainsKey(key) == false
+            && OtherSpellingsOf(function.App, key) is [_, ..] others
+        )
+        {
+            return Find(function, key).Weight
+                ?? weights.GetValueOrDefault(Array.Find(others, weights.ContainsKey) ?? key, 1);
+        }
+
         return Find(function, key).Weight ?? weights?.GetValueOrDefault(key, 1) ?? 1;
     }
 
@@ -131,6 +143,26 @@ internal sealed class FlowRules(
         }
 
         return rule;
+    }
+
+    /// <summary>Returns the other spellings of an app's typed key that have a rule or a weight.</summary>
+    /// <remarks>The level decides which spelling work has, and can change after a rule was set.</remarks>
+    public string[] OtherSpellingsOf(string app, string? key)
+    {
+        if (
+            key is null
+            || catalog?.Current.Apps.GetValueOrDefault(app)?.Manifest
+                is not { InferredKeyType: { } type } manifest
+        )
+        {
+            return [];
+        }
+
+        var known = _spellings?.GetValueOrDefault(type) ?? IndexSpellings(manifest, type);
+        return
+            known.Count > 0 && manifest.StandardKey(key) is var standard && known.Contains(standard)
+            ? [.. known[standard].Except([key])]
+            : [];
     }
 
     /// <summary>Returns the deployed function that a scope names, or whose timer it names.</summary>
@@ -190,6 +222,7 @@ internal sealed class FlowRules(
         }
 
         _rules = rules.IsEmpty ? null : rules;
+        _spellings = null;
         _pauses += page.Paused.Count() - before.Paused.Count();
         Limits = Limits.RemoveRange(before.Limits.Keys).SetItems(page.Limits);
         Resumes = Resumes.RemoveRange(before.Resumes.Keys).SetItems(page.Resumes);
@@ -207,7 +240,35 @@ internal sealed class FlowRules(
     private bool CanBePaused(FunctionAddress function) =>
         _pauses > 0 && function.Function != KeySet.Lane;
 
-    private Rule Find(FunctionAddress function, string? key) =>
+    private ILookup<string, string> IndexSpellings(AppManifest app, Type type)
+    {
+        lock (_lock)
+        {
+            var all = _spellings ?? ImmutableDictionary<Type, ILookup<string, string>>.Empty;
+            var known =
+                all.GetValueOrDefault(type)
+                ?? All.Select(one => one.Key.Key)
+                    .OfType<string>()
+                    .Union(weights?.Keys ?? [])
+                    .Order(StringComparer.Ordinal)
+                    .ToLookup(app.StandardKey);
+            _spellings = all.SetItem(type, known);
+            return known;
+        }
+    }
+
+    private Rule Find(FunctionAddress function, string? key)
+    {
+        var rule = FindExact(function, key);
+        foreach (var other in OtherSpellingsOf(function.App, key))
+        {
+            rule = rule.Over(FindExact(function, other));
+        }
+
+        return rule;
+    }
+
+    private Rule FindExact(FunctionAddress function, string? key) =>
         Find(new RuleScope(function.App, function.Function, key))
             .Over(Find(new RuleScope(function.App, null, key)))
             .Over(key is null ? default : Find(new RuleScope(null, null, key)));

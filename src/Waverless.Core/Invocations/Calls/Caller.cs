@@ -25,6 +25,9 @@ internal readonly record struct Caller(
     /// <summary>Partition key for the called function. Null if the caller gives none.</summary>
     public string? PartitionKey { get; init; }
 
+    /// <summary>The caller's partition key before it was converted. Null if there is none.</summary>
+    public string? GivenKey { get; init; }
+
     /// <summary>App version of the caller. Null if the caller runs on another node.</summary>
     public DeployedApp? App { get; init; }
 

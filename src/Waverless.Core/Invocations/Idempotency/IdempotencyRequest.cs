@@ -43,6 +43,9 @@ internal readonly record struct IdempotencyRequest(
     /// <summary>Value that selected the partition of the call. Null if there is none.</summary>
     public string? PartitionKey { get; init; }
 
+    /// <summary>The partition key that the call has at other levels. Null if it is the same.</summary>
+    public string? OtherSpelling { get; init; }
+
     public static IdempotencyRequest Of(
         DeployedFunction function,
         InvocationRequest request,

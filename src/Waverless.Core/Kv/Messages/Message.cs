@@ -87,6 +87,9 @@ internal sealed record Message(
     /// <summary>The text of a truncated partition key. Null if the key is short or inherited.</summary>
     public string? LongKey { get; init; }
 
+    /// <summary>The sender's partition key at other levels. Null if it is the same, or not needed.</summary>
+    public string? SenderSpelling { get; init; }
+
     /// <summary>Value that selects the partition in a keyed app if the message has no key at all.</summary>
     public string? Spread { get; init; }
 

@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Events;
+using Waverless.Invocations;
 using Waverless.Kv.Messages;
 using Waverless.Timers;
 
@@ -33,6 +34,9 @@ internal readonly record struct CommitOrigin(
 
     /// <summary>Partition key that the messages and timers inherit. Null if there is none.</summary>
     public string? InheritedKey { get; init; }
+
+    /// <summary>Invocation whose input has the spelling of the inherited key. Null for host code.</summary>
+    public Invocation? Call { get; init; }
 
     /// <summary>
     /// Invocation that makes the commit. Null if there is none or if its history is not recorded.

@@ -33,17 +33,26 @@ internal sealed class AppTimers(
         init;
     }
 
-    /// <summary>
-    /// The timers that were stored under the caller's spelling while the key had no type. Null if that
-    /// spelling is the standard one.
-    /// </summary>
-    private AppTimers? Verbatim =>
-        ownKey is not null
-        && Layout is { IsKeyed: true }
-        && ownKey != NormalKey
-        && PartitionKeyText.Encode(ownKey) is var key
-        && key != NormalKey
-            ? (AppTimers)new AppTimers(app, commits, ready, ownKey) { NormalKey = key }.In(Scope)
+    /// <summary>The key at other levels. Null or <see cref="NormalKey"/> if that is the same key.</summary>
+    public string? OtherKey
+    {
+        get =>
+            field
+            ?? (
+                ownKey is null ? null
+                : PartitionKeyText.Encode(ownKey) is var given && given != NormalKey ? given
+                : commits.Catalog.Apps.GetValueOrDefault(app)?.Manifest.OtherSpelling(given)
+            );
+        init;
+    }
+
+    /// <summary>The timers that are stored under <see cref="OtherKey"/>. Null if there can be none.</summary>
+    private AppTimers? Respelled =>
+        Layout is { IsKeyed: true } && OtherKey is { } key && key != NormalKey
+            ? (AppTimers)
+                new AppTimers(app, commits, ready, ownKey) { NormalKey = key, OtherKey = key }.In(
+                    Scope
+                )
             : null;
 
     public string? Tenant => commits.Contexts.TenantOfHost(Scope);
@@ -92,7 +101,7 @@ internal sealed class AppTimers(
         var shared = await ReadAsync(TimerNames.SharedKeyOf(own, tenant));
         return await ReadAsync(own)
             ?? shared
-            ?? (Verbatim is { } verbatim ? await verbatim.GetAsync(name, partition, ct) : null);
+            ?? (Respelled is { } respelled ? await respelled.GetAsync(name, partition, ct) : null);
 
         async ValueTask<TimerState?> ReadAsync(byte[]? key) =>
             key is not null
@@ -118,7 +127,7 @@ internal sealed class AppTimers(
             ownKey is null && Layout is { IsKeyed: true } layout
                 ? [.. layout.AllPartitions().Select(number => layout.IdOf(number))]
                 : [home];
-        if (Verbatim is not { } verbatim || (after is not null && after.Scope == scope))
+        if (Respelled is not { } respelled || (after is not null && after.Scope == scope))
         {
             return await commits.Closures.ReadWholeAsync(
                 app,
@@ -127,7 +136,7 @@ internal sealed class AppTimers(
             );
         }
 
-        var first = await verbatim.ListAsync(after, limit, partition, ct);
+        var first = await respelled.ListAsync(after, limit, partition, ct);
         return first.Count == limit
             ? first
             : [.. first, .. await ListAsync(homes, scope, tenant, null, limit - first.Count, ct)];
@@ -315,9 +324,9 @@ internal sealed class AppTimers(
         var result = await commits.CommitAsync(app, home, batch.Commit, origin, ct);
         return
             result.IsCommitted
-            && Verbatim is { } verbatim
-            && await verbatim.GetAsync(name, partition, ct) is not null
-            ? await verbatim.DeleteAsync(name, partition, ct)
+            && Respelled is { } respelled
+            && await respelled.GetAsync(name, partition, ct) is not null
+            ? await respelled.DeleteAsync(name, partition, ct)
             : result;
     }
 

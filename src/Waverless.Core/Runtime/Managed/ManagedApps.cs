@@ -17,7 +17,8 @@ internal static class ManagedApps
         IReadOnlyCollection<(string App, AppShare Share)>? shares = null,
         IReadOnlyCollection<AppBuilder>? settings = null,
         IReadOnlyCollection<(string App, PartitionRule Rule)>? rules = null,
-        TenantSettings? tenants = null
+        TenantSettings? tenants = null,
+        bool keepsSpellings = false
     )
     {
         var all = registrations.ToList();
@@ -47,7 +48,8 @@ internal static class ManagedApps
                         settings?.FirstOrDefault(one => one.Name == app),
                         [.. (shares ?? []).Where(item => item.App == app).Select(i => i.Share)],
                         RulesOf(app, functions, rules ?? []),
-                        tenants
+                        tenants,
+                        keepsSpellings
                     ),
                 StringComparer.Ordinal
             ),
@@ -136,7 +138,8 @@ internal static class ManagedApps
         AppBuilder? settings,
         ImmutableArray<AppShare> shares,
         ImmutableArray<PartitionRule> rules,
-        TenantSettings? tenants
+        TenantSettings? tenants,
+        bool keepsSpellings
     )
     {
         var functions = declared.ConvertAll(one => settings?.WithDefaults(one) ?? one.Manifest);
@@ -175,7 +178,9 @@ internal static class ManagedApps
             Rules = rules,
         };
         manifest = tenants?.Apply(manifest) ?? manifest;
-        manifest = KeyedApps.IsKeyed(manifest) ? KeyedApps.Complete(manifest, declared) : manifest;
+        manifest = KeyedApps.IsKeyed(manifest)
+            ? KeyedApps.Complete(manifest, declared, keepsSpellings)
+            : manifest;
         return AppPackage.Create(settings?.ApplyTo(manifest) ?? manifest);
     }
 }

@@ -173,7 +173,10 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
             journal.Status.Key is { } key
             && turn.Call.Function.PartitionBy is { } source
             && source.Find(default, input.Span) is var found
-            && (found.Error is not null || source.Respell(found.Key ?? key) != source.Respell(key))
+            && turn.Call.App?.Manifest is { } app
+            && (
+                found.Error is not null || app.StandardKey(found.Key ?? key) != app.StandardKey(key)
+            )
         )
         {
             throw new ArgumentException(

@@ -241,12 +241,16 @@ internal sealed class FlowControl(Node node, NodeViews views) : IFlowControl
         return await new FlowNames(node).ResolveAsync(target, ct);
     }
 
-    private IEnumerable<RuleScope> ScopesOf(FlowTarget target, RuleScope scope) =>
-        target is { Timer: null, Key: { } text }
-            ? new FlowNames(node)
+    private RuleScope[] ScopesOf(FlowTarget target, RuleScope scope)
+    {
+        var names = new FlowNames(node);
+        var given = target is { Timer: null, Key: { } text }
+            ? names
                 .SpellingsOf(target.App, target.Function, text)
                 .Select(key => scope with { Key = key })
             : [scope];
+        return [.. given.Union(names.RespelledRulesOf(scope))];
+    }
 
     private async Task<uint[]> ChangeAsync(
         IEnumerable<RuleScope> scopes,

@@ -99,6 +99,14 @@ internal sealed class FlowNames(Node node)
             : [exact];
     }
 
+    /// <summary>Returns the scopes that have a rule, and differ only in the spelling of a key.</summary>
+    public IEnumerable<RuleScope> RespelledRulesOf(RuleScope scope) =>
+        Apps
+            .Keys.Where(app => (scope.App ?? app) == app)
+            .SelectMany(app => node.RuleStore.Rules.OtherSpellingsOf(app, scope.Key))
+            .Select(key => scope with { Key = key })
+            .Where(other => node.RuleStore.Rules.Find(other) != default);
+
     /// <summary>
     /// Returns a partition key as it is stored. If the functions parse it as a <see cref="Guid"/> or
     /// number, each spelling of the value selects the same key.

@@ -37,6 +37,7 @@ internal sealed class CallStarter(
             request with
             {
                 Baggage = invocation.Context.Baggage,
+                OtherSpelling = KeySpellings.OtherOf(invocation) ?? request.OtherSpelling,
                 PartitionKey = function.App.Manifest.IsKeyed
                     ? invocation.PartitionKey
                     : invocation.Request?.PartitionKey,

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
@@ -106,17 +107,18 @@ internal sealed class DetachedCalls(
             return new DetachedCall(default, refused);
         }
 
-        return await EnqueueAsync(request, home, function.App.Declared.IsKeyed, payload, ct);
+        return await EnqueueAsync(request, home, function, payload, ct);
     }
 
     private async ValueTask<DetachedCall> EnqueueAsync(
         InvocationRequest request,
         PartitionId home,
-        bool isKeyed,
+        DeployedFunction function,
         byte[] payload,
         CancellationToken ct
     )
     {
+        var isKeyed = function.App.Declared.IsKeyed;
         var options = new MessageOptions
         {
             PartitionKey = request.PartitionKey,
@@ -134,6 +136,14 @@ internal sealed class DetachedCalls(
             Home = home,
             IsBound = isKeyed,
             PartitionKey = isKeyed ? request.PartitionKey : null,
+            SenderSpelling = request.IdempotencyKey is null
+                ? null
+                : KeySpellings.OtherOf(
+                    function.App.Manifest,
+                    function.Manifest.PartitionBy,
+                    request,
+                    request.PartitionKey
+                ),
             Job = new JobTag(commits.Jobs.NewKey(), User: request.JobUser),
         };
         if (commits.Jobs.RefuseWorkflow(request.Function, message.Job) is { } refused)

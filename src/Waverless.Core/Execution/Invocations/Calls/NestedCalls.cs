@@ -99,7 +99,7 @@ internal sealed class NestedCalls(
             }
 
             context = context.PrefersTags ? context.WithLongKey(caller.PartitionKey) : context;
-            caller = caller with { PartitionKey = key.Key };
+            caller = caller with { PartitionKey = key.Key, GivenKey = caller.PartitionKey };
             var route = new CallRoute(
                 TriggerKind.Rpc,
                 caller.PartitionKey,
@@ -230,7 +230,10 @@ internal sealed class NestedCalls(
             return await starter.RunOnceAsync(
                 function,
                 nested,
-                new IdempotencyRequest(nested.Home, principal, idempotencyKey, payload),
+                new IdempotencyRequest(nested.Home, principal, idempotencyKey, payload)
+                {
+                    OtherSpelling = KeySpellings.OtherOf(nested, caller),
+                },
                 nested.Deadline,
                 slot,
                 ct

@@ -295,6 +295,7 @@ internal sealed class InvocationRun : IDisposable
             Began = _began,
             IsTransaction = IsAtomic,
             InheritedKey = Call.PartitionKey,
+            Call = Call,
             Writer = Listeners.Recorder?.IdOf(Call),
             Guard = Locks is { IsEmpty: false } held ? held : null,
         };

@@ -16,10 +16,33 @@ internal readonly struct InvocationWrites(InvocationRun run)
         ArgumentNullException.ThrowIfNull(batch);
         run.CheckLoops?.Invoke(batch);
         batch = run.ToStored(batch);
-        return PlainWrites.NeedCheck(run.Commits, run.Function.Address.App, batch)
+        return batch.Timers is { Count: > 0 } && RespelledTimers.KeysOf(run.Call) is [_, ..] others
+            ? CheckTimersAndWriteAsync(batch, others, ct)
+            : GuardAndWriteAsync(batch, ct);
+    }
+
+    private async ValueTask<CommitResult> CheckTimersAndWriteAsync(
+        KvBatch batch,
+        string[] others,
+        CancellationToken ct
+    )
+    {
+        var tenant = run.Outgoing().Baggage.Tenant;
+        await RespelledTimers.ThrowIfStoredAsync(
+            run.Commits.Engine,
+            run.Call,
+            others,
+            batch.Timers!,
+            tenant,
+            ct
+        );
+        return await GuardAndWriteAsync(batch, ct);
+    }
+
+    private ValueTask<CommitResult> GuardAndWriteAsync(KvBatch batch, CancellationToken ct) =>
+        PlainWrites.NeedCheck(run.Commits, run.Function.Address.App, batch)
             ? CheckAndWriteAsync(batch, ct)
             : WriteAsync(batch, ct);
-    }
 
     private async ValueTask<CommitResult> CheckAndWriteAsync(KvBatch batch, CancellationToken ct)
     {

@@ -23,7 +23,11 @@ internal sealed class JoinedTimers(Func<string> app, CommitPipeline commits, Nod
         : Reader is { Call: { PartitionKey: { } key, App.Manifest.IsKeyed: true } } run
         && run.Address.App == App
         && (_key is null || PartitionKeyText.Encode(_key) == key)
-            ? new(App, Commits, Ready, key) { NormalKey = key }
+            ? new(App, Commits, Ready, key)
+            {
+                NormalKey = key,
+                OtherKey = KeySpellings.OtherOf(run.Call) ?? key,
+            }
         : InScope(new AppTimers(App, Commits, Ready, _key));
 
     public ITimers OutsideTransaction() => (ITimers)With(null);

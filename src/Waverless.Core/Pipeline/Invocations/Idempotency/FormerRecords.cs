@@ -8,7 +8,7 @@ using Waverless.Kv.Messages;
 
 namespace Waverless.Invocations.Idempotency;
 
-/// <summary>Finds idempotency records from before a repartitioning or the separation of tenants.</summary>
+/// <summary>Finds idempotency records from before a change of the layout, the level or the tenants.</summary>
 /// <remarks>These records do not change, so a read before the commit is enough.</remarks>
 internal static class FormerRecords
 {
@@ -41,19 +41,49 @@ internal static class FormerRecords
         CommitPipeline commits,
         string app,
         Message message
-    ) =>
-        commits.Catalog.Apps.TryGetValue(message.Resolve(app).App, out var target)
-            ? PlacesOf(
-                commits,
-                target.Partitions,
-                (
-                    message.PartitionIn(commits.Catalog, app),
-                    RecordScope.In(target.Partitions, message.PartitionKey, message.KeyTenant)
-                ),
-                message.PartitionKey,
-                layout => message.PartitionIn(target, layout)
-            )
-            : [];
+    )
+    {
+        if (!commits.Catalog.Apps.TryGetValue(message.Resolve(app).App, out var target))
+        {
+            return [];
+        }
+
+        var places = PlacesOf(
+            commits,
+            target.Partitions,
+            (
+                message.PartitionIn(commits.Catalog, app),
+                RecordScope.In(target.Partitions, message.PartitionKey, message.KeyTenant)
+            ),
+            message.PartitionKey,
+            layout => message.PartitionIn(target, layout)
+        );
+        return KeySpellings.OtherOf(target, message) is { } other
+            ? places.Union(PlacesOfSpelling(commits, target.Partitions, other, message.KeyTenant))
+            : places;
+    }
+
+    /// <summary>Returns where a record may exist under another spelling of its partition key.</summary>
+    /// <param name="commits">The commit pipeline.</param>
+    /// <param name="layout">Current layout of the app.</param>
+    /// <param name="key">The other spelling. Null if there is none.</param>
+    /// <param name="tenant">Tenant of the idempotency key.</param>
+    public static IEnumerable<(PartitionId Home, RecordScope Scope)> PlacesOfSpelling(
+        CommitPipeline commits,
+        KeyPartitioner layout,
+        string? key,
+        string? tenant
+    )
+    {
+        if (key is null || !layout.IsKeyed)
+        {
+            return [];
+        }
+
+        var place = (layout.IdOfValue(key), new RecordScope(key, tenant));
+        return PlacesOf(commits, layout, place, key, one => one.IdOfValue(key).Number)
+            .Prepend(place);
+    }
 
     /// <summary>
     /// Returns where earlier layouts have a record under a partition key that the app has since changed or

@@ -58,7 +58,9 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
             function,
             call,
             deadline,
-            request.Former is null && tenant is null && layout.Former.IsEmpty
+            request is { Former: null, OtherSpelling: null }
+            && tenant is null
+            && layout.Former.IsEmpty
                 ? run
                 : RunUnlessStoredAsync,
             ct
@@ -94,13 +96,11 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
             FormerPrincipal? former
         )
         {
-            var earlier = FormerRecords.PlacesOf(
-                commits,
-                layout,
-                place,
-                key,
-                one => one.IdOfValue(key).Number
-            );
+            var earlier = FormerRecords
+                .PlacesOf(commits, layout, place, key, one => one.IdOfValue(key).Number)
+                .Union(
+                    FormerRecords.PlacesOfSpelling(commits, layout, request.OtherSpelling, tenant)
+                );
             foreach (var at in earlier.Prepend(place))
             {
                 if (

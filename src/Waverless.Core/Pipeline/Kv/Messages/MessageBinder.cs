@@ -55,6 +55,11 @@ internal sealed class MessageBinder(Behaviors behaviors, ContextRule contexts)
 
         var messages = origin.Messages ?? [];
         Message[]? changed = null;
+        var spelling =
+            origin.Call?.App?.Manifest.InferredKeyType is not null
+            && messages.Any(one => one.Options.IdempotencyKey is not null)
+                ? KeySpellings.OtherOf(origin.Call)
+                : null;
         for (var index = 0; index < messages.Count; index++)
         {
             var bound = WithTenant(
@@ -63,6 +68,7 @@ internal sealed class MessageBinder(Behaviors behaviors, ContextRule contexts)
                 messages[index].Bind(catalog, app, key, origin.Context),
                 origin.Context
             );
+            bound = spelling is null ? bound : bound with { SenderSpelling = spelling };
             if (origin.IsHostBatch && UnreadableKeys.Mark(catalog, app, bound) is { } marked)
             {
                 if (behaviors.DeadLetterUnreadableKeys)

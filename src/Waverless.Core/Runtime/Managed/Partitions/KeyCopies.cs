@@ -115,7 +115,7 @@ internal static class KeyCopies
 
         var given = place.ReadCopy(default, whole.Span);
         var own = source.Respell(context.Call.PartitionKey!);
-        if (given.Contradicts(own) && !source.ReplacesMember())
+        if (given.Contradicts(own))
         {
             throw Refuse(context, source, place.ToString());
         }
@@ -131,11 +131,7 @@ internal static class KeyCopies
         }
 
         into.Write(whole.Span.EndsWith(ScriptMarks.Computed) ? ScriptMarks.Computed : []);
-
-        // The member of a type with its own converter cannot be replaced.
-        return given.Contradicts(own) && place.ReadCopy(default, into.WrittenSpan).Contradicts(own)
-            ? throw Refuse(context, source, place.ToString())
-            : new(into.WrittenMemory);
+        return new(into.WrittenMemory);
     }
 
     /// <summary>Returns the key's member if a message or call lacks it, and has its sender's key.</summary>
@@ -176,14 +172,11 @@ internal static class KeyCopies
 
     /// <summary>Returns the declared key if its exclusive place has supplied it, or else null.</summary>
     private static PartitionKeySource? SourceOf(FunctionContext context) =>
-        context.Call
-            is { PartitionKey: { } key, Function.PartitionBy: { Places: [var place, ..] } source }
+        context.Call is { PartitionKey: { } key, Function.PartitionBy: { HasCopies: true } source }
         && (
             source.IsTenant
-            || (
-                place.IsExclusive
-                && (WebPayload.IsRequest(context) || Read(context, place).Key == key)
-            )
+            || WebPayload.IsRequest(context)
+            || Read(context, source.Places[0]).Key == key
         )
             ? source
             : null;

@@ -23,10 +23,12 @@ internal static class KeyedApps
     /// <summary>Adds the rules of named placeholders to an app that declares a partition key.</summary>
     /// <param name="app">The app.</param>
     /// <param name="functions">Declarations of the app's functions, in the same order.</param>
+    /// <param name="keepsSpellings">Whether keys keep their spelling although entities have a type.</param>
     /// <exception cref="AppRejectedException">The declarations contradict each other.</exception>
     public static AppManifest Complete(
         AppManifest app,
-        IReadOnlyList<FunctionDeclaration> functions
+        IReadOnlyList<FunctionDeclaration> functions,
+        bool keepsSpellings
     )
     {
         var errors = new List<string>();
@@ -80,10 +82,12 @@ internal static class KeyedApps
             select $"The pattern {Describe(rule)} partitions the entities '{entity}', whose type has no "
                 + "partition key. Set PartitionBy in [Entity], or rename the placeholder."
         );
+        var type = app.KeyType ?? InferKeyType(app, functions, rules);
         app = app with
         {
             IsKeyed = true,
-            KeyType = app.KeyType ?? InferKeyType(app, functions, rules),
+            KeyType = keepsSpellings && app.Tenancy is null ? null : type,
+            InferredKeyType = app.Tenancy is null ? type : null,
             Partitions = PartitionsDefault,
             Rules =
             [

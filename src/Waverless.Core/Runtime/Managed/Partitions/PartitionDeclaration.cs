@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Functions;
 
 namespace Waverless.Runtime.Managed;
@@ -15,10 +16,20 @@ internal sealed record PartitionDeclaration(PartitionByAttribute Key, bool IsOfC
     /// <summary>Whether the key is the tenant. Set before the function is bound.</summary>
     public bool IsTenant { get; set; }
 
+    /// <summary>Behaviors of the host. Set before the function is bound. Null without a host.</summary>
+    public Behaviors? Behaviors { get; set; }
+
+    /// <inheritdoc cref="PartitionKeySource.HasCopies"/>
+    /// <remarks>A tenant or a claim identifies the caller, so every level protects their copies.</remarks>
+    public bool HasCopies =>
+        IsTenant
+        || Key.Claim is not null
+        || ((Key.Header ?? Key.Query) is not null && Behaviors is not { KeepKeyArguments: true });
+
     /// <summary>Marks the parameters that receive the key, which a request can therefore omit.</summary>
     public EndpointDeclaration MarkCopies(EndpointDeclaration endpoint)
     {
-        if (!IsTenant && (Key.Claim ?? Key.Header ?? Key.Query) is null)
+        if (!HasCopies)
         {
             return endpoint;
         }

@@ -54,10 +54,11 @@ internal sealed class PartitionKeyBinding(FunctionDeclaration function, HostJson
         source.Places = Validate(places) is { } reason
             ? throw new SignatureException($"Its partition key '{_key.Name}' {reason}.")
             : [.. places];
-        if (exclusive is not null || (IsTenant && places.Count > 0))
+        if (function.Partition!.HasCopies && places.Count > 0)
         {
             source.Copies = [.. FindCopies(places)];
-            source.ReplacesMember = () => !host.IsStrict && !IsTenant;
+            source.HasCopies = true;
+            source.ComparesDefaults = function.Partition.Behaviors is { CompareDefaultKeys: true };
             source.BindsPayload = Body is null ? () => !host.IsStrict : source.BindsPayload;
         }
     }

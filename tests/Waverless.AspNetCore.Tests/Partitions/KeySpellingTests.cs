@@ -1,0 +1,245 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
+using Waverless.AspNetCore.Hosts;
+using Waverless.Flow;
+using Waverless.Hosting.Support;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Nodes;
+using Waverless.Runtime;
+using Waverless.Runtime.Managed;
+using Waverless.Timers;
+
+namespace Waverless.AspNetCore.Partitions;
+
+/// <summary>Level 1.1 stores the key 007 as it was sent, and other levels store it as 7.</summary>
+[ExpectsLog(LogId.TrapMet)]
+public sealed class KeySpellingTests : IDisposable
+{
+    private static readonly NamedTimer Daily = new(
+        "t",
+        "note",
+        FunctionTimer.Every(TimeSpan.FromDays(1))
+    );
+
+    private readonly TempFolder _folder = new();
+    private readonly ConcurrentQueue<string> _notes = new();
+    private int _runs;
+
+    public static TheoryData<string?, string?> Changes =>
+        new()
+        {
+            { "1.1", null },
+            { "1.1", "1.3" },
+            { null, "1.1" },
+        };
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [MemberData(nameof(Changes))]
+    public async Task Idempotent_work_is_not_repeated_after_a_change_of_the_level(
+        string? before,
+        string? after
+    )
+    {
+        Assert.Equal(await RunAsync(before), await RunAsync(after));
+        Assert.Equal(
+            ["batch", "given", "inherited", "payload"],
+            _notes.Where(one => !one.StartsWith("end", StringComparison.Ordinal)).Order()
+        );
+
+        async Task<string?[]> RunAsync(string? level)
+        {
+            await using var node = await StartAsync(level);
+            var store = node.Services.GetRequiredKeyedService<IKvStore>("a");
+            var options = new MessageOptions { PartitionKey = "007", OrderingKey = "o" };
+            var call = await node
+                .Services.GetRequiredService<IFunctionInvoker>()
+                .InvokeAsync(new("a/count") { PartitionKey = "007", IdempotencyKey = "call" });
+            Assert.True(call.IsCompleted, call.Error);
+            string?[] results =
+            [
+                call.Text,
+                await PostAsync(node, "count", "request"),
+                await PostAsync(node, "count", "later", isJob: true),
+                await node
+                    .Services.GetRequiredService<IJobs>()
+                    .EnqueueAsync(
+                        "a/count",
+                        default,
+                        new() { PartitionKey = "007", IdempotencyKey = "job" }
+                    ),
+            ];
+            Assert.Equal(level == "1.1" ? "007" : "7", await PostAsync(node, "send"));
+            await store.EnqueueTextAsync(
+                "note",
+                "given",
+                options with
+                {
+                    IdempotencyKey = "given",
+                }
+            );
+            await store.CommitAsync(
+                new KvBatch { IdempotencyKey = "batch" }.Enqueue("note", "batch"u8, options)
+            );
+            await store.EnqueueTextAsync(
+                "named",
+                """{"shop":"007","text":"payload"}""",
+                new() { IdempotencyKey = "payload", OrderingKey = "o" }
+            );
+
+            // A repeated message would run before these two.
+            await store.EnqueueTextAsync("note", $"end{level}", options);
+            await store.EnqueueTextAsync("named", $$"""{"text":"end{{level}}"}""", options);
+            await Eventually.HoldsAsync(() => _notes.Count(one => one == $"end{level}") == 2);
+            return results;
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Changes))]
+    public async Task A_function_cannot_change_a_respelled_timer_until_host_code_moves_it(
+        string? before,
+        string? after
+    )
+    {
+        await using (var first = await StartAsync(before))
+        {
+            await first
+                .Services.GetRequiredKeyedService<ITimers>("a")
+                .ForKey("007")
+                .SetAsync(Daily);
+        }
+
+        await using var node = await StartAsync(after);
+        var timers = node.Services.GetRequiredKeyedService<ITimers>("a");
+        Assert.Contains("ForKey(\"007\")", await PostAsync(node, "stop"));
+        if (before == "1.1")
+        {
+            var invoker = node.Services.GetRequiredService<IFunctionInvoker>();
+            await Eventually.HoldsAsync(async () =>
+                (await invoker.InvokeAsync(new("a/stop") { PartitionKey = "7" })).Text.Contains(
+                    "ForKey(\"007\")",
+                    StringComparison.Ordinal
+                )
+            );
+        }
+
+        await timers.ForKey("007").SetAsync((await timers.ForKey("007").GetAsync("t"))!.Timer);
+        Assert.Single(await timers.ListAsync());
+        Assert.Equal("stopped", await PostAsync(node, "stop"));
+        Assert.Empty(await timers.ListAsync());
+    }
+
+    [Theory]
+    [InlineData(null, "007", "7")]
+    [InlineData("1.1", "7", "007")]
+    public async Task A_rule_applies_to_all_spellings_of_its_key(
+        string? level,
+        string stored,
+        string key
+    )
+    {
+        await using var node = await StartAsync(level);
+        var flow = node.Services.GetRequiredService<IFlowControl>();
+        var rules = node.Services.GetRequiredService<Node>().RuleStore.Rules;
+        var function = new FunctionAddress("a", "note");
+        Assert.Equal(3, rules.WeightOf(function, "9"));
+
+        await flow.PauseAsync(FlowTarget.ForKey(stored));
+        Assert.True(rules.IsPaused(function, key));
+        Assert.False(rules.IsPaused(function, "8"));
+        Assert.False(rules.IsPaused(new("untyped", "note"), key));
+
+        await flow.ResumeAsync(FlowTarget.ForKey(key));
+        Assert.Empty(await flow.ListRulesAsync());
+    }
+
+    private static async Task<string> PostAsync(
+        WebNode node,
+        string function,
+        string? once = null,
+        bool isJob = false
+    )
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"/a/{function}");
+        request.Headers.Add("X-Shop", "007");
+        if (once is not null)
+        {
+            request.Headers.Add("Idempotency-Key", once);
+        }
+
+        if (isJob)
+        {
+            request.Headers.Add("Prefer", "respond-async");
+        }
+
+        using var response = await node.Client.SendAsync(request);
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.IsSuccessStatusCode, text);
+        return isJob ? response.Headers.Location!.ToString() : text;
+    }
+
+    private Task<WebNode> StartAsync(string? level)
+    {
+        static void Key(FunctionBuilder f) =>
+            f.Post()
+                .OnMessage()
+                .PartitionBy("shop", header: "X-Shop")
+                .Sends("note")
+                .Reads<ShopRow>();
+        return WebNode.StartAsync(
+            w =>
+                w.Configure(options => options.DataFolder = _folder["data"])
+                    .ConfigureApp("a", app => app.Partitions(8))
+                    .AddFunction("a/count", () => Interlocked.Increment(ref _runs), Key)
+                    .AddFunction(
+                        "a/note",
+                        (string text) => _notes.Enqueue(text),
+                        f => f.OnMessage()
+                    )
+                    .AddFunction(
+                        "a/named",
+                        (Note note) => _notes.Enqueue(note.Text),
+                        f => f.OnMessage().PartitionBy("shop")
+                    )
+                    .AddFunction(
+                        "a/send",
+                        async (FunctionContext context) =>
+                        {
+                            var options = new MessageOptions
+                            {
+                                IdempotencyKey = "inherited",
+                                OrderingKey = "o",
+                            };
+                            await context.CommitAsync(
+                                new KvBatch().Enqueue("note", "inherited"u8, options)
+                            );
+                            return context.PartitionKey;
+                        },
+                        Key
+                    )
+                    .AddFunction(
+                        "a/stop",
+                        async (FunctionContext context) =>
+                            (
+                                await Record.ExceptionAsync(async () =>
+                                    await context.DeleteTimerAsync("t")
+                                )
+                            )?.Message
+                            ?? "stopped",
+                        Key
+                    ),
+            build: host =>
+            {
+                host.Configuration["Waverless:Defaults"] = level;
+                host.Configuration["Waverless:FairnessWeights:009"] = "3";
+            }
+        );
+    }
+
+    public sealed record Note(string? Shop, string Text);
+}
