@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
 using System.Diagnostics;
 
 namespace Waverless.Released;
@@ -30,7 +31,15 @@ internal sealed class Command : IDisposable
         _process.Exited += (_, _) => _exited.TrySetResult();
         _process.OutputDataReceived += Add;
         _process.ErrorDataReceived += Add;
-        _process.Start();
+        try
+        {
+            _process.Start();
+        }
+        catch (Win32Exception exception)
+        {
+            throw new CheckException(exception.Message);
+        }
+
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
     }

@@ -2,16 +2,6 @@ using System.Globalization;
 
 namespace Waverless.Released;
 
-/// <summary>A released commit.</summary>
-internal sealed record Release(string Name, string Commit)
-{
-    public static IReadOnlyList<Release> All { get; } =
-    [new("1.1.0", "dad11712"), new("1.0.0", "d34db605"), new("6924a7f", "6924a7f")];
-
-    /// <summary>The version of the release's packages in the local feed.</summary>
-    public string PackageVersion => $"0.0.1-r{Commit}";
-}
-
 /// <summary>A build of the released programs.</summary>
 internal enum Form
 {
@@ -34,8 +24,10 @@ internal sealed record Options
     /// <summary>Names such as "Hosting", or "update". Empty selects all.</summary>
     public IReadOnlyList<string> Projects { get; private init; } = [];
 
-    /// <summary>Pattern for the full names of test methods. Null selects all.</summary>
-    public string? Method { get; private init; }
+    /// <summary>Patterns for the full names of test methods. Empty selects all.</summary>
+    public IReadOnlyList<string> Methods { get; private init; } = [];
+
+    public bool IsRecording { get; private init; }
 
     public int Jobs { get; private init; } = Release.All.Count;
 
@@ -60,10 +52,12 @@ internal sealed record Options
         option switch
         {
             ["--release", var names] => this with { Releases = [.. names.Split(',').Select(Find)] },
+            ["--record", var names] => With(["--release", names]) with { IsRecording = true },
+            ["--form", "original"] => this with { Forms = [Form.Original] },
             ["--form", "binary"] => this with { Forms = [Form.Binary] },
             ["--form", "source"] => this with { Forms = [Form.Source] },
             ["--project", var names] => this with { Projects = names.Split(',') },
-            ["--method", var pattern] => this with { Method = pattern },
+            ["--method", var patterns] => this with { Methods = patterns.Split(',') },
             ["--cache", var folder] => this with { Cache = Path.GetFullPath(folder) },
             ["--jobs", var text]
                 when int.TryParse(text, CultureInfo.InvariantCulture, out var jobs) && jobs > 0 =>

@@ -17,6 +17,9 @@ internal static class Repository
 
     public static string Tool { get; } = Path.Combine(Root, "tests", "Waverless.Released");
 
+    public static string ShortCheck { get; } =
+        Path.Combine(Root, "tests", "Waverless.Releases.Tests");
+
     /// <summary>Replaces the contents of a folder with the files of a release.</summary>
     public static async Task ExtractAsync(Release release, string folder)
     {

@@ -47,7 +47,10 @@ internal sealed partial class Conversion(string root, Release release)
             );
         }
 
-        AddUpdatedHost();
+        AddProgram(ProgramTree.UpdatedHost);
+
+        // The assembly is committed, so it must not contain the path of its symbols.
+        AddProgram(ProgramTree.RecordedProgram, new XElement("DebugType", "none"));
         return leftOut;
     }
 
@@ -66,7 +69,7 @@ internal sealed partial class Conversion(string root, Release release)
     private static bool IsTestProgram(XElement project) =>
         project.Descendants("OutputType").Any(type => type.Value == "Exe");
 
-    private static string ConvertCode(string file, string code)
+    private string ConvertCode(string file, string code)
     {
         // A quick run would skip most samples and some examples.
         if (
@@ -77,15 +80,33 @@ internal sealed partial class Conversion(string root, Release release)
             code = code.Replace("[FullRun", "[", StringComparison.Ordinal);
         }
 
-        // A host without Waverless:Defaults may log warnings that the released log checks do not expect.
-        const string IsOwn = "var isOwn = category.";
-        return RowWithRemoteAddress()
-            .Replace(code, "")
-            .Replace(
-                IsOwn,
-                """var isOwn = category != "Waverless.Defaults" && category.""",
+        // This class finds its project's folder by the name of the assembly.
+        if (file == "tests/Shared/ReleasedList.cs")
+        {
+            code = code.Replace(
+                ".Name!",
+                $".Name![{AssemblyPrefix.Length}..]",
                 StringComparison.Ordinal
             );
+        }
+
+        // StartupHook reaches only hosts, and a process cannot mix level 1.0 with other levels.
+        if (
+            release.Settings.Length > 0
+            && code.Contains(".AddWaverless(", StringComparison.Ordinal)
+        )
+        {
+            const string Space = "global::Microsoft.Extensions.Configuration";
+            code = code.Replace(
+                "new ServiceCollection()",
+                $"new ServiceCollection().AddSingleton<{Space}.IConfiguration>("
+                    + $"{Space}.EnvironmentVariablesExtensions.AddEnvironmentVariables("
+                    + $"new {Space}.ConfigurationBuilder()).Build())",
+                StringComparison.Ordinal
+            );
+        }
+
+        return RowWithRemoteAddress().Replace(code, "");
     }
 
     // If the tested check were broken, such a row would connect to another machine.
@@ -167,24 +188,21 @@ internal sealed partial class Conversion(string root, Release release)
         File.Delete(Path.Combine(folder, "packages.lock.json"));
     }
 
-    private void AddUpdatedHost()
+    private void AddProgram(string name, params XElement[] properties)
     {
-        const string Postgres = "Waverless.Storage.Postgres";
-        var isVersion1 = _packages.Contains(Postgres);
-        var folder = Directory.CreateDirectory(
-            Path.Combine(root, "tests", ProgramTree.UpdatedHost)
-        );
+        var folder = Directory.CreateDirectory(Path.Combine(root, "tests", name));
         new XElement(
             "Project",
             new XAttribute("Sdk", "Microsoft.NET.Sdk.Web"),
             new XElement(
                 "PropertyGroup",
-                isVersion1 ? new XElement("DefineConstants", "SINCE_1_0") : null
+                new XElement("DefineConstants", string.Join(';', release.Symbols)),
+                properties
             ),
             new XElement(
                 "ItemGroup",
                 Package("Waverless.AspNetCore"),
-                isVersion1 ? Package(Postgres) : null
+                release.IsNumbered ? Package("Waverless.Storage.Postgres") : null
             )
         ).Save(Path.Combine(folder.FullName, $"{folder.Name}.csproj"));
     }

@@ -13,12 +13,20 @@ namespace Waverless.Released.Building;
 internal sealed partial class ProgramTree(Release release, Feed feed, string cache) : IDisposable
 {
     public const string UpdatedHost = "UpdatedHost";
+    public const string RecordedProgram = "RecordedProgram";
 
     // Raise this number after a change of the conversion or the selection.
-    private const int CacheFormat = 1;
+    private const int CacheFormat = 2;
 
     // Two runs would change each other's link to the current form.
     private readonly FileStream _lock = File.Create(Path.Combine(cache, $"{release.Name}.lock"));
+
+    // Each run has its own folder, so that a later run keeps the logs of a failure.
+    private readonly string _logs = Path.Combine(
+        cache,
+        "logs",
+        $"{DateTime.UtcNow:yyyyMMdd-HHmmss}-{release.Name}"
+    );
 
     public Release Release => release;
 
@@ -26,12 +34,16 @@ internal sealed partial class ProgramTree(Release release, Feed feed, string cac
 
     public IEnumerable<string> Projects => Repository.Files(Root, "*.csproj", "tests", "samples");
 
-    /// <summary>Builds the original form unless it is cached, and describes the selection.</summary>
-    public async Task<string> PrepareAsync()
+    private string Summary => Path.Combine(Root, "converted.json");
+
+    public string Log(string name) =>
+        Path.Combine(Directory.CreateDirectory(_logs).FullName, $"{name}.log");
+
+    /// <summary>Packs the release and converts its programs, unless both are cached.</summary>
+    public async Task PrepareAsync()
     {
         await feed.PackAsync(release);
-        var converted = Path.Combine(Root, "converted.json");
-        if (!File.Exists(converted))
+        if (!File.Exists(Summary))
         {
             await Repository.ExtractAsync(release, Root);
             File.Copy(
@@ -39,46 +51,45 @@ internal sealed partial class ProgramTree(Release release, Feed feed, string cac
                 Path.Combine(Root, "Programs.targets")
             );
             var result = new Converted(
-                Inventory.CountTests(Projects),
+                Projects.ToDictionary(Name, project => Inventory.CountTests([project])),
                 new Conversion(Root, release).Run()
             );
-            await File.WriteAllTextAsync(converted, JsonSerializer.Serialize(result));
+            await File.WriteAllTextAsync(Summary, JsonSerializer.Serialize(result));
         }
 
-        var host = await File.ReadAllTextAsync(
-            Path.Combine(Repository.Tool, UpdatedHost, "Program.cs")
-        );
-        var built = Path.Combine(Root, "built-host.txt");
-        if (!File.Exists(built) || await File.ReadAllTextAsync(built) != host)
-        {
-            await File.WriteAllTextAsync(
-                Path.Combine(Root, "tests", UpdatedHost, "Program.cs"),
-                host
-            );
-            var projects = Projects.Where(project =>
-                !File.Exists(built) || Name(project) == UpdatedHost
-            );
-            var selector = $"-p:Selector={typeof(PublicCode).Assembly.Location}";
+        CopyProgram(Repository.Tool, UpdatedHost);
+        CopyProgram(Repository.ShortCheck, RecordedProgram);
+    }
 
+    /// <summary>Builds the original form of the projects that are not cached.</summary>
+    public async Task BuildOriginalAsync(IEnumerable<string> projects)
+    {
+        var missing = projects.Where(project => !File.Exists(Marker(Name(project)))).ToList();
+        if (missing.Count > 0)
+        {
             // With an apps folder, the packages of 1.0.0 ignore the samples' own copy settings.
             await BuildAsync(
                 Form.Original,
-                projects,
+                missing,
                 release.PackageVersion,
-                selector,
+                $"-p:Selector={typeof(PublicCode).Assembly.Location}",
                 "-p:WaverlessAppsFolder=none"
             );
-            await File.WriteAllTextAsync(built, host);
+            missing.ForEach(project => File.WriteAllText(Marker(Name(project)), ""));
         }
+    }
 
-        var (all, leftOut) = JsonSerializer.Deserialize<Converted>(
-            await File.ReadAllTextAsync(converted)
-        )!;
-        var tests = Inventory.CountTests(Projects);
-        var examples = Inventory.CountExamples(Root, Projects);
-        return $"took all {Repository.Files(Root, "*.csproj", "samples").Count()} sample projects, "
-            + $"{examples.Taken} examples ({examples.All - examples.Taken} left out) "
-            + $"and {tests} test methods ({all - tests} left out)"
+    /// <summary>Describes what the selection has kept of built projects.</summary>
+    public string Describe(List<string> projects)
+    {
+        var (before, leftOut) = JsonSerializer.Deserialize<Converted>(File.ReadAllText(Summary))!;
+        var all = projects.Sum(project => before.GetValueOrDefault(Name(project)));
+        var examples = Inventory.CountExamples(
+            Root,
+            Projects.Where(project => File.Exists(AssemblyOf(project, Form.Original)))
+        );
+        return $"built {examples.Taken} of {examples.All} examples, "
+            + $"and {Inventory.CountTests(projects)} of {all} test methods in the selected projects"
             + string.Concat(leftOut.Select(line => $"\n    left out: {line}"));
     }
 
@@ -177,6 +188,19 @@ internal sealed partial class ProgramTree(Release release, Feed feed, string cac
     [GeneratedRegex(@", Version=[\d.]+")]
     private static partial Regex VersionInAttribute();
 
+    private string Marker(string name) => Path.Combine(Root, $"{name}.built");
+
+    private void CopyProgram(string parent, string name)
+    {
+        var code = File.ReadAllText(Path.Combine(parent, name, "Program.cs"));
+        var copy = Path.Combine(Root, "tests", name, "Program.cs");
+        if (!File.Exists(copy) || File.ReadAllText(copy) != code)
+        {
+            File.Delete(Marker(name));
+            File.WriteAllText(copy, code);
+        }
+    }
+
     private string Folder(Form form) => Path.Combine(Root, $"artifacts-{form}".ToLowerInvariant());
 
     private Task BuildAsync(
@@ -205,5 +229,5 @@ internal sealed partial class ProgramTree(Release release, Feed feed, string cac
         );
     }
 
-    private sealed record Converted(int Tests, List<string> LeftOut);
+    private sealed record Converted(Dictionary<string, int> Tests, List<string> LeftOut);
 }

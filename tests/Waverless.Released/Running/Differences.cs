@@ -9,7 +9,8 @@ internal sealed record Difference(
     string Forms,
     string Project,
     string Method,
-    string Outcome
+    string Outcome,
+    string Reason
 )
 {
     public bool IsHang => Outcome == "hangs";
@@ -19,7 +20,9 @@ internal sealed record Difference(
     public int Rows => IsHang || CanPass ? 1 : int.Parse(Outcome, CultureInfo.InvariantCulture);
 
     public bool AppliesTo(Form form) =>
-        Forms == "both" || Forms.Equals($"{form}", StringComparison.OrdinalIgnoreCase);
+        form == Form.Original
+            ? Reason == "conversion"
+            : Forms == "both" || Forms.Equals($"{form}", StringComparison.OrdinalIgnoreCase);
 
     public override string ToString() => $"{Release} {Forms} {Project} {Method} {Outcome}";
 }
@@ -37,16 +40,16 @@ internal sealed partial class Differences(string file)
 
     private static Difference Parse(string line) =>
         Line().Match(line).Groups.Values.Select(group => group.Value).ToArray()
-            is [_, var name, var forms, var project, var method, var outcome]
+            is [_, var name, var forms, var project, var method, var outcome, var reason]
         && Release.All.Any(release => release.Name == name)
-            ? new(name, forms, project, method, outcome)
+            ? new(name, forms, project, method, outcome, reason)
             : throw new CheckException(
                 $"This line of differences.txt does not have the described format: {line}"
             );
 
     [GeneratedRegex(
         @"^(\S+) (both|binary|source) (\S+) (\S+) ([1-9]\d*|hangs|varies) "
-            + @"(?:correction|wording|option|addition): \S"
+            + @"(correction|wording|addition|conversion): \S"
     )]
     private static partial Regex Line();
 }

@@ -25,16 +25,21 @@ internal sealed class ReleaseCheck(
     {
         try
         {
-            report.Print($"{_release}: {await tree.PrepareAsync()}");
-            Repository.Clear(Path.Combine(tree.Root, "logs"));
+            await tree.PrepareAsync();
             var projects = SelectProjects();
             if (projects.Count == 0)
             {
                 return;
             }
 
-            await tree.BuildTodayAsync(projects, await today.Value);
-            report.Print($"{_release}: compiled with today's packages");
+            await tree.BuildOriginalAsync(projects);
+            report.Print($"{_release}: {tree.Describe(projects)}");
+            if (options.Forms is not [Form.Original])
+            {
+                await tree.BuildTodayAsync(projects, await today.Value);
+                report.Print($"{_release}: compiled with today's packages");
+            }
+
             foreach (var project in projects)
             {
                 await (
@@ -81,7 +86,10 @@ internal sealed class ReleaseCheck(
             report.Print($"{_release} has no project '{unknown}', only {string.Join(", ", names)}");
         }
 
-        return all.FindAll(project => options.Includes(ShortName(project)!));
+        return all.FindAll(project =>
+            options.Includes(ShortName(project)!)
+            && (ShortName(project) != Update || options.Forms is not [Form.Original])
+        );
     }
 
     private async Task TestAsync(string project)
@@ -104,7 +112,7 @@ internal sealed class ReleaseCheck(
                 await (turn?.WaitAsync() ?? Task.CompletedTask);
                 try
                 {
-                    await TestAsync(project, form);
+                    await TestAsync(project, form, options.Methods);
                 }
                 finally
                 {
@@ -112,62 +120,39 @@ internal sealed class ReleaseCheck(
                 }
             }
         }
+
+        // A test that the conversion has broken must also fail with the packages of its release.
+        var broken = Accepted(project, Form.Original).ConvertAll(line => line.Method);
+        if (broken.Count > 0 && options.Forms is not [Form.Original])
+        {
+            await TestAsync(project, Form.Original, broken);
+        }
     }
 
-    private async Task TestAsync(string project, Form form)
+    private List<Difference> Accepted(string project, Form form) =>
+        [
+            .. from line in differences.Of(tree.Release)
+            where line.Project == ShortName(project) && line.AppliesTo(form)
+            where
+                options
+                    .Methods.DefaultIfEmpty("*")
+                    .Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, line.Method))
+            select line,
+        ];
+
+    private async Task TestAsync(string project, Form form, IEnumerable<string> methods)
     {
         var title = $"{_release} {form.ToString().ToLowerInvariant()} {ShortName(project)}";
-        var lines = differences
-            .Of(tree.Release)
-            .Where(line => line.Project == ShortName(project) && line.AppliesTo(form))
-            .Where(line =>
-                FileSystemName.MatchesSimpleExpression(options.Method ?? "*", line.Method)
-            )
-            .ToList();
+        var lines = Accepted(project, form);
         var accepted = lines.ToDictionary(line => line.Method, line => line.Rows);
         var hanging = lines.Where(line => line.IsHang).Select(line => line.Method).ToList();
-        var list = Path.ChangeExtension(project, "unusable.txt");
-        List<string> unusable = File.Exists(list) ? [.. await File.ReadAllLinesAsync(list)] : [];
-        var results = await TestRun.RunAsync(
-            tree,
-            project,
-            form,
-            options.Method is null ? [] : [options.Method],
-            [.. unusable, .. hanging]
-        );
+        var results = await TestRun.RunAsync(tree, project, form, methods, hanging);
         foreach (var method in hanging)
         {
             var alone = await TestRun.RunAsync(tree, project, form, [method], [], HangTimeout);
             results[method] = alone.GetValueOrDefault(method) ?? new();
         }
 
-        // Tests with timeouts can fail on a busy machine, so a difference must occur twice.
-        foreach (var (method, result) in await RepeatAsync(form))
-        {
-            if (result.Failures.Count < results.GetValueOrDefault(method)?.Failures.Count)
-            {
-                report.Print($"{title}: {method} failed only in its first run");
-            }
-
-            results[method] = result;
-        }
-
-        foreach (var (method, result) in await RepeatAsync(Form.Original))
-        {
-            if (
-                method != TestRun.Process
-                && result.Failures.Count >= results[method].Failures.Count
-            )
-            {
-                unusable.Add(method);
-                results.Remove(method);
-            }
-        }
-
-        await File.WriteAllLinesAsync(list, unusable);
-        unusable.ForEach(method =>
-            report.Print($"{title}: left out {method}, which also fails with {_release}")
-        );
         foreach (var line in lines.Where(line => line.CanPass))
         {
             if (results.GetValueOrDefault(line.Method) is { Failures: [] })
@@ -176,24 +161,12 @@ internal sealed class ReleaseCheck(
             }
         }
 
-        Judge(title, results, accepted);
-
-        async Task<Dictionary<string, MethodResult>> RepeatAsync(Form repeated)
-        {
-            var methods = results
-                .Keys.Where(method =>
-                    results[method].Failures.Count > accepted.GetValueOrDefault(method)
-                )
-                .Except([TestRun.Process])
-                .ToList();
-            return methods.Count == 0
-                ? []
-                : await TestRun.RunAsync(tree, project, repeated, methods, []);
-        }
+        Judge(title, TestRun.LogOf(tree, project, form), results, accepted);
     }
 
     private void Judge(
         string title,
+        string log,
         Dictionary<string, MethodResult> results,
         Dictionary<string, int> accepted
     )
@@ -202,9 +175,16 @@ internal sealed class ReleaseCheck(
         {
             var result = results.GetValueOrDefault(method) ?? new();
             var (failed, listed) = (result.Failures.Count, accepted.GetValueOrDefault(method));
-            if (failed > listed)
+            if (result.MissingTool is { } reason)
             {
-                report.Fail($"{title} {method} {failed}", string.Join('\n', result.Failures));
+                report.Fail($"{title} {method}", $"The test was skipped: {reason}");
+            }
+            else if (failed > listed)
+            {
+                report.Fail(
+                    $"{title} {method} {failed}",
+                    string.Join('\n', result.Failures.Append($"The output is in {log}."))
+                );
             }
             else if (failed + result.Skipped < listed)
             {

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Waverless.Released.Building;
 
 namespace Waverless.Released.Running;
@@ -10,14 +11,17 @@ internal sealed class MethodResult
 
     public int Skipped { get; set; }
 
+    /// <summary>The reason of a skip for a missing tool. Null if no tool was missing.</summary>
+    public string? MissingTool { get; set; }
+
     public List<string> Failures { get; } = [];
 }
 
 /// <summary>Runs a test project, and reads the messages of xUnit.</summary>
-internal sealed class TestRun
+internal sealed partial class TestRun
 {
     /// <summary>Takes the place of the method's name for a failure outside a test.</summary>
-    public const string Process = "(process)";
+    private const string Process = "(process)";
 
     private readonly Dictionary<string, MethodResult> _results = [];
     private readonly Dictionary<string, string> _running = [];
@@ -55,26 +59,47 @@ internal sealed class TestRun
                         .Concat(run._results.Keys)
                         .SelectMany(method => new[] { "-method-", method }),
                 ],
-                ("DOTNET_TC_CallCountThreshold", "5000"),
-                ("WAVERLESS_TEST_FULL", "0"),
-                (
-                    "WAVERLESS_TEST_MINUTES",
-                    ProgramTree.Name(project).Split('.') is [_, "Samples" or "Scripts", ..]
-                        ? "6"
-                        : "2"
-                ),
-                ("Logging__LogLevel__Waverless.Defaults", "None")
+                [
+                    ("DOTNET_TC_CallCountThreshold", "5000"),
+                    ("WAVERLESS_TEST_FULL", "0"),
+                    (
+                        "WAVERLESS_TEST_MINUTES",
+                        ProgramTree.Name(project).Split('.') is [_, "Samples" or "Scripts", ..]
+                            ? "6"
+                            : "2"
+                    ),
+                    .. Variables(form == Form.Original ? [] : tree.Release.Settings),
+                ]
             );
             await child.WaitAsync(timeout ?? TimeSpan.FromMinutes(30));
-            await File.AppendAllLinesAsync(
-                Path.Combine(tree.Root, "logs", $"{ProgramTree.Name(project)}.{form}.log"),
-                child.Lines
-            );
+            await File.AppendAllLinesAsync(LogOf(tree, project, form), child.Lines);
             run.Read(child);
         }
 
         return run._results;
     }
+
+    public static string LogOf(ProgramTree tree, string project, Form form) =>
+        tree.Log($"{ProgramTree.Name(project)}.{form}");
+
+    private static IEnumerable<(string Name, string Value)> Variables(string[] settings)
+    {
+        if (settings.Length == 0)
+        {
+            yield break;
+        }
+
+        yield return ("DOTNET_STARTUP_HOOKS", typeof(StartupHook).Assembly.Location);
+        yield return (StartupHook.Variable, string.Join(' ', settings));
+        foreach (var pair in settings.Select(setting => setting.Split('=')))
+        {
+            yield return (pair[0].Replace(":", "__", StringComparison.Ordinal), pair[1]);
+        }
+    }
+
+    // The words with which the released tests report a missing tool.
+    [GeneratedRegex(@"[Ii]nstall|\bPATH\b|\bnpm\b|msquic|is missing|Needs Node|no ICU")]
+    private static partial Regex MissingTool();
 
     private static string Describe(JsonNode failure)
     {
@@ -130,6 +155,9 @@ internal sealed class TestRun
                 break;
             case "test-passed":
                 Of(method).Passed++;
+                break;
+            case "test-skipped" when MissingTool().IsMatch($"{message["Reason"]}"):
+                Of(method).MissingTool = $"{message["Reason"]}";
                 break;
             case "test-skipped":
                 Of(method).Skipped++;

@@ -35,12 +35,12 @@ internal sealed class Hosts(string? database, string log) : IDisposable
         }
     }
 
-    public void Start(int host, string program) =>
+    public void Start(int host, string[] program) =>
         _processes[host] = new Command(
             _folder.FullName,
             [
                 "dotnet",
-                program,
+                .. program,
                 $"--urls={Url(host)}",
                 $"--Waverless:DataFolder=data{host}",
                 .. Settings(host),

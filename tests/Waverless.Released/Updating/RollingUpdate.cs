@@ -20,15 +20,33 @@ internal sealed class RollingUpdate(Hosts hosts, bool hasWorkflows)
             tree.AssemblyOf(project, Form.Source)
         );
 
-        // Workflows and PostgreSQL were released together.
-        var isVersion1 = Directory.Exists(
-            Path.Combine(tree.Root, "src", "Waverless.Storage.Postgres")
-        );
+        await RunAsync(tree, "update", [old], [today, .. tree.Release.Settings], report);
+        if (tree.Release.LevelChange is var (before, after))
+        {
+            await RunAsync(
+                tree,
+                $"update from level {before} to {after}",
+                [old, $"Waverless:Defaults={before}"],
+                [today, $"Waverless:Defaults={after}"],
+                report
+            );
+        }
+    }
+
+    private static async Task RunAsync(
+        ProgramTree tree,
+        string name,
+        string[] old,
+        string[] today,
+        Report report
+    )
+    {
+        var isVersion1 = tree.Release.IsNumbered;
         foreach (var usesPostgres in (bool[])(isVersion1 ? [false, true] : [false]))
         {
             var store = usesPostgres ? "PostgreSQL" : "disks";
-            var title = $"{tree.Release.Name} update and rollback on {store}";
-            var log = Path.Combine(tree.Root, "logs", $"update.{store}.log");
+            var title = $"{tree.Release.Name} {name} and rollback on {store}";
+            var log = tree.Log($"{name.Replace(' ', '-')}.{store}");
             if (usesPostgres && PostgresServer.MissingReason is { } reason)
             {
                 report.Fail(title, reason);
@@ -57,7 +75,7 @@ internal sealed class RollingUpdate(Hosts hosts, bool hasWorkflows)
             async (order, _) => await action(order)
         );
 
-    private async Task<int> RunAsync(string old, string today)
+    private async Task<int> RunAsync(string[] old, string[] today)
     {
         var all = Enumerable.Range(0, Hosts.Count).ToList();
         all.ForEach(host => hosts.Start(host, old));
@@ -82,7 +100,7 @@ internal sealed class RollingUpdate(Hosts hosts, bool hasWorkflows)
         return _orders.Count;
     }
 
-    private async Task ReplaceAsync(int host, string program)
+    private async Task ReplaceAsync(int host, string[] program)
     {
         await hosts.StopAsync(host);
         hosts.Start(host, program);
