@@ -85,6 +85,7 @@ internal static class LogId
     public const int HistoryUnusable = 2003;
     public const int HistoryNotWritten = 2004;
     public const int CheckpointFailed = 2005;
+    public const int LastWriteMissing = 2013;
     public const int ConnectionNotAccepted = 3001;
     public const int ConnectionRefused = 3002;
     public const int ConnectionLost = 3004;
