@@ -41,7 +41,8 @@ public sealed class OrderTests(TestDatabases databases) : IClassFixture<TestData
         var useDatabase = await databases.CreateAsync();
         await using var application = new WebApplicationFactory<Program>();
         var factory = application.WithWebHostBuilder(web =>
-            web.ConfigureTestServices(useDatabase)
+            web.UseSetting("Waverless:DeadlineScale", "10")
+                .ConfigureTestServices(useDatabase)
                 .ConfigureTestServices(services =>
                     services.AddWaverlessTesting().AddLogging(logging => logging.ClearProviders())
                 )

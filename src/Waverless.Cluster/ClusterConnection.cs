@@ -66,18 +66,22 @@ internal sealed class ClusterConnection : IClusterConnection
         var file = cluster.Nodes;
         PeerDirectory = new PeerDirectory(file.Select(node => node.Address));
         Owners = OwnersOf(cluster);
+        Owners.Lease = cluster.Database?.Lease;
         Apps = cluster.Database is null ? null : new ClusterApps(Owners);
         ShardMeter = cluster.Database is { BalancesLoad: true } ? new(parts.Time) : null;
-        Peers = new PeerClient(cluster.Transport, PeerDirectory, cluster.Self);
+        Peers = new PeerClient(cluster.Transport, PeerDirectory, cluster.Self)
+        {
+            Deadlines = cluster.Deadlines,
+        };
         var takeoverMax = cluster.Database is null
             ? TimeSpan.Zero
-            : OwnerRequestLimits.TakeoverTimeout;
+            : cluster.Deadlines.TakeoverTimeout;
         var client = new OwnerClient(Peers, Owners, time) { TakeoverTimeout = takeoverMax };
         var remote = _remote = new RemotePartitions(client);
         var deadlocks = new ClusterDeadlocks(Peers, () => View, cluster.Self, bootId, Stopping);
         Locks = new RemoteLocks(client, bootId, deadlocks);
         Cascades = new CascadeUpdates(Peers, bootId, tasks.Start, time);
-        var gate = new RoutingGate(Owners, time);
+        var gate = new RoutingGate(Owners, time, cluster.Deadlines);
         Engine = new RoutedEngine(
             parts.Engine,
             Owners,
@@ -105,7 +109,7 @@ internal sealed class ClusterConnection : IClusterConnection
                 Random = new Random(parts.Random.Next()),
                 Meters = parts.Meters,
                 Loggers = parts.Loggers,
-                Options = cluster.Membership,
+                Options = new() { Deadlines = cluster.Deadlines },
             }
         );
         _warming = warming;

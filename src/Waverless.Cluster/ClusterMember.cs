@@ -178,7 +178,7 @@ internal sealed class ClusterMember : IClusterMember
         {
             if (
                 ct.IsCancellationRequested
-                || _time.GetElapsedTime(began) > OwnerRequestLimits.TakeoverTimeout
+                || _time.GetElapsedTime(began) > Peers.Deadlines.TakeoverTimeout
             )
             {
                 return false;

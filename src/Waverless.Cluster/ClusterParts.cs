@@ -3,7 +3,6 @@ using Waverless.Apps;
 using Waverless.Cluster.Calls;
 using Waverless.Cluster.Deployment;
 using Waverless.Cluster.Leases;
-using Waverless.Cluster.Membership;
 using Waverless.Cluster.Moves;
 using Waverless.Concurrency;
 using Waverless.Invocations;
@@ -55,7 +54,7 @@ internal sealed record ClusterParts : IClusterConnector
 
     public required IScheduler Scheduler { get; init; }
 
-    public MembershipOptions Membership { get; init; } = new();
+    public ClusterDeadlines Deadlines { get; init; } = ClusterDeadlines.Default;
 
     /// <summary>
     /// Creates the storage for the app packages that the cluster deploys to this node. Null if the node

@@ -19,7 +19,6 @@ internal sealed class ClusterRules(ClusterConnection connection, NodeServices se
 {
     private const string Subject = "flow rules";
 
-    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
 
     private readonly RuleStore _store = services.RuleStore;
@@ -209,7 +208,7 @@ internal sealed class ClusterRules(ClusterConnection connection, NodeServices se
                         ClusterMessages.Rules,
                         request,
                         RulesApplied.Parser,
-                        RequestTimeout,
+                        connection.Peers.Deadlines.RequestTimeout,
                         ct
                     )
                     .AsTask()

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.Configuration;
 using Waverless.Apps;
+using Waverless.Cluster;
 using Waverless.Processes;
 using Waverless.Scheduling;
 using Waverless.Storage;
@@ -308,11 +309,26 @@ public sealed class WaverlessOptions
     public TransportKind Transport { get; set; } = TransportKind.Automatic;
 
     /// <summary>
-    /// Time without a response after which the connection to another node is closed, and its calls fail.
-    /// Raise it if nodes can stall, for example on machines with few processors.
+    /// Factor for the times that a node waits for other nodes and for the database. Raise it on slow or
+    /// throttled machines. Replacing a failed node then takes longer. Nodes may have different values.
     /// </summary>
-    /// <value>Default: 2 s. From 1 s to 1 min.</value>
-    public TimeSpan PeerTimeout { get; set; } = new TransportLimits().DeadAfter;
+    /// <value>Default: 1. From 1 to 30.</value>
+    public int DeadlineScale { get; set; } = 1;
+
+    /// <summary>
+    /// Time without a response after which the connection to another node is closed, and its calls fail.
+    /// </summary>
+    /// <value>Default: 2 s times <see cref="DeadlineScale"/>. From 1 s to 1 min.</value>
+    public TimeSpan PeerTimeout
+    {
+        get => ConfiguredPeerTimeout ?? Deadlines.PeerTimeout;
+        set => ConfiguredPeerTimeout = value;
+    }
+
+    /// <summary>Null unless <see cref="PeerTimeout"/> was set.</summary>
+    internal TimeSpan? ConfiguredPeerTimeout { get; private set; }
+
+    internal ClusterDeadlines Deadlines => new(DeadlineScale);
 
     /// <summary>Scheduler that selects the node for functions that can run on any node.</summary>
     /// <value>Default: <c>adaptive</c>. See <see cref="SchedulerNames"/>.</value>
@@ -391,7 +407,14 @@ public sealed class WaverlessOptions
             section.GetSection(nameof(Compatibility)).GetChildren().Select(one => one.Key)
         );
         HasNestedDefaults |= section.GetSection(nameof(Defaults)).GetChildren().Any();
+        var peerTimeout = ConfiguredPeerTimeout;
         SettingsCheck.Shape.Normalize(section).Bind(this);
+        if (string.IsNullOrEmpty(section[nameof(PeerTimeout)]))
+        {
+            // The binder also assigns the current value to a property without a setting.
+            ConfiguredPeerTimeout = peerTimeout;
+        }
+
         foreach (var (key, weight) in ReadNestedWeights(section))
         {
             if (weight is not null)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.Options;
 using Waverless.Apps;
+using Waverless.Cluster;
 using Waverless.Flow;
 
 namespace Waverless.Hosting;
@@ -87,7 +88,12 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
             Add(defects, nameof(options.DeadLetterBytesMax), options.DeadLetterBytesMax, Range);
         }
 
-        if (options.PeerTimeout.TotalSeconds is < 1 or > 60)
+        if (options.DeadlineScale is < 1 or > ClusterDeadlines.ScaleMax)
+        {
+            Add(defects, nameof(options.DeadlineScale), options.DeadlineScale, "1 to 30");
+        }
+
+        if (options.ConfiguredPeerTimeout?.TotalSeconds is < 1 or > 60)
         {
             Add(defects, nameof(options.PeerTimeout), options.PeerTimeout, "00:00:01 to 00:01:00");
         }

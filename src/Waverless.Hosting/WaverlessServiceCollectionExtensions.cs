@@ -276,6 +276,12 @@ public static class WaverlessServiceCollectionExtensions
             .Configure<IServiceProvider>(
                 (options, provider) =>
                 {
+                    // Set by the repository's tests, which share a few processors.
+                    if (AppContext.GetData("Waverless.TestDeadlineScale") is Func<int> scale)
+                    {
+                        options.DeadlineScale = scale();
+                    }
+
                     if (provider.GetService<IConfiguration>() is { } configuration)
                     {
                         options.Read(configuration.GetSection(WaverlessOptions.Section));

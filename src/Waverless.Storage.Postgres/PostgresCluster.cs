@@ -22,12 +22,14 @@ namespace Waverless.Storage.Postgres;
 /// </summary>
 /// <param name="options">The settings.</param>
 /// <param name="clusterName">The configured name of the cluster. Null to accept any name.</param>
+/// <param name="deadlines">The node's deadlines.</param>
 /// <param name="services">The host's services, which may contain a data source.</param>
 /// <param name="time">The clock.</param>
 /// <param name="loggers">Creates the logger.</param>
 internal sealed class PostgresCluster(
     PostgresOptions options,
     string? clusterName,
+    ClusterDeadlines deadlines,
     IServiceProvider services,
     TimeProvider time,
     ILoggerFactory loggers
@@ -66,7 +68,12 @@ internal sealed class PostgresCluster(
         lock (_gate)
         {
             // Services are resolved on the caller's thread, which may hold locks of the container.
-            var sources = _sources ??= DataSourceChoice.Choose(options, services, _logger);
+            var sources = _sources ??= DataSourceChoice.Choose(
+                options,
+                deadlines,
+                services,
+                _logger
+            );
             JoinWarmup.Start();
             return _joined ??= Task.Run(() => JoinAsync(sources)).GetAwaiter().GetResult();
         }
@@ -153,7 +160,7 @@ internal sealed class PostgresCluster(
         Functions = new(connections, (tables.Table, own.Self.Id.Value), _health, _logger);
         var registry = new PostgresRegistry(connections, own, Functions);
         var nodes = await registry.ReadNodesAsync(default);
-        var resolver = new LogResolver(connections.Commits, time, _logger);
+        var resolver = new LogResolver(connections, time, _logger);
         return new SharedCluster
         {
             Database = new ClusterDatabase
@@ -163,7 +170,7 @@ internal sealed class PostgresCluster(
                 {
                     Followers = Followers,
                 },
-                Lease = new NodeLease(static () => SuspendAwareClock.Now),
+                Lease = new NodeLease(static () => SuspendAwareClock.Now, deadlines),
                 Failures = new PostgresFailures(connections),
                 Restore = tables.Restore,
                 BalancesLoad = options.BalanceLoad,

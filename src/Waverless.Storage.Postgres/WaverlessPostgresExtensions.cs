@@ -126,6 +126,7 @@ public static class WaverlessPostgresExtensions
         services.TryAddSingleton<ISharedDatabase>(provider => new PostgresCluster(
             provider.GetRequiredService<IOptions<PostgresOptions>>().Value,
             provider.GetRequiredService<IOptions<WaverlessOptions>>().Value.ConfiguredClusterName,
+            provider.GetRequiredService<IOptions<WaverlessOptions>>().Value.Deadlines,
             provider,
             NodeClock.Of(provider),
             provider.GetRequiredService<NodeLoggers>()

@@ -6,6 +6,7 @@ namespace Waverless.ClusterProcesses;
 public sealed class BadNetworkTests
 {
     [DeepRunFact]
+    [Alone]
     public async Task Links_that_drop_all_packets_in_one_or_both_directions_lose_no_work()
     {
         await using var network = await CreateAsync();
@@ -29,6 +30,7 @@ public sealed class BadNetworkTests
     }
 
     [DeepRunTheory]
+    [Alone]
     [InlineData("narrow links", "tbf rate 4mbit burst 32kb latency 200ms")]
     [InlineData("slow links that lose", "netem delay 40ms 20ms loss 2%")]
     [InlineData("all of it", "netem delay 20ms 10ms loss 1% rate 10mbit")]

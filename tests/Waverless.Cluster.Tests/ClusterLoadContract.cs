@@ -19,7 +19,7 @@ public abstract class ClusterLoadContract
     [DeepRunFact]
     public async Task Redeploying_under_load_fails_no_request_and_mixes_no_versions()
     {
-        await using var cluster = await StartAsync(Nodes, ProcessCluster.Patient);
+        await using var cluster = await StartAsync(Nodes);
         var tally = new Tally();
         var (app, book) = (new VersionedApp(tally), new LedgerBook(tally));
         await app.DeployAsync(cluster.Master, 1);
@@ -40,6 +40,7 @@ public abstract class ClusterLoadContract
     }
 
     [FullRunFact]
+    [Alone]
     [ExpectsLog(Faults.Functions | Faults.Store, LogId.DeploymentFailed)]
     public async Task Killing_and_freezing_nodes_loses_no_work_and_every_request_gets_a_response()
     {
@@ -67,7 +68,7 @@ public abstract class ClusterLoadContract
     [DeepRunFact]
     public async Task A_node_joins_by_token_and_leaves_again_under_load_and_no_request_fails()
     {
-        await using var cluster = await StartAsync(nodes: 3, ProcessCluster.Patient);
+        await using var cluster = await StartAsync(nodes: 3);
         var tally = new Tally();
         var (app, book) = (new VersionedApp(tally), new LedgerBook(tally));
         await app.DeployAsync(cluster.Master, 1);
@@ -125,10 +126,10 @@ public abstract class ClusterLoadContract
         await cluster.UntilSeenAsync(node, "alive");
     }
 
-    private Task<ProcessCluster> StartAsync(int nodes, params string[] settings)
+    private Task<ProcessCluster> StartAsync(int nodes)
     {
         Assert.SkipWhen(Missing is not null, Missing ?? "");
-        return ProcessCluster.StartAsync(Transport, NodePlace.OnLoopback(nodes), settings);
+        return ProcessCluster.StartAsync(Transport, NodePlace.OnLoopback(nodes));
     }
 
     private static void Tell(string line) => TestContext.Current.TestOutputHelper?.WriteLine(line);

@@ -25,7 +25,8 @@ public sealed class JoinCrashTests
         "JoinShardsArrived",
     ];
 
-    [FullRunFact]
+    [DeepRunFact]
+    [Alone]
     public async Task A_host_that_crashes_at_any_step_of_a_join_joins_on_its_next_start()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no signals.");
@@ -52,7 +53,7 @@ public sealed class JoinCrashTests
         await book.CheckAsync(cluster);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(LogId.JoinRefused)]
     public async Task After_the_signer_crashes_during_a_join_only_the_same_node_can_reuse_the_token()
     {

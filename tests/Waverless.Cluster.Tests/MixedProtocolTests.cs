@@ -7,14 +7,13 @@ namespace Waverless.ClusterProcesses;
 [Collection(OneAtATime.Name)]
 public sealed class MixedProtocolTests
 {
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_node_without_quic_joins_under_load_and_the_other_nodes_keep_using_quic()
     {
         Assert.SkipUnless(QuicListener.IsSupported, "libmsquic is not installed");
         await using var cluster = await ProcessCluster.StartAsync(
             "Automatic",
-            NodePlace.OnLoopback(2),
-            ProcessCluster.Patient
+            NodePlace.OnLoopback(2)
         );
         var tally = new Tally();
         var book = new LedgerBook(tally);

@@ -9,6 +9,7 @@ namespace Waverless.ClusterProcesses;
 public sealed class PostgresClusterTests
 {
     [DeepRunFact]
+    [Alone]
     public async Task Killing_hosts_loses_no_data_and_duplicates_no_effect()
     {
         DisposableHosts.Demand();
@@ -36,6 +37,7 @@ public sealed class PostgresClusterTests
     }
 
     [DeepRunFact]
+    [Alone]
     public async Task Killing_owners_and_followers_during_updates_loses_no_data()
     {
         DisposableHosts.Demand();
@@ -83,7 +85,8 @@ public sealed class PostgresClusterTests
         await book.CheckAsync(hosts.Nodes);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
+    [Alone]
     public async Task A_host_that_was_frozen_serves_no_outdated_data()
     {
         DisposableHosts.Demand();
@@ -114,6 +117,7 @@ public sealed class PostgresClusterTests
     }
 
     [DeepRunFact]
+    [Alone]
     [ExpectsLog(LogId.DeploymentFailed)]
     public async Task Deployment_works_after_the_first_host_is_killed()
     {
@@ -136,6 +140,7 @@ public sealed class PostgresClusterTests
     }
 
     [DeepRunFact]
+    [Alone]
     public async Task Failover_to_a_synchronous_standby_loses_no_data()
     {
         DisposableHosts.Demand();
@@ -161,6 +166,7 @@ public sealed class PostgresClusterTests
     }
 
     [DeepRunFact]
+    [Alone]
     [ExpectsLog(LogId.CommitsLost, LogId.DatabaseHistoryLost)]
     public async Task Promoting_a_lagging_standby_logs_the_lost_commits_and_keeps_data_consistent()
     {

@@ -18,6 +18,7 @@ public sealed class PostgresLimitTests(ITestOutputHelper output)
     private readonly Stopwatch _clock = Stopwatch.StartNew();
 
     [DeepRunFact]
+    [Alone]
     public async Task Killed_hosts_exceed_no_limit_and_apply_each_effect_once()
     {
         DisposableHosts.Demand();

@@ -12,12 +12,6 @@ internal sealed class ProcessCluster : IAsyncDisposable
     /// <summary>API key for the management API, also from other addresses.</summary>
     public const string ApiKey = "test-key";
 
-    /// <summary>
-    /// Setting for tests in which no request may fail. All nodes and the load share the processors of one
-    /// machine, so a node can stall for longer than the default allows.
-    /// </summary>
-    public const string Patient = "--Waverless:PeerTimeout=00:00:20";
-
     private readonly TemporaryFolder _folder = new();
     private readonly string[] _settings;
 

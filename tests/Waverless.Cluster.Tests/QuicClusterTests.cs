@@ -7,5 +7,7 @@ public sealed class QuicClusterTests : ClusterLoadContract
     protected override string Transport => "Quic";
 
     protected override string? Missing =>
-        QuicListener.IsSupported ? null : "libmsquic is not installed";
+        !DeepRun.IsSelected ? DeepRun.Only
+        : QuicListener.IsSupported ? null
+        : "libmsquic is not installed";
 }

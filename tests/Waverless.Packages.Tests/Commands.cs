@@ -52,6 +52,7 @@ internal sealed class Commands(params (string Name, string Value)[] environment)
             },
         };
 
+        start.Environment["Waverless__DeadlineScale"] = $"{TestDeadlines.Scale}";
         foreach (var (name, value) in environment)
         {
             start.Environment[name] = value;

@@ -29,6 +29,11 @@ public sealed class ChildProcess : IAsyncDisposable
         };
         // Logs the functions whose events are processed after a restart.
         _process.StartInfo.Environment["Logging__LogLevel__Waverless.Events"] = "Information";
+        if (AppContext.GetData("Waverless.TestDeadlineScale") is Func<int> scale)
+        {
+            _process.StartInfo.Environment["Waverless__DeadlineScale"] = $"{scale()}";
+        }
+
         foreach (var (name, value) in environment)
         {
             _process.StartInfo.Environment[name] = value;

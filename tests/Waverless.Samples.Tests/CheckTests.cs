@@ -21,6 +21,7 @@ public sealed class CheckTests
     }
 
     [DeepRunFact]
+    [Alone]
     public async Task The_cluster_sample_passes_its_worker_failure_join_and_leave_steps()
     {
         // With one worker, the sample skips the frozen worker, which TcpClusterTests covers.
@@ -40,6 +41,7 @@ public sealed class CheckTests
     }
 
     [DeepRunFact]
+    [Alone]
     public async Task Cluster_with_PostgreSQL_loses_and_duplicates_nothing_when_hosts_are_killed()
     {
         await using var child = ChildProcess.Start(

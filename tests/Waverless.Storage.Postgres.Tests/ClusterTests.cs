@@ -240,7 +240,7 @@ public sealed class ClusterTests
         await WriteAsync(first, "1");
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_data_of_a_removed_app_is_kept_or_stays_deleted_when_hosts_are_replaced()
     {
         var database = SharedServer.NewSchema();
@@ -301,7 +301,7 @@ public sealed class ClusterTests
         static IApps AppsOf(PostgresHost host) => host.Services.GetRequiredService<IApps>();
     }
 
-    [Fact]
+    [DeepRunFact]
     public async Task A_rollback_returns_all_nodes_from_an_upload_to_the_app_of_their_hosts()
     {
         var database = SharedServer.NewSchema();

@@ -11,13 +11,24 @@ public sealed class PostgresContractTests
         Timeout = ShippedCases.Timeout,
     };
 
+    /// <summary>Cases with thousands of commits, which only a deep run includes.</summary>
+    private static readonly string[] LongCases =
+    [
+        "StoreBoundContract.A_range_condition_older_than",
+        "ReopenContract.The_maximum_number_of_partitions",
+    ];
+
     public static TheoryData<string> Cases =>
         [
             .. Contract
                 .Cases.Where(name =>
                     name.Split('.')[0] is not ("MaintenanceContract" or "TransferContract")
                 )
-                .Where(name => !name.Contains("token_secret", StringComparison.Ordinal)),
+                .Where(name => !name.Contains("token_secret", StringComparison.Ordinal))
+                .Where(name =>
+                    DeepRun.IsSelected
+                    || !LongCases.Any(start => name.StartsWith(start, StringComparison.Ordinal))
+                ),
         ];
 
     [FullRunTheory]

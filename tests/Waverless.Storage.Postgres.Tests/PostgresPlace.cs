@@ -24,8 +24,7 @@ internal sealed class PostgresPlace : StoragePlace
     /// <summary>Available after <see cref="OpenLogAsync"/>.</summary>
     public PostgresConnections Connections => _connections!;
 
-    public LogResolver Resolver =>
-        new(Connections.Commits, TimeProvider.System, NullLogger.Instance);
+    public LogResolver Resolver => new(Connections, TimeProvider.System, NullLogger.Instance);
 
     public override async ValueTask<IStorageEngine> OpenAsync(
         ICommitListener listener,
@@ -57,7 +56,10 @@ internal sealed class PostgresPlace : StoragePlace
     {
         if (_connections is null)
         {
-            var sources = DataSources.Create(ConnectionString.Parse(_database));
+            var sources = DataSources.Create(
+                ConnectionString.Parse(_database),
+                new(TestDeadlines.Scale)
+            );
             _connections = await ClusterTables.ConnectAsync(
                 sources,
                 null,

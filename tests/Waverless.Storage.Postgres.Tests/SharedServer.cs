@@ -57,9 +57,7 @@ public sealed class SharedServer : IDisposable
         connection.Open();
         using var command = new NpgsqlCommand($"CREATE SCHEMA {schema}", connection);
         command.ExecuteNonQuery();
-
-        // On a busy machine, opening a connection can take longer than the node's default of 3 s.
-        return $"{server};Timeout=30;Search Path={schema}";
+        return $"{server};Search Path={schema}";
     }
 
     public void Dispose()

@@ -122,7 +122,7 @@ internal sealed class CallRouter(
         var retry = new CallRetry(picker, function, CallRoute.Of(request));
         var pause = OwnerRequestLimits.InitialRetryDelay;
         var began = time.GetTimestamp();
-        var reach = new ReachBudget(time);
+        var reach = new ReachBudget(time, gate.Deadlines);
         budget.RecordCall();
         var apps = picker.Apps?.IsUploaded(function.Address.App) == false ? picker.Apps : null;
         if (apps is not null && caller is { } nested)
@@ -222,7 +222,7 @@ internal sealed class CallRouter(
                     return new ForwardedCall(doubt ?? outcome.Result);
                 }
 
-                reach = new ReachBudget(time);
+                reach = new ReachBudget(time, gate.Deadlines);
                 place = PlaceOf(function, CallRoute.Of(request));
                 attempt--;
                 continue;

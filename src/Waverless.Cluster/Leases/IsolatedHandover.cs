@@ -1,4 +1,3 @@
-using Waverless.Cluster.Routing;
 using Waverless.Cluster.Updates;
 using Waverless.Compatibility;
 
@@ -69,9 +68,9 @@ internal sealed class IsolatedHandover(LeaseParts parts)
         _uploaded = roster.Connected[0].Host?.Uploaded ?? [];
         _waitingSince ??= hasRequest ? now : null;
         WantsShards =
-            _waitingSince is not null && !HasPassed(_usedAt, OwnerRequestLimits.TakeoverTimeout);
+            _waitingSince is not null && !HasPassed(_usedAt, parts.Peers.Deadlines.TakeoverTimeout);
         var hasFailed = _waitingSince is { } since
-            ? HasPassed(since, OwnerRequestLimits.TakeoverTimeout)
+            ? HasPassed(since, parts.Peers.Deadlines.TakeoverTimeout)
             : !_hasHandedOver && HasPassed(_startedAt, StandbyTimeout);
         return hasFailed ? admission : admission with { Alert = alert with { IsStandby = true } };
     }

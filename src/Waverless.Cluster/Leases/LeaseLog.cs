@@ -12,7 +12,8 @@ internal static partial class LeaseLog
     [LoggerMessage(
         3500,
         LogLevel.Error,
-        "The database cannot be reached. Reads continue for a few seconds, and commits wait. {Reason}"
+        "The database cannot be reached. Reads continue for a few seconds, and commits wait. {Reason} "
+            + ClusterDeadlines.Advice
     )]
     public static partial void Unreachable(ILogger logger, string reason);
 
@@ -23,14 +24,16 @@ internal static partial class LeaseLog
         3502,
         LogLevel.Warning,
         "Other nodes have removed this node, because it had not renewed its registration for "
-            + "{Delay}. It joins again."
+            + "{Delay}. It joins again. "
+            + ClusterDeadlines.Advice
     )]
     public static partial void Removed(ILogger logger, TimeSpan delay);
 
     [LoggerMessage(
         3503,
         LogLevel.Warning,
-        "Node {Node} has not renewed its registration for {Delay}. Other nodes will take over its data."
+        "Node {Node} has not renewed its registration for {Delay}. Other nodes will take over its data. "
+            + ClusterDeadlines.Advice
     )]
     public static partial void Removing(ILogger logger, NodeAddress node, TimeSpan delay);
 

@@ -4,14 +4,8 @@ namespace Waverless.Cluster.Leases;
 /// Detects nodes that no longer renew their registration. Timeouts use only this node's clock, so
 /// the nodes do not need synchronized clocks. Not thread-safe.
 /// </summary>
-internal sealed class LostNodes
+internal sealed class LostNodes(ClusterDeadlines deadlines)
 {
-    /// <summary>
-    /// Maximum time between two reads of the node registrations. A longer gap restarts the renewal
-    /// timeout of every node, because a database outage may have prevented renewals.
-    /// </summary>
-    private static readonly TimeSpan MaxReadInterval = TimeSpan.FromSeconds(3);
-
     private readonly Dictionary<NodeId, (RegisteredNode Node, TimeSpan Since)> _seen = [];
     private TimeSpan _last;
 
@@ -28,7 +22,8 @@ internal sealed class LostNodes
         TimeSpan received
     )
     {
-        var hasGap = received - _last > MaxReadInterval;
+        // A gap restarts the timeout of every node, because a database outage may have prevented renewals.
+        var hasGap = received - _last > deadlines.SuspectTimeout;
         _last = received;
         var lost = new List<RegisteredNode>();
         var present = new HashSet<NodeId>();
@@ -43,7 +38,7 @@ internal sealed class LostNodes
             {
                 _seen[node.Id] = (node, received);
             }
-            else if (sent - seen.Since >= NodeLease.LossDelay)
+            else if (sent - seen.Since >= deadlines.LossDelay)
             {
                 lost.Add(node);
             }

@@ -5,26 +5,36 @@ namespace Waverless.Cluster.Leases;
 /// over the partitions only after the lease has expired. Thread-safe.
 /// </summary>
 /// <param name="clock">A monotonic clock that also advances while the machine is suspended.</param>
-internal sealed class NodeLease(Func<TimeSpan> clock)
+/// <param name="deadlines">The node's deadlines.</param>
+internal sealed class NodeLease(Func<TimeSpan> clock, ClusterDeadlines deadlines)
 {
-    /// <summary>Duration of the lease, measured from the time at which its renewal was sent.</summary>
-    public static readonly TimeSpan Validity = TimeSpan.FromSeconds(5);
-
-    /// <summary>
-    /// Time without a lease renewal after which a node is removed from the cluster. The other nodes
-    /// measure this time from the moment at which they saw the last renewal. The time is longer than
-    /// <see cref="Validity"/>, so the lease always expires before the removal.
-    /// </summary>
-    public static readonly TimeSpan LossDelay = TimeSpan.FromSeconds(6);
+    /// <summary>Time before the expiry from which reads wait, so that running reads end in time.</summary>
+    private const long MarginTicks = TimeSpan.TicksPerSecond / 2;
 
     private long _validUntil;
+    private long _awaitedUntil;
+    private volatile bool _canWait = deadlines.LeaseTimeout > ClusterDeadlines.LeaseValidity;
 
     public TimeSpan Now => clock();
 
     /// <summary>Whether the node may serve reads.</summary>
     public bool IsValid => clock().Ticks < Volatile.Read(ref _validUntil);
 
+    /// <summary>Whether reads should wait for an overdue renewal. Always false without a scale.</summary>
+    public bool IsLate =>
+        _canWait
+        && clock().Ticks is var now
+        && now >= Volatile.Read(ref _validUntil) - MarginTicks
+        && now < Volatile.Read(ref _awaitedUntil);
+
     /// <summary>Extends the lease after a successful renewal.</summary>
     /// <param name="sent">Time at which the renewal was sent.</param>
-    public void Extend(TimeSpan sent) => Volatile.Write(ref _validUntil, (sent + Validity).Ticks);
+    public void Extend(TimeSpan sent)
+    {
+        Volatile.Write(ref _validUntil, (sent + ClusterDeadlines.LeaseValidity).Ticks);
+        Volatile.Write(ref _awaitedUntil, (sent + deadlines.LeaseTimeout).Ticks);
+    }
+
+    /// <summary>Ends the waits of reads, because no renewal will follow.</summary>
+    public void EndRenewals() => _canWait = false;
 }

@@ -23,8 +23,6 @@ internal sealed class PeerProbes(LeaseParts parts, Action changed)
     /// <summary>Time between the probes of a reachable node.</summary>
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
-
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeId, Peer> _peers = [];
 
@@ -39,6 +37,8 @@ internal sealed class PeerProbes(LeaseParts parts, Action changed)
             }
         }
     }
+
+    private TimeSpan ProbeTimeout => parts.Peers.Deadlines.ProbeTimeout;
 
     /// <summary>Returns whether a probe has reached a node, and the node is still reachable.</summary>
     public bool IsReached(NodeId node)

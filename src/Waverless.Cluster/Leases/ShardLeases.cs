@@ -25,25 +25,11 @@ internal sealed class ShardLeases
 
     private static readonly TimeSpan RenewInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Maximum time that a starting node waits for the shards that it owns.</summary>
-    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
-
-    /// <summary>
-    /// A node that has not renewed its lease for this long is not assigned any new shards. The node
-    /// does not count as lost yet.
-    /// </summary>
-    private static readonly TimeSpan SuspectTimeout = TimeSpan.FromSeconds(3);
-
-    /// <summary>
-    /// Timeout for the database operations of the lease renewal loop, except the renewal itself. The
-    /// open transaction of a failed node can block these operations.
-    /// </summary>
-    private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(2);
-
     private readonly LeaseParts _parts;
     private readonly ClusterDatabase _database;
     private readonly PartitionOwners _owners;
-    private readonly LostNodes _lost = new();
+    private readonly ClusterDeadlines _deadlines;
+    private readonly LostNodes _lost;
     private readonly ShardLoader _loader;
     private readonly ShardRelease _release;
     private readonly PeerProbes _probes;
@@ -64,6 +50,8 @@ internal sealed class ShardLeases
     public ShardLeases(LeaseParts parts)
     {
         _parts = parts;
+        _deadlines = parts.Peers.Deadlines;
+        _lost = new(_deadlines);
         _database = parts.Database;
         _owners = parts.Owners;
         _owners.DefersNewShards = true;
@@ -80,12 +68,12 @@ internal sealed class ShardLeases
     /// The reason why the node cannot serve its data. Null if it can.
     /// </summary>
     public DataAlert? Alert =>
-        _database.Lease.IsValid
+        _database.Lease.IsLate || _database.Lease.IsValid
             ? _placement.Admission.Alert
             : new DataAlert(
                 DataAlert.DatabaseUnreachable,
                 "The node has been unable to reach the database for "
-                    + $"{NodeLease.Validity.TotalSeconds:0} s. It serves no data "
+                    + $"{_deadlines.LeaseTimeout.TotalSeconds:0} s. It serves no data "
                     + "until the database is reachable again."
             );
 
@@ -105,6 +93,7 @@ internal sealed class ShardLeases
         if (Interlocked.CompareExchange(ref _eviction, reason, null) is null)
         {
             LeaseLog.Evicted(_parts.Logger, reason.Text);
+            _database.Lease.EndRenewals();
             _parts.StopServing(reason);
             _started.TrySetResult();
         }
@@ -121,7 +110,7 @@ internal sealed class ShardLeases
         await using var timer = _parts.Time.CreateTimer(
             static state => ((TaskCompletionSource)state!).TrySetResult(),
             _started,
-            StartTimeout,
+            _deadlines.StartTimeout,
             Timeout.InfiniteTimeSpan
         );
         await _started.Task;
@@ -133,6 +122,7 @@ internal sealed class ShardLeases
     public async Task StopAsync()
     {
         _isLeaving = _release.IsLeaving = true;
+        _database.Lease.EndRenewals();
         try
         {
             if (Eviction is null && _view is { } view && _placement.PlanWithoutSelf() is { } plan)
@@ -228,7 +218,7 @@ internal sealed class ShardLeases
             _parts.Stopping
         );
         var received = lease.Now;
-        if (_renewed is { } last && received - last > NodeLease.Validity)
+        if (_renewed is { } last && received - last > ClusterDeadlines.LeaseValidity)
         {
             // The lease had expired, because the process was suspended or the database was
             // unavailable. Restart the metadata watches, because they may have ended without an
@@ -247,7 +237,7 @@ internal sealed class ShardLeases
         if (
             _placement.Apply(
                 view,
-                node => _lost.TimeSinceRenewal(node) < SuspectTimeout,
+                node => _lost.TimeSinceRenewal(node) < _deadlines.SuspectTimeout,
                 !_loader.IsDone
             )
         )
@@ -293,7 +283,9 @@ internal sealed class ShardLeases
         }
 
         var (before, sent) = (_view?.Version, Volatile.Read(ref _sentTimestamp));
-        while (!_database.Lease.IsValid && clock.GetElapsedTime(sent) < NodeLease.Validity)
+        while (
+            !_database.Lease.IsValid && clock.GetElapsedTime(sent) < ClusterDeadlines.LeaseValidity
+        )
         {
             Wake();
             // The thread pool adds a thread for each one that waits for a task.
@@ -316,7 +308,7 @@ internal sealed class ShardLeases
         var self = view.Nodes.First(node => node.Id == _owners.Self);
         if (_generation != 0 && self.Generation != _generation)
         {
-            LeaseLog.Removed(_parts.Logger, NodeLease.LossDelay);
+            LeaseLog.Removed(_parts.Logger, _deadlines.LossDelay);
         }
 
         _generation = self.Generation;
@@ -354,7 +346,7 @@ internal sealed class ShardLeases
 
         foreach (var node in lost)
         {
-            LeaseLog.Removing(_parts.Logger, node.Node.Address, NodeLease.LossDelay);
+            LeaseLog.Removing(_parts.Logger, node.Node.Address, _deadlines.LossDelay);
             await AssignAsync(Changes(view, plan, owner => owner == node.Id), node);
         }
 
@@ -367,10 +359,11 @@ internal sealed class ShardLeases
         Wake();
     }
 
+    // The open transaction of a failed node can block the assignment.
     private Task AssignAsync(List<ShardChange> changes, RegisteredNode? lost) =>
         _database
             .Registry.AssignAsync(changes, lost, _parts.Stopping)
-            .WithinAsync(StepTimeout, _parts.Time, _parts.Stopping);
+            .WithinAsync(_deadlines.LeaseStepTimeout, _parts.Time, _parts.Stopping);
 
     /// <summary>
     /// If the database server has changed, reloads each partition whose local copy is ahead of the
@@ -381,7 +374,9 @@ internal sealed class ShardLeases
         if (_server is not null && _server != view.Server)
         {
             LeaseLog.ServerChanged(_parts.Logger);
-            await _loader.CheckAsync().WithinAsync(StepTimeout, _parts.Time, _parts.Stopping);
+            await _loader
+                .CheckAsync()
+                .WithinAsync(_deadlines.LeaseStepTimeout, _parts.Time, _parts.Stopping);
         }
 
         _server = view.Server;

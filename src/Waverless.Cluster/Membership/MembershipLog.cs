@@ -33,7 +33,8 @@ internal static partial class MembershipLog
         1702,
         LogLevel.Warning,
         "Node {By} reported this node as {State} (incarnation {Incarnation}), but this node is "
-            + "running and has refuted the report."
+            + "running and has refuted the report. "
+            + ClusterDeadlines.Advice
     )]
     public static partial void Objected(
         ILogger logger,

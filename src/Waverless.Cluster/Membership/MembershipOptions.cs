@@ -5,6 +5,8 @@ namespace Waverless.Cluster.Membership;
 /// </summary>
 internal sealed record MembershipOptions
 {
+    public ClusterDeadlines Deadlines { get; init; } = ClusterDeadlines.Default;
+
     /// <summary>Interval between probes of other nodes.</summary>
     public TimeSpan ProbePeriod { get; init; } = TimeSpan.FromMilliseconds(200);
 
@@ -14,7 +16,7 @@ internal sealed record MembershipOptions
     public TimeSpan ProbeTimeout { get; init; } = TimeSpan.FromMilliseconds(300);
 
     /// <summary>Total time that a probe waits before the node is suspected.</summary>
-    public TimeSpan ProbeDeadline { get; init; } = TimeSpan.FromMilliseconds(800);
+    public TimeSpan ProbeDeadline => Deadlines.MemberProbeTimeout;
 
     /// <summary>Number of nodes that are asked for an indirect probe.</summary>
     public int IndirectProbes { get; init; } = 3;
@@ -23,13 +25,13 @@ internal sealed record MembershipOptions
     /// Minimum time that a node stays suspected before it is declared failed. The timeout drops to
     /// this minimum when <see cref="SuspicionConfirmations"/> other nodes confirm the suspicion.
     /// </summary>
-    public TimeSpan MinSuspicionTimeout { get; init; } = TimeSpan.FromMilliseconds(1_500);
+    public TimeSpan MinSuspicionTimeout => Deadlines.MinSuspicionTimeout;
 
     /// <summary>
     /// Time that a node stays suspected before it is declared failed, if no other node confirms the
     /// suspicion. The time is longer in clusters of more than 50 nodes.
     /// </summary>
-    public TimeSpan MaxSuspicionTimeout { get; init; } = TimeSpan.FromMilliseconds(2_800);
+    public TimeSpan MaxSuspicionTimeout => Deadlines.MaxSuspicionTimeout;
 
     /// <summary>
     /// Number of other nodes that must also suspect a node for <see cref="MinSuspicionTimeout"/> to apply.

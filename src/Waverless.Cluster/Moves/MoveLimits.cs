@@ -33,22 +33,13 @@ internal static class MoveLimits
     /// </summary>
     public static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Maximum time that a commit or read waits for the end of a move.</summary>
-    public static readonly TimeSpan GateTimeout = TimeSpan.FromSeconds(10);
-
     /// <summary>
     /// Interval at which a waiting commit or read checks whether the move has ended.
     /// </summary>
     public static readonly TimeSpan GatePollInterval = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>Timeout of one request of a move.</summary>
-    public static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(10);
-
     /// <summary>Maximum number of attempts for each step of a move.</summary>
     public const int StepTriesMax = 5;
-
-    /// <summary>Time after which an import without progress is discarded.</summary>
-    public static readonly TimeSpan ImportIdleTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Interval at which a node checks for imports without progress.</summary>
     public static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(5);

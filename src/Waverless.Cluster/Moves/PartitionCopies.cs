@@ -48,7 +48,7 @@ internal sealed class PartitionCopies(MoveParts parts)
                 Target = Routing.OwnerClient.TargetOf(partition, parts.Owners.Map),
             },
             SnapshotReply.Parser,
-            MoveLimits.StepTimeout,
+            parts.Peers.Deadlines.MoveTimeout,
             ct
         );
         if (response.Reply is not { } reply)

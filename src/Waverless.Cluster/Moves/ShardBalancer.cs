@@ -124,7 +124,7 @@ internal sealed class ShardBalancer(MoveParts parts, ShardMover local)
             ClusterMessages.Move,
             request,
             MoveReply.Parser,
-            MoveLimits.StepTimeout,
+            parts.Peers.Deadlines.MoveTimeout,
             parts.Stopping
         );
         return response.Reply?.Running.Count ?? 0;

@@ -94,7 +94,7 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
     }
 
     private bool IsIdle(ShardImport import) =>
-        parts.Time.GetElapsedTime(import.LastActivity) > MoveLimits.ImportIdleTimeout;
+        parts.Time.GetElapsedTime(import.LastActivity) > parts.Peers.Deadlines.ImportIdleTimeout;
 
     /// <summary>Acquires the lock that is needed to start or discard imports.</summary>
     private async Task AcquireLockAsync(CancellationToken ct)

@@ -225,7 +225,7 @@ internal sealed class ShardMove(
                 kind,
                 message,
                 ImportReply.Parser,
-                MoveLimits.StepTimeout,
+                parts.Peers.Deadlines.MoveTimeout,
                 parts.Stopping
             );
             if (response.Reply is { } reply)

@@ -8,6 +8,8 @@ namespace Waverless.Cluster.Peers;
 /// <summary>Sends requests to other nodes.</summary>
 internal sealed class PeerClient(ITransport transport, PeerDirectory book, NodeId self)
 {
+    public ClusterDeadlines Deadlines { get; init; } = ClusterDeadlines.Default;
+
     /// <summary>Sends a request and returns the outcome. Errors are returned, not thrown.</summary>
     /// <param name="to">The node to ask.</param>
     /// <param name="kind">The kind of message, which selects the handler.</param>

@@ -1,3 +1,4 @@
+using Waverless.Cluster.Leases;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 
@@ -28,6 +29,9 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
     public NodeId Self => self;
 
     public PlacementMap Map => _map;
+
+    /// <summary>The lease of this node. Null unless the cluster shares a database.</summary>
+    public NodeLease? Lease { get; set; }
 
     /// <summary>
     /// Whether this node waits for a call to <see cref="Open"/> before it serves a newly assigned shard.
@@ -64,6 +68,9 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
     /// <summary>Returns whether this node owns and serves a partition.</summary>
     public bool IsServed(PartitionId partition) =>
         IsLocal(partition) && (_closedCount == 0 || !IsClosed(partition));
+
+    /// <summary>Returns whether a partition is served, and a read need not wait for the lease.</summary>
+    public bool CanRead(PartitionId partition) => IsServed(partition) && Lease?.IsLate != true;
 
     /// <summary>
     /// A counter that changes before this node gives up a partition. Read the counter, then check

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Waverless.Cluster.Messages.Wire;
-using Waverless.Cluster.Moves;
 using Waverless.Cluster.Peers;
 using Waverless.Cluster.Placement;
 using Waverless.Kv;
@@ -49,7 +48,7 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners owners, Time
     {
         var pause = OwnerRequestLimits.InitialRetryDelay;
         var since = time.GetTimestamp();
-        var reach = new ReachBudget(time);
+        var reach = new ReachBudget(time, peers.Deadlines);
         var hasBegun = false;
         for (var attempt = 1; ; attempt++)
         {
@@ -66,7 +65,7 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners owners, Time
                 kind,
                 message,
                 parser,
-                OwnerRequestLimits.Timeout,
+                peers.Deadlines.RequestTimeout,
                 ct,
                 connectTimeout: reach.ConnectTimeout
             );
@@ -82,14 +81,14 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners owners, Time
             {
                 // The partition is moving to another node. A move takes only a moment, so the
                 // rejected request does not count as a failed attempt.
-                if (time.GetElapsedTime(since) > MoveLimits.GateTimeout)
+                if (time.GetElapsedTime(since) > peers.Deadlines.MoveTimeout)
                 {
                     return Refused(partition, owner, response, hasBegun);
                 }
 
                 attempt--;
                 await Task.Delay(OwnerRequestLimits.InitialRetryDelay, time, ct);
-                reach = new ReachBudget(time);
+                reach = new ReachBudget(time, peers.Deadlines);
                 continue;
             }
 
@@ -102,7 +101,7 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners owners, Time
             {
                 attempt = 0;
                 await Task.Delay(OwnerRequestLimits.TakeoverRetryDelay, time, ct);
-                reach = new ReachBudget(time);
+                reach = new ReachBudget(time, peers.Deadlines);
                 continue;
             }
 

@@ -443,12 +443,14 @@ internal sealed class PartitionRequests(
             return new Refusal { Code = Refusal.Types.Code.NotReady, Message = reason };
         }
 
-        if (!owners.IsServed(partition))
+        if (!owners.CanRead(partition))
         {
             return new Refusal
             {
                 Code = Refusal.Types.Code.Moving,
-                Message = $"{partition} is moving to or from node {owners.Self}.",
+                Message = owners.IsServed(partition)
+                    ? $"Node {owners.Self} is waiting for the renewal of its lease."
+                    : $"{partition} is moving to or from node {owners.Self}.",
             };
         }
 

@@ -5,22 +5,20 @@ namespace Waverless.Cluster.Routing;
 /// time limit starts again. It also does so once after a pause of this process, which is not the fault of
 /// the other node.
 /// </summary>
-internal sealed class ReachBudget(TimeProvider time)
+internal sealed class ReachBudget(TimeProvider time, ClusterDeadlines deadlines)
 {
     private long _since = time.GetTimestamp();
     private bool _hasPaused;
 
     /// <summary>Timeout for connecting in the next attempt.</summary>
     public TimeSpan ConnectTimeout =>
-        Remaining < OwnerRequestLimits.ConnectTimeout
-            ? Remaining
-            : OwnerRequestLimits.ConnectTimeout;
+        Remaining < deadlines.ConnectTimeout ? Remaining : deadlines.ConnectTimeout;
 
     private TimeSpan Remaining
     {
         get
         {
-            var left = OwnerRequestLimits.ReachTimeout - time.GetElapsedTime(_since);
+            var left = deadlines.ReachTimeout - time.GetElapsedTime(_since);
             return left > TimeSpan.Zero ? left : TimeSpan.Zero;
         }
     }
@@ -34,7 +32,7 @@ internal sealed class ReachBudget(TimeProvider time)
         var isLate =
             !_hasPaused
             && time.GetElapsedTime(_since)
-                > OwnerRequestLimits.ReachTimeout + (OwnerRequestLimits.ConnectTimeout / 2);
+                > deadlines.ReachTimeout + (deadlines.ConnectTimeout / 2);
         if (wasSent || isLate)
         {
             _hasPaused |= !wasSent;

@@ -12,9 +12,6 @@ namespace Waverless.Cluster.Routing;
 internal sealed class RemoteTransaction(PeerClient peers, NodeId runner, ulong id)
     : ISharedTransaction
 {
-    /// <summary>Maximum time for which a frozen node delays the other commits of the partition.</summary>
-    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
-
     // Why the other node has reported no outcome. Null if it has.
     private string? _error;
 
@@ -51,7 +48,7 @@ internal sealed class RemoteTransaction(PeerClient peers, NodeId runner, ulong i
             ClusterMessages.TransactionWrite,
             write,
             TransactionWriteReply.Parser,
-            ResponseTimeout + timeToSend,
+            peers.Deadlines.CommitTimeout + timeToSend,
             CancellationToken.None
         );
         if (response.Reply is { Outcome: not (uint)LogOutcome.Unknown } reply)

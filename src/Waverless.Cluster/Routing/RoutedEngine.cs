@@ -84,7 +84,7 @@ internal sealed class RoutedEngine(
     {
         how = Stamp(p, how);
         var changes = owners.Changes;
-        if (!owners.IsServed(p))
+        if (!owners.CanRead(p))
         {
             return GetRemoteAsync(p, key, how, into, ct);
         }
@@ -101,7 +101,7 @@ internal sealed class RoutedEngine(
         ReadOptions how,
         CancellationToken ct
     ) =>
-        owners.IsServed(p)
+        owners.CanRead(p)
             ? ScanLocalAsync(p, range, Stamp(p, how), ct)
             : ScanRemoteAsync(p, range, Stamp(p, how), ct);
 
@@ -167,7 +167,7 @@ internal sealed class RoutedEngine(
         ReadOptions how,
         CancellationToken ct
     ) =>
-        owners.IsServed(p)
+        owners.CanRead(p)
             ? inner.SnapshotAsync(p, Stamp(p, how), ct)
             : SnapshotRemoteAsync(p, Stamp(p, how), ct);
 
@@ -441,7 +441,7 @@ internal sealed class RoutedEngine(
             doubt = response;
             if (
                 !MustRepeat(commit, response)
-                || gate.Time.GetElapsedTime(began) > OwnerRequestLimits.TakeoverTimeout
+                || gate.Time.GetElapsedTime(began) > gate.Deadlines.TakeoverTimeout
             )
             {
                 return response;

@@ -5,11 +5,18 @@ using Waverless.Kv;
 namespace Waverless.Cluster.Routing;
 
 /// <summary>
-/// Makes reads and writes wait while their partition is being moved to or from this node.
+/// Makes reads and writes wait while their partition is being moved to or from this node, or while the
+/// renewal of its lease is late.
 /// </summary>
-internal sealed class RoutingGate(PartitionOwners owners, TimeProvider time)
+internal sealed class RoutingGate(
+    PartitionOwners owners,
+    TimeProvider time,
+    ClusterDeadlines deadlines
+)
 {
     public TimeProvider Time => time;
+
+    public ClusterDeadlines Deadlines => deadlines;
 
     /// <summary>Waits until this node serves the partition or another node owns it.</summary>
     /// <exception cref="StorageException">
@@ -31,11 +38,11 @@ internal sealed class RoutingGate(PartitionOwners owners, TimeProvider time)
     public async ValueTask<bool> TryEnterAsync(PartitionId p, CancellationToken ct)
     {
         var since = time.GetTimestamp();
-        while (owners.IsLocal(p) && !owners.IsServed(p))
+        while (owners.IsLocal(p) && !owners.CanRead(p))
         {
             if (
                 owners.SuspendReason is not null
-                || time.GetElapsedTime(since) > MoveLimits.GateTimeout
+                || time.GetElapsedTime(since) > deadlines.MoveTimeout
             )
             {
                 return false;
@@ -51,6 +58,6 @@ internal sealed class RoutingGate(PartitionOwners owners, TimeProvider time)
     /// <summary>Returns the reason why a partition is not served.</summary>
     public string GetClosedReason(PartitionId p) =>
         owners.SuspendReason
-        ?? $"{p} has been unavailable for {MoveLimits.GateTimeout.TotalSeconds} s, because it is moving "
+        ?? $"{p} has been unavailable for {deadlines.MoveTimeout.TotalSeconds} s, because it is moving "
             + "or being loaded. Try again later.";
 }

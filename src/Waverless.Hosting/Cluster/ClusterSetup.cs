@@ -170,6 +170,7 @@ internal sealed class ClusterSetup(
                 Limits = new TransportLimits
                 {
                     DeadAfter = options.PeerTimeout,
+                    HandshakeTimeout = options.Deadlines.HandshakeTimeout,
                     // A message of a move can contain one chunk and the changes of a whole commit.
                     MessageBytesMax = TransactionLimits.BytesMax + (2 << 20),
                     PeerQueueBytesMax = 2 * TransactionLimits.BytesMax,
@@ -185,6 +186,7 @@ internal sealed class ClusterSetup(
             Self = self.Id,
             Nodes = nodes,
             MovesPartitions = true,
+            Deadlines = options.Deadlines,
             Scheduler = SchedulerOf(),
             Transport = layer is null ? transport : layer(transport),
         };

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Npgsql;
+using Waverless.Cluster;
 using Waverless.Hosting.Cluster;
 
 namespace Waverless.Storage.Postgres.Connections;
@@ -13,6 +14,7 @@ internal static partial class DataSourceChoice
     /// <exception cref="ClusterSetupException">The options are missing, invalid or contradictory.</exception>
     public static DataSources Choose(
         PostgresOptions options,
+        ClusterDeadlines deadlines,
         IServiceProvider services,
         ILogger logger
     )
@@ -40,7 +42,7 @@ internal static partial class DataSourceChoice
                 && services.GetKeyedService<NpgsqlDataSource>(options.ConnectionName) is { } keyed
             )
             {
-                return DataSources.Share(keyed);
+                return DataSources.Share(keyed, deadlines);
             }
 
             settings = ConnectionString.Parse(FindText(options.ConnectionName, services));
@@ -49,7 +51,7 @@ internal static partial class DataSourceChoice
         if (options.FindDataSource is { } find)
         {
             return settings is null && options.DataSourceCallback is null
-                ? DataSources.Share(find(services))
+                ? DataSources.Share(find(services), deadlines)
                 : throw new ClusterSetupException(
                     "UsePostgres has a data source, and also "
                         + (
@@ -66,7 +68,7 @@ internal static partial class DataSourceChoice
             return
                 options.DataSourceCallback is null
                 && services.GetService<NpgsqlDataSource>() is { } only
-                ? DataSources.Share(only)
+                ? DataSources.Share(only, deadlines)
                 : throw new ClusterSetupException(
                     "'Waverless:Postgres:ConnectionString' is not set; expected a connection string, such "
                         + "as 'Host=db;Username=app;Password=...;Database=app', or an NpgsqlDataSource "
@@ -78,8 +80,8 @@ internal static partial class DataSourceChoice
         return
             options.DataSourceCallback is null
             && FindEquivalent(settings, services, logger) is { } same
-            ? DataSources.Share(same)
-            : DataSources.Create(settings, options.DataSourceCallback);
+            ? DataSources.Share(same, deadlines)
+            : DataSources.Create(settings, deadlines, options.DataSourceCallback);
     }
 
     // On Kubernetes and App Service, Aspire sets only this form of the name.

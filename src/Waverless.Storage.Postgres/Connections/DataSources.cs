@@ -1,5 +1,6 @@
 using System.Transactions;
 using Npgsql;
+using Waverless.Cluster;
 using Waverless.Hosting.Cluster;
 
 namespace Waverless.Storage.Postgres.Connections;
@@ -35,6 +36,8 @@ internal sealed class DataSources : IAsyncDisposable
             : size;
     }
 
+    public required ClusterDeadlines Deadlines { get; init; }
+
     /// <summary>Pool for the node's own statements.</summary>
     public NpgsqlDataSource Node { get; }
 
@@ -55,24 +58,29 @@ internal sealed class DataSources : IAsyncDisposable
 
     /// <summary>Creates the node's own pools.</summary>
     /// <param name="settings">The user's settings.</param>
+    /// <param name="deadlines">The node's deadlines.</param>
     /// <param name="configure">Called for each pool. Null if there is no callback.</param>
     /// <exception cref="ClusterSetupException">The settings contradict each other.</exception>
     public static DataSources Create(
         NpgsqlConnectionStringBuilder settings,
+        ClusterDeadlines deadlines,
         Action<NpgsqlDataSourceBuilder>? configure = null
     ) =>
         new(
-            Build(settings, configure, isOfNode: true),
-            Build(settings, configure, isOfNode: false),
+            Build(settings, deadlines, configure, isOfNode: true),
+            Build(settings, deadlines, configure, isOfNode: false),
             false
-        );
+        )
+        {
+            Deadlines = deadlines,
+        };
 
     /// <summary>Uses the application's data source, which the node does not dispose.</summary>
     /// <exception cref="ClusterSetupException">The node cannot share the data source.</exception>
-    public static DataSources Share(NpgsqlDataSource source) =>
+    public static DataSources Share(NpgsqlDataSource source, ClusterDeadlines deadlines) =>
         NotSharedReason(source) is { } reason
             ? throw new ClusterSetupException($"The NpgsqlDataSource cannot be used: {reason}.")
-            : new(source, source, isShared: true);
+            : new(source, source, isShared: true) { Deadlines = deadlines };
 
     /// <summary>Returns why the node cannot share a data source. Null if it can.</summary>
     public static string? NotSharedReason(NpgsqlDataSource source) =>
@@ -137,6 +145,7 @@ internal sealed class DataSources : IAsyncDisposable
 
     private static NpgsqlDataSource Build(
         NpgsqlConnectionStringBuilder given,
+        ClusterDeadlines deadlines,
         Action<NpgsqlDataSourceBuilder>? configure,
         bool isOfNode
     )
@@ -153,7 +162,7 @@ internal sealed class DataSources : IAsyncDisposable
         }
 
         Default("Application Name", ApplicationName);
-        Default("Timeout", 3);
+        Default("Timeout", (int)deadlines.HandshakeTimeout.TotalSeconds);
         Default("Host Recheck Seconds", 1);
         if (settings.Host?.Contains('/', StringComparison.Ordinal) != true)
         {

@@ -1,4 +1,5 @@
 using Npgsql;
+using Waverless.Cluster;
 using Waverless.Compatibility;
 
 namespace Waverless.Storage.Postgres.Connections;
@@ -9,9 +10,6 @@ internal sealed class PostgresConnections : IAsyncDisposable
     /// <summary>Maximum number of connections of all kinds, including the one for <c>LISTEN</c>.</summary>
     public const int ConnectionsMax =
         CommitsMax + LeasesMax + 1 + ControlMax + CheckpointsMax + LoadsMax;
-
-    /// <summary>Time limit of a short statement for which no shorter limit is needed.</summary>
-    public static readonly TimeSpan ControlTimeout = TimeSpan.FromSeconds(15);
 
     private const int CommitsMax = 6;
     private const int LeasesMax = 2;
@@ -59,6 +57,13 @@ internal sealed class PostgresConnections : IAsyncDisposable
 
     public Behaviors Behaviors { get; init; } = new();
 
+    public ClusterDeadlines Deadlines => Sources.Deadlines;
+
+    /// <summary>SQL that makes the database release a transaction's locks if this node freezes.</summary>
+    public string LimitLocks =>
+        field ??=
+            $"SET LOCAL idle_in_transaction_session_timeout = '{Deadlines.IdleLockTimeout.TotalSeconds}s'";
+
     /// <inheritdoc cref="SessionSettings.AfterFunction"/>
     public SessionSettings AfterFunction { get; }
 
@@ -81,7 +86,11 @@ internal sealed class PostgresConnections : IAsyncDisposable
     /// <summary>Runs short statements in one transaction. See <see cref="Session.ExecuteAsync"/>.</summary>
     /// <exception cref="Kv.StorageException">The database has failed or has not responded.</exception>
     public Task<int> ExecuteAsync(CancellationToken ct, params NpgsqlBatchCommand[] statements) =>
-        Control.RunAsync((session, ct) => session.ExecuteAsync(ct, statements), ControlTimeout, ct);
+        Control.RunAsync(
+            (session, ct) => session.ExecuteAsync(ct, statements),
+            Deadlines.ControlTimeout,
+            ct
+        );
 
     /// <summary>Runs short queries in one transaction. See <see cref="Session.QueryAsync"/>.</summary>
     /// <exception cref="Kv.StorageException">The database has failed or has not responded.</exception>
@@ -92,7 +101,7 @@ internal sealed class PostgresConnections : IAsyncDisposable
     ) =>
         Control.RunAsync(
             (session, ct) => session.QueryAsync(convert, ct, statements),
-            ControlTimeout,
+            Deadlines.ControlTimeout,
             ct
         );
 

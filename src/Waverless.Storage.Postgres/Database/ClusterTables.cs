@@ -72,7 +72,7 @@ internal sealed record ClusterTables
                 };
             },
             // Long enough for a database that starts on demand.
-            2 * PostgresConnections.ControlTimeout,
+            2 * sources.Deadlines.ControlTimeout,
             ct
         );
     }
@@ -99,7 +99,7 @@ internal sealed record ClusterTables
         CancellationToken ct
     )
     {
-        var timeout = PostgresConnections.ControlTimeout;
+        var timeout = connections.Deadlines.ControlTimeout;
         var system = await connections.Control.RunAsync(Origin.ReadSystemAsync, timeout, ct);
         return await connections.Control.RunAsync(
             async (session, ct) =>

@@ -64,9 +64,6 @@ internal sealed class PostgresFailures(PostgresConnections connections) : IFailu
         DELETE FROM wv_record WHERE {IsFailure} AND substr(key, 45) = $1 AND substr(key, 37, 8) < $2
         """;
 
-    /// <summary>Time limit of a page. The histories of running nodes are also needed in an outage.</summary>
-    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
-
     public Task AppendAsync(IReadOnlyList<FailureRecord> records) =>
         ExecuteAsync(
             Statement
@@ -95,7 +92,7 @@ internal sealed class PostgresFailures(PostgresConnections connections) : IFailu
                         ct,
                         read
                     ),
-                ReadTimeout,
+                connections.Deadlines.RequestTimeout,
                 CancellationToken.None
             );
             rows.ForEach(row => search.Visit(row.Record));
@@ -210,7 +207,7 @@ internal sealed class PostgresFailures(PostgresConnections connections) : IFailu
     private Task<int> ExecuteAsync(params Npgsql.NpgsqlBatchCommand[] statements) =>
         connections.Loads.RunAsync(
             (session, ct) => session.ExecuteAsync(ct, statements),
-            PostgresConnections.ControlTimeout,
+            connections.Deadlines.ControlTimeout,
             CancellationToken.None
         );
 }

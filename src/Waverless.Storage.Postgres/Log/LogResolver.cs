@@ -9,15 +9,15 @@ namespace Waverless.Storage.Postgres.Log;
 /// Resolves an append that failed or timed out, for example during a database failover. Checks
 /// whether the log entry was stored, and appends the entry again if it is certainly missing.
 /// </summary>
-internal sealed class LogResolver(ConnectionQuota connections, TimeProvider time, ILogger logger)
+internal sealed class LogResolver(
+    PostgresConnections connections,
+    TimeProvider time,
+    ILogger logger
+)
 {
     /// <summary>Cancelled tickets at which a partition is loaded again, which deletes them.</summary>
     public const int CancelledTicketsMax = 10_000;
 
-    /// <summary>Time after which the outcome of an append is reported as unknown.</summary>
-    public static readonly TimeSpan ResolveTimeout = TimeSpan.FromSeconds(15);
-
-    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Returns the outcome of an append. Never fails.</summary>
@@ -86,9 +86,10 @@ internal sealed class LogResolver(ConnectionQuota connections, TimeProvider time
             try
             {
                 var outcome = await connections
-                    .RunAsync(
+                    .Commits.RunAsync(
                         attempt,
-                        ResponseTimeout + LogEntry.TimeToSend(entry?.Bytes ?? 0),
+                        connections.Deadlines.RequestTimeout
+                            + LogEntry.TimeToSend(entry?.Bytes ?? 0),
                         CancellationToken.None
                     )
                     .ConfigureAwait(false);
@@ -100,7 +101,10 @@ internal sealed class LogResolver(ConnectionQuota connections, TimeProvider time
             catch (Exception e)
             {
                 entry?.MayBeStored = true;
-                if (e is not StorageException || time.GetElapsedTime(began) > ResolveTimeout)
+                if (
+                    e is not StorageException
+                    || time.GetElapsedTime(began) > connections.Deadlines.ResolveTimeout
+                )
                 {
                     PostgresLogMessages.Unresolved(logger, head.Partition, e.Message);
                     return LogOutcome.Unknown;

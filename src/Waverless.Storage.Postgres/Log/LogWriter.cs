@@ -10,16 +10,14 @@ namespace Waverless.Storage.Postgres.Log;
 /// connections run out, entries wait and are sent in batches, each in one transaction. Thread-safe.
 /// </summary>
 /// <remarks>Each entry gets an outcome: after any exception, the resolver determines it.</remarks>
-internal sealed class LogWriter(ConnectionQuota connections, LogResolver resolver)
+internal sealed class LogWriter(
+    ConnectionQuota connections,
+    LogResolver resolver,
+    TimeSpan commitTimeout
+)
 {
     private const int EntriesMax = 256;
     private const int BytesMax = 8 * 1024 * 1024;
-
-    /// <summary>
-    /// Time to wait for the database to confirm a write. After this time, the resolver checks whether
-    /// the write succeeded.
-    /// </summary>
-    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>
     /// Time for which a running batch keeps the next one from starting. Full batches save processor time,
@@ -162,7 +160,7 @@ internal sealed class LogWriter(ConnectionQuota connections, LogResolver resolve
             return await connections
                 .RunAsync(
                     (session, ct) => EntryBatch.WriteAsync(session, entries, ct),
-                    ResponseTimeout + LogEntry.TimeToSend(entries.Sum(static entry => entry.Bytes)),
+                    commitTimeout + LogEntry.TimeToSend(entries.Sum(static entry => entry.Bytes)),
                     CancellationToken.None
                 )
                 .ConfigureAwait(false);

@@ -178,7 +178,7 @@ internal sealed class PartitionReader(PostgresConnections connections, NodeId se
     ) =>
         connections.Loads.RunAsync(
             (session, ct) => session.QueryAsync(convert, ct, statements),
-            PostgresConnections.ControlTimeout,
+            connections.Deadlines.ControlTimeout,
             ct
         );
 

@@ -24,7 +24,11 @@ internal sealed class PostgresLog(
     int format
 ) : ISharedLog, IStagingLog, IFollowedLog
 {
-    private readonly LogWriter _writer = new(connections.Commits, resolver);
+    private readonly LogWriter _writer = new(
+        connections.Commits,
+        resolver,
+        connections.Deadlines.CommitTimeout
+    );
     private readonly PartitionReader _reader = new(connections, self);
 
     public IReplicaLog Replicas => _reader;
@@ -77,7 +81,7 @@ internal sealed class PostgresLog(
                     create,
                     find
                 ),
-            PostgresConnections.ControlTimeout,
+            connections.Deadlines.ControlTimeout,
             ct
         );
         return heads is [var head] ? head : throw PartitionReader.NotOwner(partition);

@@ -18,9 +18,6 @@ internal sealed class PostgresRegistry(
     FunctionConnections functions
 ) : IClusterRegistry, IAsyncDisposable
 {
-    /// <summary>Time after which an unanswered renewal is retried on another connection.</summary>
-    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
-
     private readonly ChangeListener _changes = new(connections);
 
     // A renewal that ran after the node had left would register the node again.
@@ -51,7 +48,7 @@ internal sealed class PostgresRegistry(
                 async (session, ct) =>
                     await RenewAsync(session, isReady, details, known, ct)
                     ?? await RegisterAgainAsync(session, isReady, details, known, ct),
-                ResponseTimeout,
+                connections.Deadlines.LeaseStepTimeout,
                 ct
             );
             functions.Fit(_known.View.Nodes.Length);

@@ -60,7 +60,7 @@ internal sealed record Registration(ClusterNode Self, NodeIdentity Identity, Clu
                 await transaction.CommitAsync(ct);
                 return added;
             },
-            PostgresConnections.ControlTimeout,
+            connections.Deadlines.ControlTimeout,
             CancellationToken.None
         );
 

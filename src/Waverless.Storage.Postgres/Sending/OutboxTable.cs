@@ -38,7 +38,7 @@ internal sealed class OutboxTable(ApplicationDatabase database)
     /// <summary>False until a test host first uses the outbox.</summary>
     public bool Exists => !database.IsOfTest || _identity is not null;
 
-    private PostgresConnections Node => database.Connections.Node;
+    public PostgresConnections Node => database.Connections.Node;
 
     private string Name =>
         $"{Statement.Quote(Node.Schema)}.{(database.IsOfTest ? "wv_test_outbox" : "wv_record")}";
@@ -146,7 +146,7 @@ internal sealed class OutboxTable(ApplicationDatabase database)
             row => row.GetInt32(0),
             ct,
             // A host that freezes must neither keep the rows nor stall the other hosts.
-            Statement.Of("SET LOCAL idle_in_transaction_session_timeout = '5s'"),
+            Statement.Of(Node.LimitLocks),
             Statement.Of("SET LOCAL lock_timeout = '1s'"),
             Statement.Of(sql).With(Array.ConvertAll(rows, row => row.Key))
         );

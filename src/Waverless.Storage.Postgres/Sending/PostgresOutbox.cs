@@ -15,9 +15,6 @@ internal sealed class PostgresOutbox(
     DesignTime? designTime = null
 ) : IWorkOutbox
 {
-    /// <summary>Time for which a read waits for a workflow's start. Covers a failover.</summary>
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(12);
-
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
 
     // The services allow concurrent calls, but a connection runs one command at a time.
@@ -107,7 +104,8 @@ internal sealed class PostgresOutbox(
             if (
                 tries > 0
                 && (
-                    waiting.Message.Job is not null || Stopwatch.GetElapsedTime(began) > WaitTimeout
+                    waiting.Message.Job is not null
+                    || Stopwatch.GetElapsedTime(began) > table.Node.Deadlines.TakeoverTimeout
                 )
             )
             {

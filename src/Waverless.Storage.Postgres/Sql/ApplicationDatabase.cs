@@ -89,7 +89,12 @@ internal sealed class ApplicationDatabase(IServiceProvider services) : IAsyncDis
         {
             lock (_gate)
             {
-                var sources = _sources ??= DataSourceChoice.Choose(options, services, logger);
+                var sources = _sources ??= DataSourceChoice.Choose(
+                    options,
+                    services.GetRequiredService<IOptions<WaverlessOptions>>().Value.Deadlines,
+                    services,
+                    logger
+                );
                 return _ofTest ??= new(
                     Task.Run(() =>
                             ClusterTables.ConnectAsync(sources, options.Schema, behaviors, default)

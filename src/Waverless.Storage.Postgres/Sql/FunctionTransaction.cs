@@ -33,21 +33,6 @@ internal sealed class FunctionTransaction(
             {TransactionMarks.IsIntact}
         """;
 
-    /// <summary>
-    /// Makes the database abort the transaction after 5 idle seconds. The abort releases the
-    /// partition's lock if this node crashes or disconnects before the commit.
-    /// </summary>
-    private const string LimitLock = "SET LOCAL idle_in_transaction_session_timeout = '5s'";
-
-    /// <summary>Time after which appending the log entry is cancelled, in seconds.</summary>
-    private const int AppendTimeout = 5;
-
-    /// <summary>
-    /// Time to wait for the response to a commit. After this time, another connection is used to
-    /// determine the outcome.
-    /// </summary>
-    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
-
     private static readonly TransactionFailure Ended = new(
         InvocationStatus.Failed,
         "The function has ended its database transaction itself. Do not commit, roll back or dispose "
@@ -235,7 +220,10 @@ internal sealed class FunctionTransaction(
         {
             WhenIdle = SendAsync(head, commit, revision);
             await WhenIdle
-                .WaitAsync(ResponseTimeout + LogEntry.TimeToSend(commit.Encoded.Length))
+                .WaitAsync(
+                    connections.Node.Deadlines.CommitTimeout
+                        + LogEntry.TimeToSend(commit.Encoded.Length)
+                )
                 .ConfigureAwait(false);
         }
         catch (PostgresException e) when (StagingStatements.HasEnded(e))
@@ -379,9 +367,12 @@ internal sealed class FunctionTransaction(
         var append = entry.ToStatement();
         await using var batch = new NpgsqlBatch(slot.Connection, transaction)
         {
-            Timeout = AppendTimeout + (int)LogEntry.TimeToSend(entry.Bytes).TotalSeconds,
+            Timeout = (int)
+                (
+                    connections.Node.Deadlines.RequestTimeout + LogEntry.TimeToSend(entry.Bytes)
+                ).TotalSeconds,
         };
-        batch.BatchCommands.Add(new NpgsqlBatchCommand(LimitLock));
+        batch.BatchCommands.Add(new NpgsqlBatchCommand(connections.Node.LimitLocks));
         batch.BatchCommands.Add(append);
         if (!connections.Node.Server.IsPooled)
         {
@@ -410,7 +401,7 @@ internal sealed class FunctionTransaction(
     {
         var committing = CommitWithoutTimeoutAsync();
         WhenIdle = committing;
-        return committing.WaitAsync(ResponseTimeout);
+        return committing.WaitAsync(connections.Node.Deadlines.CommitTimeout);
     }
 
     // Sends COMMIT as a command, because NpgsqlTransaction.CommitAsync would cancel the commit when

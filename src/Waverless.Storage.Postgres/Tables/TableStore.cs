@@ -280,9 +280,10 @@ internal sealed class TableStore(
     {
         // A locked table must not keep a connection of the checkpoints, nor a frozen host its positions.
         // With old statistics, the server would sort a whole partition for each page.
-        const string Begin = $"""
+        var idleTimeout = connections.Deadlines.IdleLockTimeout * 2;
+        var begin = $"""
             SELECT {TableSchema.AllowWrites}, set_config('lock_timeout', '2s', true),
-                set_config('idle_in_transaction_session_timeout', '10s', true),
+                set_config('idle_in_transaction_session_timeout', '{idleTimeout.TotalSeconds}s', true),
                 set_config('enable_sort', 'off', true), set_config('jit', 'off', true),
                 pg_advisory_xact_lock_shared({TableSchema.LockKey})
             """;
@@ -293,7 +294,7 @@ internal sealed class TableStore(
                 return await Session.RowsAsync(reader, convert, ct);
             },
             ct,
-            [Statement.Of(Begin).With(name), .. statements]
+            [Statement.Of(begin).With(name), .. statements]
         );
     }
 

@@ -1,3 +1,4 @@
+using Waverless.Cluster;
 using Waverless.Hosting.Cluster;
 using Waverless.Kv;
 using Waverless.Storage.Postgres.Connections;
@@ -36,7 +37,10 @@ internal sealed class StoppedCluster(PostgresConnections connections, ClusterTab
         DataSources? sources = null;
         try
         {
-            sources = DataSources.Create(ConnectionString.Parse(connectionString));
+            sources = DataSources.Create(
+                ConnectionString.Parse(connectionString),
+                ClusterDeadlines.Default
+            );
             var cluster = await OpenAsync(sources, mayCreate, ct);
             sources = null;
             return cluster;

@@ -185,7 +185,7 @@ internal static class StoreDetachment
     )
     {
         var resolver = new LogResolver(
-            cluster.Connections.Commits,
+            cluster.Connections,
             TimeProvider.System,
             NullLogger.Instance
         );

@@ -7,6 +7,7 @@ namespace Waverless.Cli.Dev;
 public sealed class DevClusterTests
 {
     [DeepRunFact]
+    [Alone]
     public async Task Dev_nodes_can_be_partitioned_and_paused_and_exit_when_the_tool_is_killed()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "This test needs /proc.");

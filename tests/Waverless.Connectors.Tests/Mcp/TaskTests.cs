@@ -189,7 +189,8 @@ public sealed class TaskTests
         );
     }
 
-    [FullRunFact]
+    [DeepRunFact]
+    [Alone]
     [ExpectsLog(Faults.Store | Faults.Peers | Faults.Database)]
     public async Task A_task_finishes_on_another_host_after_a_kill()
     {

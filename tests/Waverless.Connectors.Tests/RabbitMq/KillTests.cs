@@ -8,7 +8,8 @@ public sealed class KillTests
 {
     private const int Keys = 8;
 
-    [FullRunFact]
+    [DeepRunFact]
+    [Alone]
     [ExpectsLog(
         Faults.Functions | Faults.Store | Faults.Peers | Faults.Database,
         LogId.SourceFailed

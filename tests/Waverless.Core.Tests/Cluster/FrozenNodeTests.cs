@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using Waverless.Cluster.Routing;
 using Waverless.Invocations;
 using Waverless.Simulation.Clusters;
 
@@ -13,7 +12,7 @@ public sealed class FrozenNodeTests
 
     /// <summary>Maximum duration of a call that was sent before the failure was detected.</summary>
     private TimeSpan Noticed =>
-        _sim.Network.SilenceTimeout!.Value + OwnerRequestLimits.ReachTimeout;
+        _sim.Network.SilenceTimeout!.Value + ClusterDeadlines.Default.ReachTimeout;
 
     [Fact]
     [ExpectsLog(LogId.SuspicionRefuted)]
@@ -29,7 +28,7 @@ public sealed class FrozenNodeTests
                 {
                     var (later, wait) = await TimeAsync(() => caller.CallAsync("keeper/keep"));
                     Assert.Equal(InvocationStatus.Unavailable, later.Status);
-                    Assert.InRange(wait, TimeSpan.Zero, OwnerRequestLimits.ReachTimeout);
+                    Assert.InRange(wait, TimeSpan.Zero, ClusterDeadlines.Default.ReachTimeout);
                 }
 
                 _sim.SetHung(home, isHung: false);
@@ -66,7 +65,7 @@ public sealed class FrozenNodeTests
                     .Node.Invoker.InvokeAsync(new InvocationRequest("mirror/show", payload))
                     .AsTask()
             );
-            await _sim.Loop.DelayAsync(OwnerRequestLimits.ConnectTimeout.TotalSeconds * 1.5);
+            await _sim.Loop.DelayAsync(ClusterDeadlines.Default.ConnectTimeout.TotalSeconds * 1.5);
             _sim.SetHung(home, isHung: false);
 
             var response = await call;
@@ -92,11 +91,11 @@ public sealed class FrozenNodeTests
                     Assert.InRange(
                         took,
                         TimeSpan.Zero,
-                        read == 0 ? Noticed : OwnerRequestLimits.ReachTimeout
+                        read == 0 ? Noticed : ClusterDeadlines.Default.ReachTimeout
                     );
                     var (commit, wait) = await TimeAsync(() => caller.SetAsync("keeper", "k", "v"));
                     Assert.Equal(Kv.CommitRejection.Unavailable, commit.Rejection);
-                    Assert.InRange(wait, TimeSpan.Zero, OwnerRequestLimits.ReachTimeout);
+                    Assert.InRange(wait, TimeSpan.Zero, ClusterDeadlines.Default.ReachTimeout);
                 }
             }
         );

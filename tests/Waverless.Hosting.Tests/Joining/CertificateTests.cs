@@ -248,11 +248,7 @@ public sealed class CertificateTests : IDisposable
                     inner,
                     () => _isMasterOld
                 ));
-                TestNode.Settings([
-                    ("CertificateFolder", _folder[$"{id}"]),
-                    ("PeerTimeout", "00:01:00"),
-                    .. settings,
-                ])(builder);
+                TestNode.Settings([("CertificateFolder", _folder[$"{id}"]), .. settings])(builder);
             }
         );
 

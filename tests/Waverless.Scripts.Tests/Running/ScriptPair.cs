@@ -11,7 +11,6 @@ internal sealed class ScriptPair(string certificates)
         {
             ["Waverless:NodeId"] = $"{id}",
             ["Waverless:Transport"] = "Tcp",
-            ["Waverless:PeerTimeout"] = "00:01:00",
             ["Waverless:CertificateFolder"] = certificates,
             ["Waverless:Scripts:UsageInterval"] = "01:00:00",
             ["Waverless:Nodes:1:Spec:1"] = "master",

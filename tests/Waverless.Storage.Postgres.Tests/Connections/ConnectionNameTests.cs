@@ -101,6 +101,6 @@ public sealed class ConnectionNameTests
         services.AddWaverless(configure);
         using var provider = services.BuildServiceProvider();
         var options = provider.GetRequiredService<IOptions<PostgresOptions>>().Value;
-        return DataSourceChoice.Choose(options, provider, NullLogger.Instance);
+        return DataSourceChoice.Choose(options, new(1), provider, NullLogger.Instance);
     }
 }

@@ -10,7 +10,8 @@ public sealed class ConnectionQuotaTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [FullRunFact]
+    [DeepRunFact]
+    [Alone]
     public async Task Commits_that_wait_for_a_standby_fail_and_do_not_pile_up()
     {
         Assert.SkipWhen(
@@ -43,7 +44,7 @@ public sealed class ConnectionQuotaTests
         Assert.Equal(-1, await RunAsync(quota, "SELECT 1", Long));
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Work_that_ignores_cancellation_releases_its_connection_slot_on_timeout()
     {
         await using var source = NpgsqlDataSource.Create(SharedServer.NewSchema());

@@ -201,7 +201,7 @@ public sealed class DataSourceTests
         }
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(LogId.DatabaseUnreachable, LogId.FunctionThrew)]
     public async Task The_node_and_its_functions_use_a_password_that_has_changed()
     {

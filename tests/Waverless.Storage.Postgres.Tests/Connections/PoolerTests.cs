@@ -86,7 +86,8 @@ public sealed class PoolerTests
         );
     }
 
-    [FullRunFact]
+    [DeepRunFact]
+    [Alone]
     [ExpectsLog(LogId.PoolerExhausted, LogId.DatabaseUnreachable)]
     public async Task Functions_that_hold_all_pooler_connections_do_not_deadlock_the_node()
     {

@@ -11,7 +11,7 @@ public sealed class RoundTripTests
     private const int Count = 320;
 
     // Half a round trip more than needed leaves room for new connections and background work.
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData("read", 0.5)]
     [InlineData("write", 1.5)]
     [InlineData("sql", 4.5)]
@@ -28,7 +28,7 @@ public sealed class RoundTripTests
         );
 
     // A message with SQL needs its statement and its commit. It shares the log entry with others.
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData("write", 0.7)]
     [InlineData("sql", 3.5)]
     [InlineData("shared", 1.7)]

@@ -66,7 +66,7 @@ public sealed class FailureHistoryTests
         Assert.Equal(3, (await ListAsync(next, "app", "shop")).Length);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Failures_are_trimmed_by_size_and_by_age()
     {
         const long BytesMax = 1024 * 1024;

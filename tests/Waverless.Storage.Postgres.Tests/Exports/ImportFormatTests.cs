@@ -138,7 +138,7 @@ public sealed class ImportFormatTests
         Assert.Contains("person_1", await desk.ExportAsync("acme"));
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData("\"desk\"", "\"dsek\"", "App 'dsek' is not deployed")]
     [InlineData(".*\"kind\":\"event\".*", "", "lines of work; expected all")]
     [ExpectsLog(Faults.Functions, LogId.EventParked)]

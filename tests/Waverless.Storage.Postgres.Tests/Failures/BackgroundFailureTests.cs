@@ -44,7 +44,8 @@ public sealed class BackgroundFailureTests
         }
     }
 
-    [FullRunFact]
+    [DeepRunFact]
+    [Alone]
     [ExpectsLog(LogId.CheckpointFailed)]
     public async Task A_host_is_degraded_while_its_checkpoints_fail()
     {
@@ -65,7 +66,8 @@ public sealed class BackgroundFailureTests
         await host.UntilAsync("GET /health/ready", "Healthy");
     }
 
-    [FullRunFact]
+    [DeepRunFact]
+    [Alone]
     [ExpectsLog(LogId.PartitionLoadFailed)]
     public async Task A_host_serves_its_other_apps_while_a_load_waits_for_a_lock()
     {

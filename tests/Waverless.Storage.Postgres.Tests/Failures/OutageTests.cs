@@ -40,7 +40,8 @@ public sealed class OutageTests
 
     private int _requests;
 
-    [FullRunFact]
+    [DeepRunFact]
+    [Alone]
     [ExpectsLog(LogId.TrapMet)]
     public async Task During_an_outage_reads_and_writes_return_503_on_the_owner_and_on_another_node()
     {
@@ -80,6 +81,7 @@ public sealed class OutageTests
     }
 
     [FullRunFact]
+    [Alone]
     [ExpectsLog(LogId.TrapMet)]
     public async Task Reads_and_writes_return_503_after_the_lease_has_expired_during_an_outage()
     {

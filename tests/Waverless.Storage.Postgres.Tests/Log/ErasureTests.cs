@@ -140,7 +140,7 @@ public sealed class ErasureTests : IAsyncDisposable
         Assert.Contains(host.Log, line => line.Contains("EraseWaitingEvents"));
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task The_data_of_a_removed_app_is_in_no_row_copy_backup_or_history(bool isShared)
@@ -180,7 +180,7 @@ public sealed class ErasureTests : IAsyncDisposable
         Assert.False(Contains(await BackupAsync(host), "*", value[9_000..9_032]));
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData("INSERT ON wv_record FOR EACH ROW WHEN (NEW.partition > 0)")]
     [InlineData("DELETE ON wv_log FOR EACH ROW")]
     [ExpectsLog(LogId.CheckpointFailed)]
@@ -210,7 +210,7 @@ public sealed class ErasureTests : IAsyncDisposable
             EngineOf(host).CommitAsync(shop, Erasure.Purge.ToCommit(), Ct);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Erased_values_are_not_in_the_partitions_of_an_earlier_layout()
     {
         var keys = Enumerable.Range(0, 8).Select(number => $"user_{number}").ToList();

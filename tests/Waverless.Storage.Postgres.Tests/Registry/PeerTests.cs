@@ -48,7 +48,8 @@ public sealed class PeerTests
     /// <summary>
     /// A snapshot looks like the original, so its hosts try to reach the nodes that it lists.
     /// </summary>
-    [FullRunFact]
+    [DeepRunFact]
+    [Alone]
     [ExpectsLog(LogId.RemovingNode, LogId.CatalogUnreachable)]
     public async Task A_host_on_a_snapshot_neither_writes_to_production_nor_replaces_its_hosts()
     {
@@ -143,7 +144,8 @@ public sealed class PeerTests
         Assert.Equal(true, await SqlDatabase.RunAsync(database, "SELECT present FROM wv_node"));
     }
 
-    [FullRunFact]
+    [DeepRunFact]
+    [Alone]
     [ExpectsLog(LogId.Evicted, LogId.RemovingNode, LogId.CatalogUnreachable)]
     public async Task Other_hosts_take_the_partitions_of_a_replaced_host()
     {
@@ -198,10 +200,16 @@ public sealed class PeerTests
         PostgresHost to
     )
     {
+        var deadlines = new ClusterDeadlines(TestDeadlines.Scale);
         await using var transport = ClusterTransport.Create(
             new TransportOptions
             {
                 Identity = new NodeIdentity(identity.Certificate, identity.Authority),
+                Limits = new()
+                {
+                    HandshakeTimeout = deadlines.HandshakeTimeout,
+                    DeadAfter = deadlines.PeerTimeout,
+                },
             }
         );
         await transport.ListenAsync(new Cluster.Peers.PeerRequests(), Ct);

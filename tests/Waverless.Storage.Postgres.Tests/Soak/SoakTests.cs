@@ -48,6 +48,7 @@ public sealed class SoakTests
 
     // These entries occur if a busy machine delays a node for longer than its lease.
     [DeepRunFact]
+    [Alone]
     [ExpectsLog(
         LogId.DatabaseUnreachable,
         LogId.RemovingNode,

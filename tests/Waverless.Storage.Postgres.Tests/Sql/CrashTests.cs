@@ -35,6 +35,7 @@ public sealed class CrashTests : IDisposable
     }
 
     [DeepRunFact]
+    [Alone]
     [ExpectsLog(Faults.Peers, LogId.RemovingNode)]
     public async Task Rows_and_messages_stay_consistent_when_the_host_is_killed()
     {
@@ -53,7 +54,8 @@ public sealed class CrashTests : IDisposable
         await VerifyAsync();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
+    [Alone]
     [ExpectsLog(Faults.Peers, LogId.RemovingNode)]
     public async Task Rows_and_messages_stay_consistent_after_a_crash_at_each_step_of_a_staged_commit()
     {

@@ -15,7 +15,7 @@ public sealed class MergedEventTests
     private readonly string _database = SharedServer.NewSchema();
     private readonly ConcurrentQueue<int> _saved = new();
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Each_key_ends_with_its_last_message_and_each_set_runs_once(bool restarts)

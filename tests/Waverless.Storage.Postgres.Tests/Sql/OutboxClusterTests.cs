@@ -96,7 +96,7 @@ public sealed class OutboxClusterTests : IDisposable
         );
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Rows_of_a_stopped_host_are_delivered_past_those_that_must_wait()
     {
         const int Many = (2 * OutboxTable.PageMax) + 1;

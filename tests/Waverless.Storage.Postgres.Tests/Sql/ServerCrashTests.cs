@@ -12,7 +12,8 @@ public sealed class ServerCrashTests
     private const int Clients = 8;
     private const int OrdersPerClient = 60;
 
-    [FullRunFact]
+    [DeepRunFact]
+    [Alone]
     [ExpectsLog(Faults.Database | Faults.Store)]
     [ExpectsLog(LogId.FunctionThrew, LogId.CatalogUnreachable)]
     public async Task Rows_and_keys_stay_consistent_when_the_database_crashes()

@@ -54,7 +54,8 @@ public sealed class SkippedCheckTests
         Assert.Equal(1, await SqlDatabase.CountAsync(_database, "lines"));
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
+    [Alone]
     [InlineData("pg_terminate_backend(pg_backend_pid()), pg_sleep(1)", 2)]
     [InlineData("pg_sleep(3.3)", 1)]
     public async Task A_commit_without_a_response_takes_effect_once(string fault, int runs)

@@ -24,7 +24,7 @@ public sealed class StagingFaultTests
     public async Task Rows_keys_and_messages_stay_together_under_random_takeovers() =>
         Assert.Null(await FindViolationAsync(StagingDefect.None, DeepRun.Choose(10, 50)));
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(StagingDefect.NoEpochCheck)]
     [InlineData(StagingDefect.RollbackIgnored)]
     [InlineData(StagingDefect.StagedRowsKept)]

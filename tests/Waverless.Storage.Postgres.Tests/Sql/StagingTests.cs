@@ -38,7 +38,7 @@ public sealed class StagingTests
     public static MatrixTheoryData<string, bool, bool> Rivals =>
         new(["key", "range", "event", "quota", "tenant", "delayed"], [false, true], [false, true]);
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [MemberData(nameof(Rivals))]
     public async Task Exactly_one_of_two_rivals_commits(string kind, bool hasSql, bool isRolledBack)
     {

@@ -46,7 +46,7 @@ public sealed class TransactionTests : IAsyncDisposable
         Assert.Equal(2, await CountAsync("orders"));
     }
 
-    [Fact]
+    [DeepRunFact]
     public async Task More_events_than_connections_all_commit_at_their_first_attempt()
     {
         var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -97,7 +97,7 @@ public sealed class TransactionTests : IAsyncDisposable
         Assert.Equal("71", await _host!.Store("shop").GetTextAsync("last"));
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Functions_on_a_hot_key_keep_rows_and_keys_together(bool locksInEitherOrder)
@@ -170,7 +170,7 @@ public sealed class TransactionTests : IAsyncDisposable
         Assert.Equal(Calls, await SqlDatabase.RunAsync(_database, "SELECT id FROM orders"));
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(Faults.Peers)]
     public async Task Calls_follow_their_partitions_to_another_node()
     {

@@ -143,7 +143,7 @@ public sealed class EntityTableTests : IAsyncDisposable
         Assert.Contains("22003", await _rig.PeekAsync("problem"));
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(Faults.Peers)]
     public async Task A_new_sensitive_member_is_hidden_at_once_and_also_by_older_hosts()
     {

@@ -19,7 +19,7 @@ public sealed class TableRecoveryTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_host_without_the_declaration_erases_rows_and_the_next_owner_catches_up()
     {
         string[] texts = [.. Enumerable.Repeat("", TableStore.RowsMax + 500)];
@@ -102,7 +102,8 @@ public sealed class TableRecoveryTests : IAsyncDisposable
         Assert.Equal("a", await _rig.ReadAsync());
     }
 
-    [FullRunFact]
+    [DeepRunFact]
+    [Alone]
     public async Task A_locked_table_fails_erasures_but_no_commits_and_catches_up_beyond_its_buffer()
     {
         await _rig.AddHostAsync(Invoices);
@@ -132,7 +133,7 @@ public sealed class TableRecoveryTests : IAsyncDisposable
         );
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Each_entity_has_one_row_after_repartitioning_and_moves()
     {
         var tickets = Enumerable.Range(10, 20).Select(n => new Ticket($"t.{n}", 1, "a")).ToList();
@@ -168,7 +169,7 @@ public sealed class TableRecoveryTests : IAsyncDisposable
                     );
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Removing_an_app_with_its_data_empties_the_table(bool isDeclared)
@@ -189,7 +190,7 @@ public sealed class TableRecoveryTests : IAsyncDisposable
         Assert.Equal("", await _rig.PeekAsync());
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(true)]
     [InlineData(false)]
     [ExpectsLog(LogId.DatabaseRestored, LogId.TriggersPaused)]

@@ -52,7 +52,7 @@ public sealed class BalancingTests
         }
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_host_with_balancing_turned_off_publishes_no_load()
     {
         await using var host = await PostgresHost.StartAsync(

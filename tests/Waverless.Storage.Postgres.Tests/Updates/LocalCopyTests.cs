@@ -43,7 +43,7 @@ public sealed class LocalCopyTests : IDisposable
         }
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task An_outdated_copy_or_that_of_another_cluster_is_not_used(bool isOtherCluster)
@@ -59,7 +59,7 @@ public sealed class LocalCopyTests : IDisposable
         await AssertValuesAsync(host, seed: 2);
     }
 
-    [FullRunTheory, ExpectsLog(LogId.CopiesNotKept)]
+    [DeepRunTheory, ExpectsLog(LogId.CopiesNotKept)]
     [InlineData("*.sst")]
     [InlineData("MANIFEST-*")]
     public async Task A_damaged_copy_is_replaced(string files)

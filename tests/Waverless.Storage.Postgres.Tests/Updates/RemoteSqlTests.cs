@@ -41,7 +41,7 @@ public sealed class RemoteSqlTests : IAsyncDisposable
         }
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Calls_events_and_steps_commit_if_the_owner_lacks_the_function_or_the_app(
@@ -71,7 +71,7 @@ public sealed class RemoteSqlTests : IAsyncDisposable
         Assert.EndsWith(Insert, await Runner.Store("shop").GetTextAsync("last", Ct));
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_lost_request_or_reply_commits_rows_and_keys_exactly_once(bool canStage)

@@ -29,6 +29,7 @@ public sealed class RollingUpdateTests : IAsyncDisposable
     }
 
     [FullRunFact]
+    [Alone]
     public async Task An_update_and_a_rollback_under_load_fail_no_call_and_leave_no_dead_letter()
     {
         await SqlDatabase.RunAsync(_database, "CREATE TABLE payments (id serial)");
@@ -301,7 +302,7 @@ public sealed class RollingUpdateTests : IAsyncDisposable
         Assert.True((await starting).Serves("hotel"));
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(LogId.FunctionAwaited, LogId.FunctionMissing, LogId.DeadLetter)]
     public async Task An_event_for_a_missing_function_degrades_health_and_becomes_a_dead_letter()
     {

@@ -15,7 +15,8 @@ public sealed class UnreachableHostTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [FullRunTheory]
+    [DeepRunTheory]
+    [Alone]
     [InlineData(null, HealthStatus.Unhealthy)]
     [InlineData("1.2", HealthStatus.Degraded)]
     [ExpectsLog(

@@ -28,11 +28,7 @@ public sealed class PostChannelTests : TransportContract
         {
             Identity = ((WirePlace)Place).Authority.Issue(WirePlace.Cluster, new(3)),
             Listen = new IPEndPoint(IPAddress.Loopback, 0),
-            Limits = new TransportLimits
-            {
-                HandshakeTimeout = TimeSpan.FromSeconds(20),
-                DeadAfter = TimeSpan.FromSeconds(15),
-            },
+            Limits = WirePlace.TestLimits,
         };
         await using var sender = new WireTransport(
             options,

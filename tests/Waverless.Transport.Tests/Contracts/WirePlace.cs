@@ -17,11 +17,16 @@ internal sealed class WirePlace(TransportKind kind) : TransportPlace
 
     public ClusterAuthority Authority => _authority;
 
-    /// <summary>
-    /// Time after which a silent connection counts as lost. Long by default, because a busy machine
-    /// may delay replies.
-    /// </summary>
-    public TimeSpan DeadAfter { get; init; } = TimeSpan.FromSeconds(15);
+    /// <summary>The default limits, with the deadlines of the current test.</summary>
+    public static TransportLimits TestLimits =>
+        new()
+        {
+            HandshakeTimeout = new TransportLimits().HandshakeTimeout * TestDeadlines.Scale,
+            DeadAfter = new TransportLimits().DeadAfter * TestDeadlines.Scale,
+        };
+
+    /// <summary>Time after which a silent connection counts as lost.</summary>
+    public TimeSpan DeadAfter { get; init; } = TestLimits.DeadAfter;
 
     public TlsPolicy Tls { get; init; } = TlsPolicy.Default;
 
@@ -33,12 +38,11 @@ internal sealed class WirePlace(TransportKind kind) : TransportPlace
     ) =>
         Make(
             _authority.Issue(Cluster, node),
-            new TransportLimits
+            TestLimits with
             {
                 MessageBytesMax = limits.MessageBytesMax,
                 PeerRequestsMax = limits.PeerRequestsMax,
                 PeerStreamsMax = limits.PeerStreamsMax,
-                HandshakeTimeout = TimeSpan.FromSeconds(20),
                 DeadAfter = DeadAfter,
             },
             port,

@@ -77,6 +77,7 @@ public sealed class TransportLogTests : IAsyncDisposable
                 Identity = _place.Authority.Issue(WirePlace.Cluster, new(node)),
                 Kind = TransportKind.Tcp,
                 Listen = new IPEndPoint(IPAddress.Loopback, 0),
+                Limits = WirePlace.TestLimits,
                 Time = _time,
                 Logger = _log,
             }

@@ -140,7 +140,11 @@ public sealed class TransportMetricsTests : IAsyncLifetime
             {
                 Identity = _authority.Issue(WirePlace.Cluster, new(node)),
                 Kind = TransportKind.Tcp,
-                Limits = new TransportLimits { MessageBytesMax = 100_000, PeerRequestsMax = 1 },
+                Limits = WirePlace.TestLimits with
+                {
+                    MessageBytesMax = 100_000,
+                    PeerRequestsMax = 1,
+                },
                 Listen = new IPEndPoint(IPAddress.Loopback, port),
                 Meters = board,
             }

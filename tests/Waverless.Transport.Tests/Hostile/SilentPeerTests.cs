@@ -10,7 +10,8 @@ public sealed class SilentPeerTests : TransportContract
     protected override TransportPlace CreatePlace() =>
         new WirePlace(TransportKind.Tcp) { DeadAfter = TimeSpan.FromSeconds(1) };
 
-    [FullRunFact]
+    [DeepRunFact]
+    [Alone]
     public async Task A_connection_that_stalls_in_the_middle_of_a_frame_is_closed()
     {
         var place = (WirePlace)Place;

@@ -11,11 +11,6 @@ namespace Waverless.Transport.Hostile;
 /// <summary>Certificates that nodes accept and reject, for each transport.</summary>
 public abstract class TrustContract : TransportContract
 {
-    private static readonly TransportLimits Quick = new()
-    {
-        HandshakeTimeout = TimeSpan.FromSeconds(10),
-    };
-
     private int _served;
 
     private WirePlace Wire => (WirePlace)Place;
@@ -85,7 +80,7 @@ public abstract class TrustContract : TransportContract
         var behind = new FixedOffset(TimeSpan.FromHours(-20));
         await using var three = Wire.Make(
             Wire.Authority.Issue(WirePlace.Cluster, new(3)),
-            Quick,
+            WirePlace.TestLimits,
             time: behind
         );
         using var reply = await three.SendAsync(Two.Local, Message([1]), default);
@@ -98,7 +93,7 @@ public abstract class TrustContract : TransportContract
         var source = new ChangingIdentity(
             Wire.Authority.Issue(WirePlace.Cluster, new(3), TimeSpan.FromDays(-3))
         );
-        await using var three = Wire.Make(source, Quick);
+        await using var three = Wire.Make(source, WirePlace.TestLimits);
         using (var refused = await three.SendAsync(Two.Local, Message([1]), default))
         {
             Assert.NotNull(refused.Error);
@@ -120,14 +115,14 @@ public abstract class TrustContract : TransportContract
         var source = new ChangingIdentity(
             Wire.Authority.Issue(WirePlace.Cluster, new(3), TimeSpan.FromDays(1))
         );
-        await using var three = Wire.Make(source, Quick);
+        await using var three = Wire.Make(source, WirePlace.TestLimits);
         await three.ListenAsync(new TestHandler(), default);
         var client = Wire.Authority.Issue(WirePlace.Cluster, new(4));
         foreach (var days in (int[])[0, 2])
         {
             await using var four = Wire.Make(
                 client,
-                Quick,
+                WirePlace.TestLimits,
                 time: new FixedOffset(TimeSpan.FromDays(days))
             );
             using var reply = await four.SendAsync(three.Local, Message([1]), default);
@@ -143,8 +138,8 @@ public abstract class TrustContract : TransportContract
             Wire
                 .Authority.Issue(WirePlace.Cluster, new(node), TimeSpan.FromDays(-3))
                 .WithRegistry(new FullRegistry());
-        await using var three = Wire.Make(Expired(3), Quick);
-        await using var four = Wire.Make(Expired(4), Quick);
+        await using var three = Wire.Make(Expired(3), WirePlace.TestLimits);
+        await using var four = Wire.Make(Expired(4), WirePlace.TestLimits);
         await three.ListenAsync(new TestHandler(), default);
         using var reply = await four.SendAsync(three.Local, Message([1]), default);
         Assert.Null(reply.Error);
@@ -157,7 +152,7 @@ public abstract class TrustContract : TransportContract
             Interlocked.Increment(ref _served);
             return ValueTask.FromResult(Bytes.Reply(message.Body));
         };
-        await using var stranger = Wire.Make(identity, Quick);
+        await using var stranger = Wire.Make(identity, WirePlace.TestLimits);
         using var reply = await stranger.SendAsync(Two.Local, Message([1]), default);
         Assert.True(Error(reply).Code == TransportErrorCode.NotTrusted, Error(reply).ToString());
         Assert.Equal(0, _served);

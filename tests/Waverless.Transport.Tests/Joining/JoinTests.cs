@@ -189,7 +189,12 @@ public sealed class JoinTests : IAsyncDisposable
 
     private static ITransport Make(NodeIdentity identity) =>
         ClusterTransport.Create(
-            new TransportOptions { Identity = identity, Kind = TransportKind.Tcp }
+            new TransportOptions
+            {
+                Identity = identity,
+                Kind = TransportKind.Tcp,
+                Limits = WirePlace.TestLimits,
+            }
         );
 
     private JoinEndpoint Open(

@@ -57,7 +57,8 @@ public abstract class ProcessContract : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
-    [Fact]
+    [DeepRunFact]
+    [Alone]
     public async Task A_killed_node_fails_pending_requests_and_is_reachable_after_a_restart()
     {
         var (process, two) = await StartAsync();
@@ -75,7 +76,8 @@ public abstract class ProcessContract : IAsyncLifetime
         await UntilRespondingAsync(two);
     }
 
-    [Fact]
+    [FullRunFact]
+    [Alone]
     public async Task A_frozen_node_fails_pending_requests_and_is_reachable_after_resuming()
     {
         var (process, two) = await StartAsync();
@@ -101,7 +103,8 @@ public abstract class ProcessContract : IAsyncLifetime
         await UntilRespondingAsync(two);
     }
 
-    [Fact]
+    [DeepRunFact]
+    [Alone]
     public async Task Stopping_does_not_wait_for_a_frozen_node()
     {
         var (process, two) = await StartAsync();
@@ -113,7 +116,8 @@ public abstract class ProcessContract : IAsyncLifetime
         await _one.DisposeAsync().AsTask().WaitAsync(Patience);
     }
 
-    [Fact]
+    [DeepRunFact]
+    [Alone]
     public async Task Reading_a_stream_from_a_killed_node_throws_instead_of_completing()
     {
         var (process, two) = await StartAsync();

@@ -125,6 +125,9 @@ internal sealed class ClusterSim : IFaultTarget
     /// <summary>Returns the current clock skew of a node.</summary>
     public Func<uint, TimeSpan> SkewOf { get; set; } = static _ => TimeSpan.Zero;
 
+    /// <summary>Returns the scale of the deadlines of a node.</summary>
+    public Func<uint, int> ScaleOf { get; set; } = static _ => 1;
+
     /// <summary>Violated invariants that functions have detected.</summary>
     public List<string> Violations { get; } = [];
 

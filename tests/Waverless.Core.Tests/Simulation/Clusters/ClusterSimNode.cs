@@ -34,7 +34,8 @@ internal sealed class ClusterSimNode
         var self = sim.File.Single(node => node.Id.Value == id);
         Transport = sim.Network.Join(self.Address, Scheduler);
         Engine = new MemoryStorageEngine(null, disk);
-        var database = sim.Database?.For(self);
+        var deadlines = new ClusterDeadlines(sim.ScaleOf(id));
+        var database = sim.Database?.For(self, deadlines);
         var loggers = new CheckedLoggers();
         var health = new BackgroundHealth(sim.Loop.Clock, loggers.CreateLogger("Waverless.Events"));
         if (database is not null)
@@ -74,6 +75,7 @@ internal sealed class ClusterSimNode
                     Scheduler = sim.Scheduler,
                     MovesPartitions = sim.Moves,
                     Database = database,
+                    Deadlines = deadlines,
                     Data = new(KeepsData: true, AcceptsLoss: sim.AcceptsLoss.Contains(id)),
                     OnMoveStep = step => sim.Passed(this, step),
                     CreateDepot = sim.Depots ? _ => new SimDepot(sim, this) : null,

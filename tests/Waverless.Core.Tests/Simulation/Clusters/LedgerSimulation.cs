@@ -43,6 +43,8 @@ internal sealed class LedgerSimulation
         _probe = new LedgerProbe(_sim);
     }
 
+    public ClusterSim Cluster => _sim;
+
     public FaultPlan Plan => _plan;
 
     public int Items => _clients.Sum(client => client.Items.Count);

@@ -63,6 +63,9 @@ internal sealed class SimDatabase(SimLoop loop)
     /// </summary>
     public HashSet<uint> EarlierReleases { get; } = [];
 
+    /// <summary>Nodes whose renewals do not reach the database.</summary>
+    public HashSet<uint> CannotRenew { get; } = [];
+
     /// <summary>The content of the current server.</summary>
     public SimTables Tables { get; private set; } = new();
 
@@ -101,12 +104,12 @@ internal sealed class SimDatabase(SimLoop loop)
     public void EndFaults() => _hasFaults = false;
 
     /// <summary>Returns the database as a node uses it.</summary>
-    public ClusterDatabase For(ClusterNode node) =>
+    public ClusterDatabase For(ClusterNode node, ClusterDeadlines deadlines) =>
         new()
         {
             Registry = new SimRegistry(this, node),
             Log = new SimLog(this, node.Id),
-            Lease = new NodeLease(() => loop.Clock.Elapsed),
+            Lease = new NodeLease(() => loop.Clock.Elapsed, deadlines),
             BalancesLoad = BalancesLoad,
             HasFollowers = HasFollowers,
             LargeShardBytes = HasLargeShards ? 1 : int.MaxValue,
@@ -201,7 +204,7 @@ internal sealed class SimDatabase(SimLoop loop)
 
     private bool Occurs(double share) => _hasFaults && loop.Random.NextDouble() < share;
 
-    private static StorageException Unavailable() =>
+    public static StorageException Unavailable() =>
         new(StorageError.Unavailable, "the simulated database did not respond");
 
     private Task DelayAsync() =>

@@ -17,6 +17,11 @@ internal sealed class SimRegistry(SimDatabase database, ClusterNode self) : IClu
     ) =>
         database.RunAsync(() =>
         {
+            if (database.CannotRenew.Contains(self.Id.Value))
+            {
+                throw SimDatabase.Unavailable();
+            }
+
             if (!database.Tables.Nodes.TryGetValue(self.Id.Value, out var own))
             {
                 database.Tables.Nodes[self.Id.Value] = own = new SimRegistration(self);

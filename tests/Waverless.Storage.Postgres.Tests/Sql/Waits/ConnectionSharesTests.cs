@@ -62,7 +62,7 @@ public sealed class ConnectionSharesTests
         Assert.All(await waiting, text => Assert.Equal("1", text));
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(Faults.Peers)]
     public async Task Hosts_divide_the_connections_of_the_server_and_queue_if_it_has_none_left()
     {

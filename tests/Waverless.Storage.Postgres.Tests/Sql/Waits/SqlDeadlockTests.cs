@@ -79,7 +79,7 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
         Assert.Empty(await AssertConsistentAsync());
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(Faults.Peers)]
     public async Task A_deadlock_with_a_caller_on_another_node_is_found()
     {
@@ -113,7 +113,7 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
         Assert.Null((await blocking).Error);
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData("key:a row:1", "key:a row:1", 1.2)]
     [InlineData("row:1 key:a", "row:1 key:a", 1.2)]
     [InlineData("key:a row:1", "row:1 key:a", 3)]
@@ -139,7 +139,7 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
         Assert.InRange(_bank.Runs, Calls, Calls * runsMax);
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Random_plans_end_before_their_deadlines_with_exact_results(bool hasCalls)
@@ -188,7 +188,7 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
             );
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_blocked_function_shows_in_health_and_leaves_connections_to_other_apps()
     {
         await StartAsync(
