@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -25,6 +26,18 @@ internal static class ReadOnlyMembers
 /// </summary>
 internal sealed class StaleMemberScope : IDisposable
 {
+    /// <summary>A member of such a type is state if the constructor leaves the member empty.</summary>
+    private static readonly Type[] Fillable =
+    [
+        typeof(List<>),
+        typeof(IList<>),
+        typeof(ICollection<>),
+        typeof(HashSet<>),
+        typeof(ISet<>),
+        typeof(Dictionary<,>),
+        typeof(IDictionary<,>),
+    ];
+
     private readonly StaleMemberScope? _outer = Current;
 
     public StaleMemberScope() => Current = this;
@@ -49,6 +62,9 @@ internal sealed class StaleMemberScope : IDisposable
             return set;
         }
 
+        var isFillable =
+            member.PropertyType.IsGenericType
+            && Fillable.Contains(member.PropertyType.GetGenericTypeDefinition());
         var options = new Lazy<JsonSerializerOptions>(() => OptionsOf(member));
         var loss = new Loss(
             $"'{type.Name}.{name}' is get-only and differs from the value that the constructor gives "
@@ -67,9 +83,10 @@ internal sealed class StaleMemberScope : IDisposable
             }
 
             var built = member.Get!(owner);
+            var isState = isFillable && built is IEnumerable items && !items.Cast<object>().Any();
             set(owner, value);
             var stored = member.Get(owner);
-            if (!Equals(built, stored) && !HaveSameJson(built, stored))
+            if (!isState && !Equals(built, stored) && !HaveSameJson(built, stored))
             {
                 scope.Found = loss;
             }

@@ -46,7 +46,10 @@ public sealed class DerivedMemberTests
             "1.3",
             async store =>
             {
-                var (tile, route) = (new Tile(1, 3), new Route("a/b"));
+                var (tile, route) = (
+                    new Tile(1, 3),
+                    new Route("a/b") { Stops = { "inn" }, Days = { 2 } }
+                );
                 _ = await store.SaveAsync(tile, ct: Ct);
                 _ = await store.SetJsonAsync("k", route, ct: Ct);
 
@@ -152,6 +155,10 @@ public sealed class DerivedMemberTests
     private sealed record Route(string Path)
     {
         public ImmutableArray<string> Parts { get; } = [.. Path.Split('/')];
+
+        public List<string> Stops { get; } = [];
+
+        public HashSet<int> Days { get; } = [];
 
         public Guid Token { get; private init; } = Guid.NewGuid();
     }
