@@ -11,7 +11,9 @@ internal static class Eventually
     private const int PauseMsMax = 50;
 
     // Long enough for a cluster on a busy machine. The deadline only turns a hang into a failure.
-    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(
+        Environment.GetEnvironmentVariable("WAVERLESS_TEST_FULL") == "2" ? 3 : 1
+    );
 
     /// <summary>Repeats a read until its result meets a condition, and returns that result.</summary>
     public static async Task<T> ReadAsync<T>(

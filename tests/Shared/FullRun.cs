@@ -24,7 +24,7 @@ internal static class FullRun
 }
 
 /// <summary>
-/// The run of .ci/deep, with WAVERLESS_TEST_FULL=2. It adds long repetitions and rarely needed toolchains.
+/// The run of .ci/deep, with WAVERLESS_TEST_FULL=2. It adds slow tests, repetitions and rare toolchains.
 /// </summary>
 internal static class DeepRun
 {

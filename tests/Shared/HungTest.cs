@@ -22,7 +22,7 @@ internal sealed class HungTestAttribute : BeforeAfterTestAttribute
             out var minutes
         )
             ? minutes
-            : 20
+            : DeepRun.Choose(6, 20)
     );
 
     private readonly ConcurrentDictionary<string, Timer> _running = new();
@@ -31,9 +31,13 @@ internal sealed class HungTestAttribute : BeforeAfterTestAttribute
     {
         if (!test.Explicit)
         {
-            var name = test.TestDisplayName;
+            var error = $"'{test.TestDisplayName}' did not end within {_patience}.";
             _running[test.UniqueID] = new Timer(
-                _ => Environment.FailFast($"'{name}' did not end within {_patience}."),
+                _ =>
+                {
+                    LogOfFailures.Write(test, error);
+                    Environment.FailFast(error);
+                },
                 null,
                 _patience,
                 Timeout.InfiniteTimeSpan

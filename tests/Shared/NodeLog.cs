@@ -26,13 +26,15 @@ internal sealed class ExpectsLogAttribute(params int[] ids) : Attribute
 internal static class NodeLog
 {
     private static readonly ConcurrentDictionary<string, LogScope> _scopes = new();
+    private static readonly AsyncLocal<LogScope?> _owner = new();
 
     /// <summary>Scope of the nodes of assembly fixtures and collection fixtures.</summary>
     public static LogScope OfAssembly { get; } = new(null);
 
     /// <summary>Scope of the running test, or of the fixture that is being created.</summary>
     public static LogScope Current =>
-        TestContext.Current switch
+        _owner.Value
+        ?? TestContext.Current switch
         {
             { Test: IXunitTest test } => Of(test),
             { TestClass: IXunitTestClass testClass } => Of(testClass),
@@ -48,6 +50,13 @@ internal static class NodeLog
     /// <summary>Declares the entries of injected faults, and further ids.</summary>
     public static void Expect(Faults faults, params IEnumerable<int> ids) =>
         Current.Expect([.. LogGroups.Of(faults), .. ids]);
+
+    /// <summary>Starts a node that belongs to a fixture, during a test.</summary>
+    public static async Task<T> StartInAsync<T>(LogScope fixture, Func<Task<T>> start)
+    {
+        _owner.Value = fixture;
+        return await start();
+    }
 
     public static LogScope Of(IXunitTest test) =>
         _scopes.GetOrAdd(
@@ -85,6 +94,9 @@ internal sealed class LogScope(LogScope? parent)
     private const int Warning = 3,
         Error = 4;
 
+    private const int RecentMax = 300;
+    private const int RecentCharsMax = 4000;
+
     /// <summary>
     /// Categories whose errors only repeat what the test gets anyway: the exception of a failed start,
     /// and the result of a health check.
@@ -99,6 +111,20 @@ internal sealed class LogScope(LogScope? parent)
     private readonly HashSet<int> _expected = [];
     private readonly HashSet<string> _running = [];
     private readonly SortedDictionary<int, string> _firstEntries = [];
+
+    /// <summary>The last entries of all levels, for the report of a failure.</summary>
+    public ConcurrentQueue<string> Recent { get; } = new();
+
+    public void Remember(string entry)
+    {
+        Recent.Enqueue(
+            $"{DateTime.UtcNow:HH:mm:ss.fff} {entry.AsSpan(0, Math.Min(entry.Length, RecentCharsMax))}"
+        );
+        if (Recent.Count > RecentMax)
+        {
+            Recent.TryDequeue(out _);
+        }
+    }
 
     /// <summary>
     /// Allows entries. The fixtures' nodes may log them too, also after the test has ended, because a
@@ -129,6 +155,7 @@ internal sealed class LogScope(LogScope? parent)
     /// </summary>
     public void Add(string category, int level, int id, string text, Exception? exception)
     {
+        Remember($"{category}[{id}]: {text} {exception?.GetType().Name}");
         var isOwn = category.StartsWith("Waverless", StringComparison.Ordinal);
         if (level < (isOwn ? Warning : Error) || _repeated.Contains((category, id)))
         {

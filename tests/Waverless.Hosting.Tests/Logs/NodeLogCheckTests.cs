@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Hosting.Support;
@@ -51,19 +53,44 @@ public sealed class NodeLogCheckTests
     [InlineData(nameof(Failing.InAssemblyFixture))]
     public async Task An_undeclared_warning_fails_the_test_run(string method)
     {
+        using var failures = new TempFolder();
+
+        Assert.Contains(
+            "no tea left",
+            await FailAsync(method, failures.Path),
+            StringComparison.Ordinal
+        );
+    }
+
+    [FullRunFact]
+    public async Task A_failed_test_keeps_its_seed_its_log_and_its_responses()
+    {
+        using var failures = new TempFolder();
+
+        await FailAsync(nameof(Failing.AfterResponse), failures.Path);
+
+        var report = await File.ReadAllTextAsync(Assert.Single(Directory.GetFiles(failures.Path)));
+        Assert.All(
+            [$"{TestSeed.Variable}={TestSeed.Value}", "no tea left", "/menu: 503", "closed today"],
+            part => Assert.Contains(part, report, StringComparison.Ordinal)
+        );
+    }
+
+    private static async Task<string> FailAsync(string method, string failures)
+    {
         var start = new ProcessStartInfo(
             Environment.ProcessPath!,
             ["-explicit", "only", "-method", $"{typeof(Failing).FullName}.{method}"]
         )
         {
             RedirectStandardOutput = true,
+            Environment = { [LogOfFailures.Variable] = failures },
         };
         using var run = Process.Start(start)!;
         var output = await run.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
         await run.WaitForExitAsync(TestContext.Current.CancellationToken);
-
-        Assert.Contains("no tea left", output, StringComparison.Ordinal);
         Assert.NotEqual(0, run.ExitCode);
+        return output;
     }
 
     private static Task<TestNode> StartAsync() =>
@@ -76,7 +103,7 @@ public sealed class NodeLogCheckTests
                 .Services.AddLogging(logging => logging.ClearProviders())
         );
 
-    /// <summary>Tests that must fail. Only the test above runs them.</summary>
+    /// <summary>Tests that must fail. Only the tests above run them.</summary>
     public sealed class Failing(Shop shared) : IClassFixture<Shop>, IAsyncDisposable
     {
         private TestNode? _disposedLater;
@@ -86,6 +113,22 @@ public sealed class NodeLogCheckTests
         {
             await using var node = await StartAsync();
             await node.CallAsync("shop/order");
+        }
+
+        [Fact(Explicit = true)]
+        [ExpectsLog(LogId.FunctionOutput)]
+        public async Task AfterResponse()
+        {
+            await shared.Node.CallAsync("shop/order");
+            using var server = new TcpListener(IPAddress.Loopback, 0);
+            server.Start();
+            using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+            var response = client.GetAsync(new Uri($"http://{server.LocalEndpoint}/menu"));
+            using var socket = await server.AcceptSocketAsync();
+            await socket.ReceiveAsync(new byte[1024]);
+            socket.Send("HTTP/1.1 503 No\r\nContent-Length: 12\r\n\r\nclosed today"u8);
+
+            Assert.True((await response).IsSuccessStatusCode);
         }
 
         [Fact(Explicit = true)]
