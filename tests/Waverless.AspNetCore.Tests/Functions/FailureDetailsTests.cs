@@ -5,7 +5,7 @@ using Waverless.AspNetCore.Hosts;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>Tests which callers get the message of an exception.</summary>
-public sealed class FailureDetailsTests
+public sealed class FailureDetailsTests(SharedNodes nodes) : IClassFixture<SharedNodes>
 {
     private const string Secret = "no login for 'tea_rw' at db-3.internal";
 
@@ -24,7 +24,7 @@ public sealed class FailureDetailsTests
         bool isSeen
     )
     {
-        await using var node = await FailingAsync("Production");
+        var node = await nodes.GetAsync(() => FailingAsync("Production"));
         using var request = new HttpRequestMessage(HttpMethod.Post, path);
         if (header is not null)
         {

@@ -12,7 +12,7 @@ using Waverless.Invocations;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>Authorization that .NET functions declare.</summary>
-public sealed class FunctionAccessTests
+public sealed class FunctionAccessTests(SharedNodes nodes) : IClassFixture<SharedNodes>
 {
     [Theory]
     [InlineData("/hr/open", null, 200)]
@@ -29,7 +29,7 @@ public sealed class FunctionAccessTests
         int status
     )
     {
-        await using var node = await StartAsync(Add);
+        var node = await nodes.GetAsync(() => StartAsync(Add));
 
         Assert.Equal(status, await StatusAsync(node, path, user));
     }

@@ -6,7 +6,7 @@ using Waverless.Runtime;
 
 namespace Waverless.AspNetCore.Functions;
 
-public sealed class FunctionRoutesTests
+public sealed class FunctionRoutesTests(SharedNodes nodes) : IClassFixture<SharedNodes>
 {
     [Fact]
     public async Task A_POST_passes_its_body_to_the_function_and_returns_the_response()
@@ -93,9 +93,11 @@ public sealed class FunctionRoutesTests
     [InlineData("/hello/greet/more")]
     public async Task A_path_that_matches_no_function_reaches_the_host_fallback(string path)
     {
-        await using var node = await WebNode.StartAsync(
-            w => w.AddFunction("hello/greet", () => "hello"),
-            host: app => app.MapFallback(() => "the host's page")
+        var node = await nodes.GetAsync(() =>
+            WebNode.StartAsync(
+                w => w.AddFunction("hello/greet", () => "hello"),
+                host: app => app.MapFallback(() => "the host's page")
+            )
         );
 
         Assert.Equal("the host's page", await node.Client.GetStringAsync(path));
@@ -126,10 +128,12 @@ public sealed class FunctionRoutesTests
     [InlineData("/a/b/c/d")]
     public async Task A_node_that_owns_the_root_returns_a_404_problem_for_unknown_paths(string path)
     {
-        await using var node = await WebNode.StartAsync(
-            w => w.AddFunction("hello/greet", () => "hello"),
-            http => http.OwnsRoot = true,
-            host => host.MapGet("/mine", () => "mine")
+        var node = await nodes.GetAsync(() =>
+            WebNode.StartAsync(
+                w => w.AddFunction("hello/greet", () => "hello"),
+                http => http.OwnsRoot = true,
+                host => host.MapGet("/mine", () => "mine")
+            )
         );
 
         await (await node.Client.GetAsync(path)).ProblemAsync(404, "not_found");

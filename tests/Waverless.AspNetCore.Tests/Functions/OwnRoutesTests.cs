@@ -13,7 +13,7 @@ using Waverless.Invocations;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>Routes of .NET functions, and the parts of requests that the functions receive.</summary>
-public sealed class OwnRoutesTests
+public sealed class OwnRoutesTests(SharedNodes nodes) : IClassFixture<SharedNodes>
 {
     [FullRunTheory]
     [InlineData("GET", "/hr/employees/7/claims", null, "7 page 1")]
@@ -32,7 +32,7 @@ public sealed class OwnRoutesTests
         string expected
     )
     {
-        await using var node = await WebNode.StartAsync(Add);
+        var node = await nodes.GetAsync(() => WebNode.StartAsync(Add));
 
         using var response = await node.Client.SendAsync(Request(method, path, body));
 
@@ -104,7 +104,9 @@ public sealed class OwnRoutesTests
         string detail
     )
     {
-        await using var node = await WebNode.StartAsync(Add, http => http.OwnsRoot = true);
+        var node = await nodes.GetAsync(() =>
+            WebNode.StartAsync(Add, http => http.OwnsRoot = true)
+        );
 
         using var response = await node.Client.SendAsync(Request(method, path));
 
@@ -143,7 +145,7 @@ public sealed class OwnRoutesTests
         string detail
     )
     {
-        await using var node = await WebNode.StartAsync(AddCollection);
+        var node = await nodes.GetAsync(() => WebNode.StartAsync(AddCollection));
 
         using var response = await node.Client.SendAsync(Request(method, path));
 

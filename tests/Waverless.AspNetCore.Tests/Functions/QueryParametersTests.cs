@@ -9,7 +9,7 @@ using Waverless.Runtime;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>Parameters of .NET functions that are bound to the query string.</summary>
-public sealed class QueryParametersTests
+public sealed class QueryParametersTests(SharedNodes nodes) : IClassFixture<SharedNodes>
 {
     public static TheoryData<string, string> Values =>
         new()
@@ -50,21 +50,23 @@ public sealed class QueryParametersTests
         string value
     )
     {
-        await using var node = await WebNode.StartAsync(
-            w =>
-            {
-                foreach (var (key, handler) in Handlers())
+        var node = await nodes.GetAsync(() =>
+            WebNode.StartAsync(
+                w =>
                 {
-                    w.AddFunction("shop/" + key, handler);
-                }
-            },
-            host: app =>
-            {
-                foreach (var (key, handler) in Handlers())
+                    foreach (var (key, handler) in Handlers())
+                    {
+                        w.AddFunction("shop/" + key, handler);
+                    }
+                },
+                host: app =>
                 {
-                    app.MapGet("/own/" + key, handler);
+                    foreach (var (key, handler) in Handlers())
+                    {
+                        app.MapGet("/own/" + key, handler);
+                    }
                 }
-            }
+            )
         );
 
         using var own = await node.Client.GetAsync($"/own/{name}?x={value}");
@@ -98,7 +100,7 @@ public sealed class QueryParametersTests
         string expected
     )
     {
-        await using var node = await ShopAsync();
+        var node = await nodes.GetAsync(() => ShopAsync());
 
         using var response = await node.Client.GetAsync(path);
 
@@ -125,7 +127,7 @@ public sealed class QueryParametersTests
         string expected
     )
     {
-        await using var node = await ShopAsync();
+        var node = await nodes.GetAsync(() => ShopAsync());
         using var request = new HttpRequestMessage(new HttpMethod(method), path)
         {
             Content = body is null ? null : new StringContent(body, null, "application/json"),

@@ -11,7 +11,7 @@ using Waverless.Runtime;
 
 namespace Waverless.AspNetCore.Functions;
 
-public sealed class RequestBodyTests
+public sealed class RequestBodyTests(SharedNodes nodes) : IClassFixture<SharedNodes>
 {
     [Fact]
     public async Task A_POST_without_a_body_has_an_empty_payload()
@@ -78,8 +78,8 @@ public sealed class RequestBodyTests
     [InlineData(3_000_000)]
     public async Task A_body_of_any_length_is_echoed_unchanged(int length)
     {
-        await using var node = await WebNode.StartAsync(w =>
-            w.AddFunction("app/echo", (byte[] body) => body)
+        var node = await nodes.GetAsync(() =>
+            WebNode.StartAsync(w => w.AddFunction("app/echo", (byte[] body) => body))
         );
         var sent = Bytes(length);
 

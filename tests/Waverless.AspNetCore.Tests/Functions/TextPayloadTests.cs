@@ -10,7 +10,7 @@ using Waverless.Runtime;
 namespace Waverless.AspNetCore.Functions;
 
 /// <summary>Payloads of functions with a parameter of type <c>string</c>.</summary>
-public sealed class TextPayloadTests
+public sealed class TextPayloadTests(SharedNodes nodes) : IClassFixture<SharedNodes>
 {
     [Theory]
     [InlineData("application/json", "\"tea\"", "tea")]
@@ -27,7 +27,7 @@ public sealed class TextPayloadTests
         string expected
     )
     {
-        await using var node = await EchoAsync();
+        var node = await nodes.GetAsync(() => EchoAsync());
 
         Assert.Equal(expected, await TextAsync(node, Encoding.UTF8.GetBytes(body), type));
     }
@@ -96,7 +96,7 @@ public sealed class TextPayloadTests
         string expected
     )
     {
-        await using var node = await EchoAsync();
+        var node = await nodes.GetAsync(() => EchoAsync());
 
         Assert.Equal(expected, await node.Client.GetStringAsync("/text/echo" + query));
     }
@@ -109,7 +109,7 @@ public sealed class TextPayloadTests
     [InlineData("text/plain", "4DC3BC6C6C6572")]
     public async Task Text_is_decoded_by_its_charset(string type, string hex)
     {
-        await using var node = await EchoAsync();
+        var node = await nodes.GetAsync(() => EchoAsync());
 
         Assert.Equal("Müller", await TextAsync(node, Convert.FromHexString(hex), type));
     }
@@ -125,7 +125,7 @@ public sealed class TextPayloadTests
         string named
     )
     {
-        await using var node = await EchoAsync();
+        var node = await nodes.GetAsync(() => EchoAsync());
 
         using var response = await PostAsync(node, path, Latin1Order(), type);
 
@@ -152,7 +152,7 @@ public sealed class TextPayloadTests
     [InlineData("identity")]
     public async Task A_compressed_body_is_decompressed(string encoding)
     {
-        await using var node = await EchoAsync();
+        var node = await nodes.GetAsync(() => EchoAsync());
         var packed = Pack(encoding, "green tea"u8);
 
         using var response = await PostAsync(node, "/text/echo", packed, "text/plain", encoding);

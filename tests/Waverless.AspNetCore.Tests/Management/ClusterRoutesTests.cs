@@ -4,7 +4,7 @@ using Waverless.AspNetCore.Hosts;
 namespace Waverless.AspNetCore.Management;
 
 /// <summary>Routes that return the members and the state of the cluster.</summary>
-public sealed class ClusterRoutesTests
+public sealed class ClusterRoutesTests(SharedNodes nodes) : IClassFixture<SharedNodes>
 {
     private const string Api = "/_waverless/api/v1";
 
@@ -92,7 +92,7 @@ public sealed class ClusterRoutesTests
         string path
     )
     {
-        await using var node = await WebNode.StartAsync(_ => { });
+        var node = await nodes.GetAsync(() => WebNode.StartAsync(_ => { }));
         using var request = new HttpRequestMessage(new HttpMethod(method), Api + path);
         request.Headers.Add("Sec-Fetch-Site", "cross-site");
         using var response = await node.Client.SendAsync(request);

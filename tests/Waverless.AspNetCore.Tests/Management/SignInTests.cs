@@ -6,7 +6,7 @@ using Waverless.AspNetCore.Hosts;
 namespace Waverless.AspNetCore.Management;
 
 /// <summary>The management API in a host with authentication.</summary>
-public sealed class SignInTests
+public sealed class SignInTests(SharedNodes nodes) : IClassFixture<SharedNodes>
 {
     private const string Session = "/_waverless/api/v1/session";
 
@@ -27,8 +27,8 @@ public sealed class SignInTests
         int status
     )
     {
-        await using var node = await StartAsync(options =>
-            options.FallbackPolicy = options.DefaultPolicy
+        var node = await nodes.GetAsync(() =>
+            StartAsync(options => options.FallbackPolicy = options.DefaultPolicy)
         );
 
         Assert.Equal(status, await StatusAsync(node, path, key: key));
@@ -61,7 +61,7 @@ public sealed class SignInTests
         int status
     )
     {
-        await using var node = await OwnPoliciesAsync();
+        var node = await nodes.GetAsync(() => OwnPoliciesAsync());
 
         Assert.Equal(status, await StatusAsync(node, path, user: user, isRemote: true));
     }

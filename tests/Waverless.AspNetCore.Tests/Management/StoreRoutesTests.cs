@@ -6,7 +6,7 @@ using Waverless.Kv;
 namespace Waverless.AspNetCore.Management;
 
 /// <summary>Routes that pause and resume triggers, and return the sizes of the store.</summary>
-public sealed class StoreRoutesTests
+public sealed class StoreRoutesTests(SharedNodes nodes) : IClassFixture<SharedNodes>
 {
     private const string Api = "/_waverless/api/v1";
 
@@ -63,7 +63,9 @@ public sealed class StoreRoutesTests
         string path
     )
     {
-        await using var node = await WebNode.StartAsync(w => w.AddFunction("app/x", () => "x"));
+        var node = await nodes.GetAsync(() =>
+            WebNode.StartAsync(w => w.AddFunction("app/x", () => "x"))
+        );
         using var request = new HttpRequestMessage(new HttpMethod(method), Api + path);
         request.Headers.Add("Sec-Fetch-Site", "cross-site");
 

@@ -7,7 +7,7 @@ using Waverless.Runtime;
 
 namespace Waverless.AspNetCore.Management;
 
-public sealed class UploadTests
+public sealed class UploadTests(SharedNodes nodes) : IClassFixture<SharedNodes>
 {
     private const string Path = "/appmgmt/upload_app";
 
@@ -199,7 +199,7 @@ public sealed class UploadTests
     [ExpectsLog(LogId.UploadRejected)]
     public async Task A_malformed_multipart_body_is_refused(string body)
     {
-        await using var node = await NodeAsync();
+        var node = await nodes.GetAsync(() => NodeAsync());
 
         var response = await PostRawAsync(node, body, "multipart/form-data; boundary=b");
 
@@ -218,7 +218,7 @@ public sealed class UploadTests
         string code
     )
     {
-        await using var node = await NodeAsync();
+        var node = await nodes.GetAsync(() => NodeAsync());
 
         var response = await PostRawAsync(node, "--b--\r\n", type);
 

@@ -8,7 +8,7 @@ using Waverless.Runtime;
 namespace Waverless.AspNetCore.Management;
 
 /// <summary>Routes that return the state of nodes and apps.</summary>
-public sealed class ViewRoutesTests
+public sealed class ViewRoutesTests(SharedNodes nodes) : IClassFixture<SharedNodes>
 {
     private const string Api = "/_waverless/api/v1/";
 
@@ -174,7 +174,7 @@ public sealed class ViewRoutesTests
         string code
     )
     {
-        await using var node = await StartAsync();
+        var node = await nodes.GetAsync(() => StartAsync());
         using var response = await node.Client.GetAsync(Api + path);
         await response.ProblemAsync(status, code);
     }

@@ -7,7 +7,7 @@ using Waverless.Tenancy;
 
 namespace Waverless.AspNetCore.Management.Api;
 
-public sealed class ExportRoutesTests
+public sealed class ExportRoutesTests(SharedNodes nodes) : IClassFixture<SharedNodes>
 {
     private const string Root = "/_waverless/api/v1/";
 
@@ -142,7 +142,7 @@ public sealed class ExportRoutesTests
     [InlineData("tenants/erase?tenant=acme", 404)]
     public async Task An_unclear_target_is_refused(string path, int status)
     {
-        await using var node = await WebNode.StartAsync(_ => { });
+        var node = await nodes.GetAsync(() => WebNode.StartAsync(_ => { }));
         using var response = await node.Client.PostAsync(Root + path, null);
         Assert.Equal(status, (int)response.StatusCode);
     }

@@ -11,7 +11,7 @@ using Waverless.Runtime;
 namespace Waverless.AspNetCore.Management.Keys;
 
 /// <summary>Routes that read and write the keys of apps.</summary>
-public sealed class KeyRoutesTests
+public sealed class KeyRoutesTests(SharedNodes nodes) : IClassFixture<SharedNodes>
 {
     private const string Api = "/_waverless/api/v1/";
 
@@ -243,7 +243,7 @@ public sealed class KeyRoutesTests
         string code
     )
     {
-        await using var node = await StartAsync();
+        var node = await nodes.GetAsync(() => StartAsync());
         using var request = new HttpRequestMessage(new HttpMethod(method), Api + path);
         using var response = await node.Client.SendAsync(request);
         await response.ProblemAsync(status, code);
