@@ -128,7 +128,7 @@ internal sealed partial class Conversion(string root, Release release)
         return name switch
         {
             "Waverless.Samples.Tests" => null,
-            "Waverless.Tidy.Tests" => "checks the repository",
+            "Waverless.Tidy.Tests" or "Waverless.Assemblies.Tests" => "checks the repository",
             _ when tool is not null => $"references {Name(tool)}, which is not a library",
             _ when Items(project, "PackageReference").Contains("Microsoft.Playwright") =>
                 "needs a browser",
