@@ -26,6 +26,11 @@ jobs:
           global-json-file: global.json
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: test-results
+          path: artifacts/test-results
 
   other-systems:
     strategy:
@@ -41,4 +46,4 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - run: dotnet test
+      - run: dotnet test -c All

@@ -30,7 +30,7 @@ jobs:
             echo "::error::The tag is $GITHUB_REF_NAME; expected v$version, as in Directory.Build.props."
             exit 1
           fi
-      - run: dotnet pack -c Release -p:GenerateSBOM=true
+      - run: dotnet pack -c Release -p:AllAnalyzers=true -p:GenerateSBOM=true
       - uses: actions/upload-artifact@v4
         with:
           name: packages
