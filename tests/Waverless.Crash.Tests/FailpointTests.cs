@@ -8,7 +8,8 @@ namespace Waverless.Crash;
 /// messages, workflows, timers, expiring keys, locks and backups, and checks its data after the restart.
 /// Environment variables: WAVERLESS_FAILPOINT_HITS is the number of kills per place, each followed
 /// by a check, WAVERLESS_FAILPOINT_PLACES a comma-separated list of places, WAVERLESS_KILLS the
-/// number of random kills, and WAVERLESS_CHECK_SEED the random seed.
+/// number of random kills, and WAVERLESS_CHECK_SEED the random seed. Only a deep run visits all places.
+/// In other runs, WAVERLESS_FAILPOINT_SEED selects them.
 /// </summary>
 [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter, LogId.WorkflowFailed)]
 public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
@@ -49,15 +50,16 @@ public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
             all,
             place => !Elsewhere.Any(other => place.StartsWith(other, Ordinal))
         );
-        _random.Shuffle(places);
+        var choice = CrashSettings.Get("WAVERLESS_FAILPOINT_SEED", TestSeed.Value);
+        new Random(choice).Shuffle(places);
         if (CrashSettings.List("WAVERLESS_FAILPOINT_PLACES") is { Length: > 0 } chosen)
         {
             Assert.Subset(all.ToHashSet(), chosen.ToHashSet());
             places = chosen;
         }
-        else if (!FullRun.IsSelected)
+        else if (!DeepRun.IsSelected)
         {
-            places = places[..1];
+            places = places[..FullRun.Choose(1, 5)];
         }
 
         Begin();

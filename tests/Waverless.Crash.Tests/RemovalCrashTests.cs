@@ -13,7 +13,7 @@ public sealed class RemovalCrashTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Crashes_during_a_removal_leave_no_data_of_the_app_and_all_data_of_others()
     {
         var places = await CrashNodeProcess.FailpointsAsync(Places);

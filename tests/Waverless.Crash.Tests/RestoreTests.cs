@@ -19,7 +19,7 @@ public sealed class RestoreTests(ITestOutputHelper output) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task An_interrupted_restore_leaves_the_old_or_the_restored_store()
     {
         var hits = Math.Max(1, CrashSettings.Get("WAVERLESS_FAILPOINT_HITS", 1));

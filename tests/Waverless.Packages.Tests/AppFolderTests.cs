@@ -9,7 +9,7 @@ public sealed class AppFolderTests(Feed feed)
     /// Projects of the first release had to copy their apps themselves. Later projects set nothing, like
     /// the app <c>plain</c>. One project contains all variants, because each build takes seconds.
     /// </summary>
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Projects_of_all_releases_copy_and_publish_their_apps()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "The feed is built only on Linux.");

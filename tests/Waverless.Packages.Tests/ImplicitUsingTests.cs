@@ -56,7 +56,7 @@ public sealed class ImplicitUsingTests(Feed feed)
             "-warnaserror"
         );
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Ordinary_code_needs_no_usings_and_aliases_resolve_collisions()
     {
         const string Aliases = """

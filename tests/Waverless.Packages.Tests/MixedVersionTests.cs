@@ -2,7 +2,7 @@ namespace Waverless.Packages;
 
 public sealed class MixedVersionTests(Feed feed)
 {
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_package_of_another_version_fails_the_build()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "The feed is built only on Linux.");

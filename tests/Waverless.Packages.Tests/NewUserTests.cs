@@ -105,7 +105,7 @@ public sealed class NewUserTests : IClassFixture<FirstProject>
         Assert.Contains("\nhello Ada\n", output, StringComparison.Ordinal);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_published_host_keeps_its_data_across_an_update()
     {
         var program = Path.Combine(_first.Folder, "Program.cs");
@@ -143,7 +143,7 @@ public sealed class NewUserTests : IClassFixture<FirstProject>
         Assert.Equal("mine", note);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_project_with_an_older_patch_of_the_extensions_restores()
     {
         var folder = Directory.CreateDirectory(Path.Combine(_first.Feed.Folder, "older")).FullName;

@@ -18,7 +18,7 @@ public sealed class ScriptPackageTests(Feed feed)
         await host.StopAsync();
         """;
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task One_package_runs_JavaScript_and_follows_the_build_properties()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "The feed is built only on Linux.");

@@ -3,7 +3,7 @@ namespace Waverless.Packages;
 /// <summary>Creates, builds, tests and runs projects from the templates for `dotnet new`.</summary>
 public sealed class TemplateTests(Templates templates) : IClassFixture<Templates>
 {
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_web_template_serves_requests_and_runs_its_key_trigger()
     {
         var folder = await templates.CreateAsync("waverless", "shop");

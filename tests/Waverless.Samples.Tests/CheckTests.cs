@@ -96,7 +96,7 @@ public sealed class CheckTests
         Assert.Contains("invoices meanwhile", output);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Connectors_serves_an_agent_without_a_broker_and_says_how_to_start_one()
     {
         var output = await CheckAsync("Connectors");
@@ -105,7 +105,7 @@ public sealed class CheckTests
         Assert.Contains("ConnectionStrings__rabbitmq", output);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task FlowControl_shows_fairness_a_limit_a_pause_and_a_debounce()
     {
         var output = await CheckAsync("FlowControl");
@@ -116,7 +116,7 @@ public sealed class CheckTests
         Assert.Contains("All steps passed.", output);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Extending_runs_its_own_runtime_and_scheduler_on_workers_without_a_web_server()
     {
         var output = await CheckAsync("Extending");
@@ -151,7 +151,7 @@ public sealed class CheckTests
         Assert.Contains("All steps passed.", output);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Notes_are_written_shared_and_found()
     {
         var output = await CheckAsync("Notes");
@@ -180,7 +180,7 @@ public sealed class CheckTests
         Assert.Contains("All steps passed.", child.Output);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task OrdersInSql_sends_one_mail_for_each_row()
     {
         await using var child = ChildProcess.Start("OrdersInSql", "--check");
@@ -210,7 +210,7 @@ public sealed class CheckTests
         Assert.Contains("All steps passed.", output);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task PolyglotProcesses_call_each_other_in_the_installed_languages()
     {
         var output = await CheckAsync("PolyglotProcesses");

@@ -30,7 +30,7 @@ public sealed class QuickStartStartTests : IDisposable
         Assert.Contains($"{url} is in use by another process", line);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_data_folder_that_another_process_holds_is_explained_in_one_line()
     {
         await using var holder = await QuickStartProcess.StartAsync(_folder.Path);
@@ -63,7 +63,7 @@ public sealed class QuickStartStartTests : IDisposable
         Assert.Contains(file, Assert.Single(child.Output.Split('\n')));
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_words_file_is_created_once_and_an_unfinished_file_is_discarded()
     {
         // This file remains if the process is killed during the first write.

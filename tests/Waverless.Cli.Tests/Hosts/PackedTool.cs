@@ -17,7 +17,7 @@ public sealed class PackedTool : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        if (!FullRun.IsSelected)
+        if (!DeepRun.IsSelected)
         {
             return;
         }

@@ -8,7 +8,7 @@ public sealed class TutorialTests(PackedTool packed)
 {
     private readonly ShownOutput _output = new();
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Every_tutorial_command_produces_the_documented_output()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "The commands need a UNIX shell.");

@@ -225,7 +225,7 @@ public sealed class BrokerTests(RabbitServer server) : IClassFixture<RabbitServe
         await Eventually.HoldsAsync(() => _runs.Count == 1);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_sample_passes_its_check()
     {
         await using var channel = await server.OpenAsync();

@@ -10,7 +10,7 @@ public sealed class DeployTests(Site site)
 {
     private const string Manifest = "fns:\n  fn2:\n    http.post: {call: indirect}\n";
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(LogId.UploadRejected)]
     public async Task An_app_is_deployed_rolled_back_and_removed()
     {

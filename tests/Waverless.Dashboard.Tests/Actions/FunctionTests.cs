@@ -29,7 +29,7 @@ public sealed class FunctionTests(Site site)
         tab.AssertCalm();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Calling_a_failing_function_shows_the_reason()
     {
         await using var tab = await site.OpenAsync("apps/shop/mail");
@@ -45,7 +45,7 @@ public sealed class FunctionTests(Site site)
         tab.AssertCalm();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_partly_recorded_trace_shows_a_sampling_notice()
     {
         using var ran = await site.Client.GetAsync("longchain/chain_begin?wait=cascade");
@@ -57,7 +57,7 @@ public sealed class FunctionTests(Site site)
         tab.AssertCalm();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_dry_run_shows_its_writes_without_committing()
     {
         await site.OrderAsync("barbara");
@@ -77,7 +77,7 @@ public sealed class FunctionTests(Site site)
         tab.AssertCalm();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_dead_letter_is_replayed_and_dropped()
     {
         const string Reason = "There is no address of nobody else.";

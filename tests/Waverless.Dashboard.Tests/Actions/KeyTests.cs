@@ -28,7 +28,7 @@ public sealed class KeyTests(Site site)
         tab.AssertCalm(provoked: "404");
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_conflicting_write_shows_the_current_value_and_can_be_submitted_again()
     {
         const string View = "data/shop?prefix=order_twice&key=order_twice";
@@ -50,7 +50,7 @@ public sealed class KeyTests(Site site)
         second.AssertCalm(provoked: "status of 40");
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Editing_a_value_keeps_its_expiry()
     {
         const string Value = "/_waverless/api/v1/kv/shop/value?key=order_short";
@@ -78,7 +78,7 @@ public sealed class KeyTests(Site site)
         tab.AssertCalm();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Selecting_a_key_on_a_phone_scrolls_to_its_value()
     {
         await using var tab = await site.OpenAsync("data/shop", width: 390);
@@ -92,7 +92,7 @@ public sealed class KeyTests(Site site)
         tab.AssertCalm();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Large_numbers_are_shown_without_rounding()
     {
         using var value = new StringContent("""{"id":9007199254740993123,"2":[],"1":"\u4e2d"}""");

@@ -75,7 +75,7 @@ public sealed class ScriptTests(Site site)
         tab.AssertCalm(provoked: "409");
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_node_without_scripts_offers_no_editor()
     {
         await using var tab = await site.OpenAsync("apps");

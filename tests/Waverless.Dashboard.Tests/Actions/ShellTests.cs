@@ -10,7 +10,7 @@ namespace Waverless.Dashboard.Actions;
 /// </summary>
 public sealed partial class ShellTests(Site site)
 {
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Keyboard_shortcuts_open_views_help_and_search()
     {
         await using var tab = await site.OpenAsync("overview");
@@ -38,7 +38,7 @@ public sealed partial class ShellTests(Site site)
         tab.AssertCalm();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_list_of_a_thousand_apps_renders_only_the_visible_rows()
     {
         await using var tab = await site.OpenAsync("overview");
@@ -56,7 +56,7 @@ public sealed partial class ShellTests(Site site)
         tab.AssertCalm();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_page_is_marked_stale_when_its_node_stops()
     {
         var node = await LiveCluster.StartAsync(1);
@@ -77,7 +77,7 @@ public sealed partial class ShellTests(Site site)
         }
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_view_loads_its_data_after_the_connection_is_restored()
     {
         await using var tab = await site.OpenAsync("compare");

@@ -9,7 +9,7 @@ public sealed class RightsTests(Site site)
 {
     private const string Key = "correct-horse";
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_view_only_user_cannot_call_functions_until_signing_in_with_a_key()
     {
         await using var node = await LiveCluster.StartAsync(

@@ -37,7 +37,7 @@ public sealed class LiveListTests(Site site)
         tab.AssertCalm();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_timer_list_does_not_refresh_while_hovered()
     {
         await using var tab = await site.OpenAsync("timers");
@@ -55,7 +55,7 @@ public sealed class LiveListTests(Site site)
         tab.AssertCalm();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_trace_list_requests_only_new_entries_after_the_first_load()
     {
         await using var tab = await site.OpenAsync("traces?app=shop");
@@ -68,7 +68,7 @@ public sealed class LiveListTests(Site site)
         tab.AssertCalm();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Lines_logged_while_the_page_was_hidden_appear_afterwards()
     {
         await using var tab = await site.OpenAsync("logs?app=shop");

@@ -10,7 +10,7 @@ public sealed class ManyTests(Site site)
 {
     private const int PageDefault = 100;
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_data_view_lists_all_apps_across_several_pages()
     {
         await using var tab = await site.OpenAsync("overview");
@@ -41,7 +41,7 @@ public sealed class ManyTests(Site site)
         tab.AssertCalm();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Short_pages_are_read_until_the_list_is_full()
     {
         // With large values, each page contains only a few keys.
@@ -59,7 +59,7 @@ public sealed class ManyTests(Site site)
         tab.AssertCalm();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_graph_shows_what_was_warmed_and_why()
     {
         const string Warmed = """
@@ -89,7 +89,7 @@ public sealed class ManyTests(Site site)
         tab.AssertCalm();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Long_names_do_not_overflow_their_boxes_in_the_graph()
     {
         await using var tab = await site.OpenAsync("overview");
@@ -135,7 +135,7 @@ public sealed class ManyTests(Site site)
         tab.AssertCalm();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_function_is_found_although_many_other_names_contain_its_name()
     {
         await using var tab = await site.OpenAsync("overview");

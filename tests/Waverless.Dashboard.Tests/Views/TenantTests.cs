@@ -5,7 +5,7 @@ namespace Waverless.Dashboard.Views;
 
 public sealed class TenantTests(Site site)
 {
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(Faults.Functions)]
     public async Task Rows_lead_to_their_tenant_and_the_filter_confines_lists_and_actions()
     {
@@ -29,7 +29,7 @@ public sealed class TenantTests(Site site)
         tab.AssertCalm();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(Faults.Functions)]
     public async Task Entities_are_a_table_with_filters_and_links_to_their_keys()
     {

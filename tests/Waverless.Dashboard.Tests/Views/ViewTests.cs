@@ -80,7 +80,7 @@ public sealed class ViewTests(Site site)
         await tab.AssertAccessibleAsync();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_list_of_apps_shows_the_progress_of_compilations()
     {
         const string Compiling = """

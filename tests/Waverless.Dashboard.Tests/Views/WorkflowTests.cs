@@ -37,7 +37,7 @@ public sealed class WorkflowTests(Site site)
         tab.AssertCalm();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_masked_field_is_not_sent_as_a_new_input()
     {
         using var input = new StringContent("""{"name":"ann","iban":"DE1234"}""");
