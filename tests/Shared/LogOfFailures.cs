@@ -24,7 +24,11 @@ public sealed class LogOfFailures : INotifyTestLifecycle
 
     public void OnTestFinished(IXunitTest test)
     {
-        if (TestContext.Current.TestState is { Result: TestResult.Failed } state)
+        // A skip in a fixture's initialization is still an exception at this point.
+        if (
+            TestContext.Current.TestState is { Result: TestResult.Failed } state
+            && state.ExceptionTypes?.Contains(typeof(Xunit.Sdk.SkipException).FullName) != true
+        )
         {
             Write(test, string.Join('\n', state.ExceptionMessages ?? []));
         }
