@@ -38,7 +38,7 @@ public sealed class PageTests
         await browser.SeeViewAsync("ann");
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_user_can_add_a_picture_to_a_note_and_delete_the_note()
     {
         await using var browser = await Browser.OpenAsync(width: 800);
@@ -78,7 +78,7 @@ public sealed class PageTests
         browser.AssertCalm();
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Signing_in_after_a_session_expires_returns_to_the_requested_view()
     {
         await using var browser = await Browser.OpenAsync(width: 800);

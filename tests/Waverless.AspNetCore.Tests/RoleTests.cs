@@ -19,7 +19,7 @@ public sealed class RoleTests
 {
     private const string Api = "/_waverless/api/v1/";
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_worker_applies_the_JSON_options_and_strict_binding(bool hasWebPackage)
@@ -87,7 +87,7 @@ public sealed class RoleTests
         Assert.Equal(new Person("Ada"), await response.Content.ReadFromJsonAsync<Person>());
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_master_passes_on_events_at_once_and_cancels_the_function_of_a_client_that_left()
     {
         var ended = new TaskCompletionSource();
@@ -122,7 +122,7 @@ public sealed class RoleTests
         await Eventually.HoldsAsync(() => ended.Task.IsCompleted);
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(10)]
     [InlineData(900_000)]
     public async Task A_master_passes_on_a_whole_stream(int bytes)
@@ -158,7 +158,7 @@ public sealed class RoleTests
         Assert.Equal("/base/next", response.RequestMessage!.RequestUri!.AbsolutePath);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_quiet_direct_response_ends_when_the_client_leaves_the_master()
     {
         var ended = new TaskCompletionSource();
@@ -231,7 +231,7 @@ public sealed class RoleTests
         );
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData("adaptive", 2, "2")]
     [InlineData("adaptive", 3, "3")]
     [InlineData("random", 1, "2 3")]

@@ -25,7 +25,7 @@ public sealed class WorkflowCrashTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(LogId.WorkflowFailed)]
     public async Task After_a_crash_only_the_step_with_an_unrecorded_result_runs_again()
     {

@@ -37,7 +37,7 @@ public sealed class PayloadOracleTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(LogId.FunctionThrew)]
     public async Task Random_shapes_arrive_unchanged_or_are_refused()
     {

@@ -71,7 +71,7 @@ public sealed class RestartTests
             Original != Generate(Source.Replace(from, to, StringComparison.Ordinal))
         );
 
-    [Theory]
+    [DeepRunTheory]
     [InlineData("await S.Get()", "static async Task<int> Get() => 11;", true)]
     [InlineData("new S().Get()", "int Get() => 11;", true)]
     [InlineData("new S()?.Get()", "int Get() => 11;", true)]

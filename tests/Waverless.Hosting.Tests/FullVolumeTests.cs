@@ -9,7 +9,7 @@ public sealed class FullVolumeTests
 {
     private const int ValueBytes = 100_000;
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(LogId.DiskFull)]
     public async Task A_host_on_a_full_volume_can_start_and_delete_keys()
     {

@@ -77,7 +77,7 @@ public sealed class Feed : IAsyncLifetime
             ';',
             "NoBuild=true",
             $"Configuration={Configuration}",
-            $"ReadyToRunOnlyFor={RuntimeInformation.RuntimeIdentifier}",
+            $"ReadyToRunOnlyFor={(DeepRun.IsSelected ? RuntimeInformation.RuntimeIdentifier : "none")}",
             $"Version={Version}",
             $"PackageOutputPath={Folder}",
             $"PrivateRepositoryUrl={Address}.git"

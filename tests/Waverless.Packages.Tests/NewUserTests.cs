@@ -53,7 +53,7 @@ public sealed class NewUserTests : IClassFixture<FirstProject>
         );
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public void The_output_has_precompiled_assemblies_and_portable_ones_for_other_platforms()
     {
         Assert.True(BuildPropertyTests.IsPrecompiled(Path.Combine(Output, Precompiled)));

@@ -11,7 +11,7 @@ public sealed class ClusterStartTests
     private const int Fetched = 6014;
     private const int Refused = 6015;
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_node_fetches_a_shared_class_archive_before_starting_its_first_process()
     {
         ProcessPackage.RequireProgram("java");
@@ -31,7 +31,7 @@ public sealed class ClusterStartTests
         );
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(LogId.StartFilesRefused)]
     public async Task Corrupted_shared_bytecode_is_rejected_and_compiled_again()
     {

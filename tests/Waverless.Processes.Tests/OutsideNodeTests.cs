@@ -32,7 +32,7 @@ public sealed class OutsideNodeTests
         await Eventually.HoldsAsync(() => Task.FromResult(!processes.Any(Signals.IsThere)));
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Redeploying_under_load_fails_no_request()
     {
         const int Deployments = 5;

@@ -58,7 +58,7 @@ public sealed class CheckTests
         Assert.Contains("All 8 steps passed.", child.Output);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task HelloDelegates_shows_json_services_keys_and_cancellation()
     {
         var output = await CheckAsync("HelloDelegates");
@@ -68,7 +68,7 @@ public sealed class CheckTests
         Assert.Contains("504", output);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task EmbedInYourHost_shows_own_endpoints_beside_functions()
     {
         var output = await CheckAsync("EmbedInYourHost");
@@ -78,7 +78,7 @@ public sealed class CheckTests
         Assert.Contains("my own fallback for /unknown/page", output);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task WorkerService_runs_key_triggers_without_a_web_server()
     {
         var output = await CheckAsync("WorkerService");
@@ -128,7 +128,7 @@ public sealed class CheckTests
         Assert.Contains("All steps passed.", output);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public async Task The_orders_sample_processes_payments_and_replays_dead_letters()
     {
@@ -191,7 +191,7 @@ public sealed class CheckTests
         Assert.Contains("All steps passed.", child.Output);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public async Task NativeAot_runs_as_a_managed_program_too()
     {

@@ -13,7 +13,7 @@ public sealed class QuickStartStartTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_port_in_use_is_explained_in_one_line()
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
@@ -85,7 +85,7 @@ public sealed class QuickStartStartTests : IDisposable
         );
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Data_survives_a_restart()
     {
         await using (var first = await QuickStartProcess.StartAsync(_folder.Path))

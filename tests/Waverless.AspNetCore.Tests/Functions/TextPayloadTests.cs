@@ -171,7 +171,7 @@ public sealed class TextPayloadTests(SharedNodes nodes) : IClassFixture<SharedNo
         await response.ProblemAsync(413, "payload_too_large");
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_compressed_body_may_exceed_the_default_server_limit()
     {
         await using var node = await EchoAsync();

@@ -51,7 +51,7 @@ public sealed class ClusterHistoryTests
         }
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_node_that_was_stopped_during_an_erasure_erases_its_history_when_it_returns()
     {
         await using var cluster = await WebCluster.StartAsync(

@@ -8,7 +8,7 @@ public sealed class LeaveRouteTests
 {
     private const string Api = "/_waverless/api/v1/cluster";
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(0, "?node=3")]
     [InlineData(2, "")]
     public async Task A_leaving_node_hands_over_its_partitions_and_all_apps_stay_available(
@@ -65,7 +65,7 @@ public sealed class LeaveRouteTests
         Assert.Equal<int[]>([2, 3], await OwnersAsync(cluster.Clients[0]));
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_rolling_restart_moves_no_partitions()
     {
         await using var cluster = await WebCluster.StartAsync(3, (WebCluster.KeepsData, "yes"));
@@ -82,7 +82,7 @@ public sealed class LeaveRouteTests
         }
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_node_that_has_left_gets_partitions_again_after_a_restart()
     {
         await using var cluster = await WebCluster.StartAsync(3, (WebCluster.KeepsData, "yes"));

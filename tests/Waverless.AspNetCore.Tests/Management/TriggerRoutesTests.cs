@@ -12,7 +12,7 @@ public sealed class TriggerRoutesTests
 {
     private const string Api = "/_waverless/api/v1/";
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(LogId.TriggersPaused)]
     public async Task Pausing_triggers_also_applies_to_nodes_that_were_down_or_join_later()
     {

@@ -16,7 +16,7 @@ public sealed class WaitingGuestTests
         "fns: {fetch: {http.post: {call: indirect}}, echo: {http.post: {call: indirect}}, "
         + "sleep: {rpc: }, work: {messages: }, enqueue: {http.post: {call: indirect}, sends: [work]}}";
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Other_functions_are_served_while_thousands_of_calls_and_events_wait()
     {
         await using var server = await LoopbackServer.StartAsync();

@@ -16,7 +16,7 @@ public sealed partial class MonitoringTests : IDisposable
     private static readonly string RuleTests = Path.Combine(Files, "waverless.rules.test.yml");
     private readonly string _folder = Directory.CreateTempSubdirectory("waverless-prom-").FullName;
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Every_alert_and_panel_query_runs_and_uses_only_known_metrics()
     {
         await using var node = await WebNode.StartAsync(w => w.AddFunction("app/say", () => "hi"));
@@ -42,7 +42,7 @@ public sealed partial class MonitoringTests : IDisposable
         Assert.NotEmpty(await prometheus.QueryAsync("up{job=\"waverless\"} == 1"));
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(Faults.Functions)]
     public async Task Panel_queries_return_data_for_a_busy_node()
     {

@@ -96,7 +96,7 @@ public sealed class ManifestProperties
     public void Random_bytes_parse_or_throw_a_typed_error() =>
         Gen.Byte.Array[0, 200].Seeded().Sample(Read, iter: 10_000);
 
-    [FullRunFact]
+    [DeepRunFact]
     public void A_damaged_manifest_parses_or_throws_a_typed_error()
     {
         var whole = Encoding.UTF8.GetBytes(Whole);

@@ -12,7 +12,7 @@ public sealed class AppGenerationTests
 {
     private const int Keys = 12;
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(false, 1)]
     [InlineData(false, 4)]
     [InlineData(true, 1)]

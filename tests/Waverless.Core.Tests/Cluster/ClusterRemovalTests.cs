@@ -211,7 +211,7 @@ public sealed class ClusterRemovalTests
             }
         );
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(AppDataPolicy.Keep)]
     [InlineData(AppDataPolicy.Delete)]
     public void An_app_can_be_removed_in_each_step_of_a_repartitioning(AppDataPolicy data)

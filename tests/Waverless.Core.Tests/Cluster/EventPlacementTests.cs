@@ -241,7 +241,7 @@ public sealed class EventPlacementTests
         });
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public void Effects_happen_once_when_nodes_crash_while_running_events()
     {
         for (var seed = 1; seed <= 25; seed++)

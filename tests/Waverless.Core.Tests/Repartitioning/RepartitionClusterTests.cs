@@ -112,7 +112,7 @@ public sealed class RepartitionClusterTests
             seed => new RepartitionSimulation(seed, hasDatabase: true).Run()
         );
 
-    [FullRunFact]
+    [DeepRunFact]
     public void All_work_follows_its_key_when_a_single_node_restarts_with_other_layouts() =>
         SimSeeds.Run(
             quick: 2,

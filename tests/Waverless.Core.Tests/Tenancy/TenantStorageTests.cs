@@ -52,7 +52,7 @@ public sealed class TenantStorageTests
         });
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(Faults.Database | Faults.Peers)]
     public void The_counts_equal_the_stored_data_after_random_writes_restarts_and_repartitionings()
     {

@@ -15,7 +15,7 @@ public sealed class TimerProperties
 {
     private static readonly TimeSpan Length = TimeSpan.FromSeconds(40);
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(1)]
     [InlineData(100)]
     [InlineData(200)]
@@ -27,7 +27,7 @@ public sealed class TimerProperties
         }
     }
 
-    [Fact]
+    [DeepRunFact]
     public void The_same_seed_produces_the_same_simulation_result() =>
         Assert.Equal(Tell(4711), Tell(4711));
 

@@ -10,7 +10,7 @@ public sealed class CascadeTests(SharedNode shared)
 {
     private const int DepthMax = 10_000;
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task An_endless_cycle_stops_at_the_depth_limit_with_a_DepthExceeded_dead_letter()
     {
         var app = await DeployTriggersAsync("cycle");

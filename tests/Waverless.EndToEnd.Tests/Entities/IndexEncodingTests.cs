@@ -18,7 +18,7 @@ public sealed class IndexEncodingTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _host.DisposeAsync();
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

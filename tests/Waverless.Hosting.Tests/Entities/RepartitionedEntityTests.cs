@@ -17,7 +17,7 @@ public sealed class RepartitionedEntityTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Queries_match_linq_during_and_after_each_change()
     {
         var tickets = Desk.Tickets(seed: 5, count: 1_200);

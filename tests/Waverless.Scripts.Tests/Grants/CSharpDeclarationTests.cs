@@ -6,7 +6,7 @@ namespace Waverless.Scripts.Grants;
 
 public sealed class CSharpDeclarationTests
 {
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_generated_methods_carry_values_beside_types_with_the_same_names()
     {
         await using var host = await ScriptTestHost.StartAsync(scripts =>

@@ -37,7 +37,7 @@ public sealed class ScriptsGuideTests
         Assert.Equal((4.5m, 1), (discount, thisMonth.Calls));
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task The_rule_in_CSharp_gives_the_same_result()
     {
         await using var host = await StartAsync(scripts => scripts.AddCSharp());

@@ -87,7 +87,7 @@ public sealed class HostileScriptTests
         return RunAsync(scripts => scripts.AddJavaScript(), ("app.js", JavaScriptSource));
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public Task Hostile_CSharp_ends_with_its_status_and_harms_no_other_call() =>
         RunAsync(scripts => scripts.AddCSharp(), ("app.cs", CSharpSource));
 

@@ -35,7 +35,7 @@ public sealed class RestoreCrashTests : IAsyncDisposable
         await AssertOldOrNewAsync(RestoreStep.Moved, withPackages);
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [MemberData(nameof(Steps))]
     public async Task A_crash_at_any_restore_step_leaves_the_old_or_the_restored_store(
         string stepName,

@@ -10,7 +10,7 @@ public sealed class LongWorkflowTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_long_workflow_is_not_replayed_for_each_call()
     {
         await using var flow = await FlowHost.StartAsync(
@@ -85,7 +85,7 @@ public sealed class LongWorkflowTests
         Assert.Equal([true, true], used.Distinct().Select(service => service.IsDisposed));
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(1_001, 0)]
     [InlineData(5, 200_000)]
     public async Task The_oldest_workflow_is_evicted_from_memory_and_resumes_from_the_store(

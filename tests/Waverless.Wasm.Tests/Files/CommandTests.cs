@@ -44,7 +44,7 @@ public sealed class CommandTests : IDisposable
         Assert.Equal("1\n0\n", (await running).Text);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_program_that_is_wrapped_as_a_component_has_the_same_surroundings()
     {
         _guest.Add("prices", "tea");

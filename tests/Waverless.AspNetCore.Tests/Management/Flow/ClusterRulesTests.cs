@@ -56,7 +56,7 @@ public sealed class ClusterRulesTests
         await Eventually.HoldsAsync(() => _ran.Count == 30);
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(LogId.MapRestored)]
     public async Task A_worker_reads_missed_rules_starts_with_its_copy_and_restores_lost_metadata()
     {

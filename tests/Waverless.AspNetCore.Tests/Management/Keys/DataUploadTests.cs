@@ -15,7 +15,7 @@ namespace Waverless.AspNetCore.Management.Keys;
 /// <summary><c>POST /upload_data</c>.</summary>
 public sealed class DataUploadTests
 {
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData("n2")]
     [InlineData("n3")]
     public async Task The_response_comes_from_the_direct_function_on_any_node(string tag)

@@ -11,7 +11,7 @@ public sealed class PastBoundsTests
 {
     private const string Api = "/_waverless/api/v1/kv/app/";
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task A_read_older_than_the_change_log_succeeds_only_for_unchanged_keys()
     {
         await using var node = await StartAsync();

@@ -57,7 +57,7 @@ public sealed partial class OddArgumentTests
 
     private int _parameters;
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.FunctionThrew, LogId.UploadRejected)]
     public async Task Every_operation_accepts_an_unusual_argument_or_returns_a_reason()
     {

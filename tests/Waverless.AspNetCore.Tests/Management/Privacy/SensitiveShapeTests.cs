@@ -45,7 +45,7 @@ public sealed class SensitiveShapeTests
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(0, FullRun.Choose(2, 4))];
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [MemberData(nameof(Seeds))]
     public async Task A_sensitive_member_of_a_generated_type_is_masked_in_logs_and_management_views(
         int seed

@@ -16,7 +16,7 @@ public sealed class BalancingTests
     private int _completed;
     private bool _isStopped;
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(LogId.RemovingNode)]
     public void Busy_partitions_spread_and_stay_when_the_deciding_host_crashes() =>
         _hosts.Run(async () =>
@@ -44,7 +44,7 @@ public sealed class BalancingTests
             Assert.Equal(_completed, await SumAsync(keys));
         });
 
-    [FullRunFact]
+    [DeepRunFact]
     public void Partitions_that_exchange_messages_move_to_one_host() =>
         _hosts.Run(async () =>
         {

@@ -73,7 +73,7 @@ public sealed class LoadPlannerTests
         Assert.Equal(0, model.Run(minutes: 10));
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [MemberData(nameof(Seeds))]
     public void Random_loads_and_links_settle_and_the_same_input_gives_the_same_moves(int seed)
     {

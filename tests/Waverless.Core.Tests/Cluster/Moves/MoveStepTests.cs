@@ -15,7 +15,7 @@ public sealed class MoveStepTests(ITestOutputHelper output)
 
     public static TheoryData<string> Steps => [.. Enum.GetNames<MoveStep>()];
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [MemberData(nameof(Steps))]
     public void No_data_is_lost_or_duplicated_when_a_node_crashes_at_any_step_of_a_move(string step)
     {

@@ -33,7 +33,7 @@ public sealed class PreloadingTests
     private SimPartition Partition =>
         _hosts.Tables.Partitions.Values.Single(one => one.Partition.App == "shop");
 
-    [Fact]
+    [DeepRunFact]
     public void The_old_version_serves_until_the_new_one_has_loaded_the_partition() =>
         _hosts.Run(async () =>
         {
@@ -187,7 +187,7 @@ public sealed class PreloadingTests
             await AssertExactAsync(old, loads: 1, TimeSpan.FromSeconds(8));
         });
 
-    [Theory]
+    [DeepRunTheory]
     [InlineData(true, 8)]
     [InlineData(false, 24)]
     public void A_new_version_gets_the_share_of_its_hosts_and_no_partition_returns(

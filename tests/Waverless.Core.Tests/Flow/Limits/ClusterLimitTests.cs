@@ -13,7 +13,7 @@ public sealed class ClusterLimitTests(ITestOutputHelper output)
     private readonly ClusterSim _sim = new();
     private Receiver _receiver = null!;
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(1, 1_000, 1)]
     [InlineData(5, 1_000, 1)]
     [InlineData(6, 1_000, 3)]

@@ -197,7 +197,7 @@ public sealed class MessageTests
         });
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public void An_outbox_delivers_many_messages_of_the_maximum_size()
     {
         AddApps();

@@ -30,7 +30,7 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
         Assert.True(added > items / 2, $"{added} of {items} were added");
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public void A_request_waits_until_a_new_owner_has_learned_of_its_partition() =>
         Assert.NotEqual(0, Run(392086693, SimDatabaseDefect.None).Added);
 

@@ -12,7 +12,7 @@ public sealed class FanOutTests
 {
     private const int Calls = 1_500;
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(0)]
     [InlineData(20)]
     [InlineData(21)]

@@ -25,18 +25,18 @@ public sealed class FlowClusterTests(ITestOutputHelper output)
         Compare(quick: 1, full: 12, hasDatabase: true);
 
     /// <summary>With this seed, a node hangs while it releases shards, and then keeps them.</summary>
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(Faults.Clock | Faults.Database | Faults.Peers | Faults.Store)]
     public void Events_resume_after_the_release_of_their_shard_has_failed() =>
         Assert.Null(Difference(34, Disturbed(34, hasDatabase: true).Run()));
 
     /// <summary>With this seed, a node replies to a workflow before it has read that app's layout.</summary>
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(Faults.Clock | Faults.Peers | Faults.Store)]
     public void A_reply_from_a_starting_node_reaches_its_workflow() =>
         Assert.Null(Difference(4, Disturbed(4, hasDatabase: false).Run()));
 
-    [FullRunFact]
+    [DeepRunFact]
     public void Without_faults_each_step_runs_once_and_each_effect_happens_once()
     {
         var simulation = new FlowClusterSimulation(seed: 1, hasFaults: false);

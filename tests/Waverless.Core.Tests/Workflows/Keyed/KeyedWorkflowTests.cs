@@ -194,7 +194,7 @@ public sealed class KeyedWorkflowTests
             new(partitions: partitions)
         );
 
-    [FullRunFact]
+    [DeepRunFact]
     [ExpectsLog(Faults.Store)]
     public void Competing_starts_and_crashes_leave_one_run_per_id_with_its_events_in_order() =>
         SimSeeds.Run(quick: 20, full: 200, seed => Run(CompeteAsync, new(seed)));

@@ -144,7 +144,7 @@ public sealed class CancelledHandlerTests
         Assert.Equal("Cancelled a b", await s.CancelAsync());
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task An_endless_loop_ends_and_is_compensated()
     {
         await using var s = new ScriptedFlow();

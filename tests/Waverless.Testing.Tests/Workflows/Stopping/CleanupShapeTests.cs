@@ -44,7 +44,7 @@ public sealed class CleanupShapeTests
     public static TheoryData<string, bool> Rows =>
         [.. Table.SelectMany(row => new[] { (row, false), (row, true) })];
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [MemberData(nameof(Rows))]
     public async Task Stopped_code_runs_exactly_its_cleanup(string row, bool isLoser)
     {
