@@ -32,7 +32,11 @@ internal static class HiddenState
 
     /// <summary>Returns whether the constructor could compute a member from the other members.</summary>
     public static bool CanBeDerived(JsonPropertyInfo property, JsonTypeInfo owner) =>
-        owner.Properties.Any(one => one.AssociatedParameter is { IsMemberInitializer: false })
+        (
+            owner.Properties.Any(one => one.AssociatedParameter is { IsMemberInitializer: false })
+            || property.AttributeProvider is MemberInfo member
+                && ReadOnlyMembers.CanBeComputed(owner.Type, member.Name)
+        )
         && property.AttributeProvider switch
         {
             FieldInfo field => field.IsInitOnly,

@@ -20,6 +20,7 @@ internal sealed class JsonCodec
     private readonly bool _checksSubtypes;
     private readonly bool _canLoseState;
     private readonly bool _canBeStale;
+    private readonly bool _isUntyped;
     private readonly bool _rebuildsState;
     private readonly PartialContracts? _partial;
     private readonly Loss? _omittedField;
@@ -83,6 +84,7 @@ internal sealed class JsonCodec
                         (HasAddedMembers || isStored) && all.HasFlag(ContractTraits.MayBeUnreadable)
                     );
                 _canBeStale = all.HasFlag(ContractTraits.CanBeStale);
+                _isUntyped = all.HasFlag(ContractTraits.IsUntyped);
                 _defaults = InitDefaults.Of(Contract);
                 _nested = isStored ? NestedDefaults.Of(Contract) : null;
                 _dialects = JsonDialect.Of(Contract);
@@ -197,8 +199,14 @@ internal sealed class JsonCodec
             losses.Report(WholeContract.LossOfSubtype(value.GetType(), _declared.Type));
         }
 
-        // An entity that cannot be read at all fails with every policy.
+        using var stale =
+            _isUntyped && losses.IncludesStale
+                ? new StaleMemberScope { ChecksWrites = true }
+                : null;
         var json = Serialize(value, out var scope);
+        losses.Report(stale?.Found);
+
+        // An entity that cannot be read at all fails with every policy.
         var canDiffer =
             _canLoseState
             || scope is { HasOmissions: true }

@@ -142,7 +142,8 @@ internal sealed class WholeContract
             {
                 JsonTypeInfoKind.Object => ExtendObject(info),
                 JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary => ExtendItems(info),
-                _ when info.Type == typeof(object) => ContractTraits.IsChanged,
+                _ when info.Type == typeof(object) => ContractTraits.IsChanged
+                    | ContractTraits.IsUntyped,
                 _ => ContractTraits.None,
             };
     }
@@ -212,6 +213,11 @@ internal sealed class WholeContract
 
             restored += IsRestored(property, info) ? 1 : 0;
             hasReadOnly |= !IsRestored(property, info);
+        }
+
+        if (traits.HasFlag(ContractTraits.CanBeStale))
+        {
+            StaleMemberScope.CheckWhenWritten(info);
         }
 
         if (info.OnDeserialized is not null || ReadLogic.ExistsInSetters(info.Type))
@@ -353,4 +359,7 @@ internal enum ContractTraits
 
     /// <summary>A restored member can be an outdated result of the constructor.</summary>
     CanBeStale = 128,
+
+    /// <summary>A value is written as its own type, and is read as <see cref="JsonElement"/>.</summary>
+    IsUntyped = 256,
 }

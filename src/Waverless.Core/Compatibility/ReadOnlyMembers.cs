@@ -1,6 +1,9 @@
 using System.Collections;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Waverless.Binary;
 
 namespace Waverless.Compatibility;
 
@@ -18,6 +21,25 @@ internal static class ReadOnlyMembers
         || AppContext.TryGetSwitch(SkipSwitch, out skips)
             ? skips
             : null;
+
+    /// <summary>
+    /// Returns whether a public constructor takes a member that callers can change later, but not the
+    /// given member. Parameters belong to members as in System.Text.Json.
+    /// </summary>
+    [UnconditionalSuppressMessage(
+        "Trimming",
+        "IL2070",
+        Justification = "Trimmed members are not checked."
+    )]
+    public static bool CanBeComputed(Type type, string member)
+    {
+        var parameters = type.GetConstructors()
+            .SelectMany(one => one.GetParameters(), (_, one) => one.Name)
+            .ToHashSet(StringComparer.OrdinalIgnoreCase);
+        return !parameters.Contains(member)
+            && type.GetProperties(BindingFlags.Instance | BindingFlags.Public)
+                .Any(one => one.SetMethod is { IsPublic: true } && parameters.Contains(one.Name));
+    }
 }
 
 /// <summary>
@@ -45,6 +67,9 @@ internal sealed class StaleMemberScope : IDisposable
     /// <summary>Describes the first such member. Null if there is none.</summary>
     public Loss? Found { get; private set; }
 
+    /// <summary>Whether each object that is written is also read.</summary>
+    public bool ChecksWrites { get; init; }
+
     [field: ThreadStatic]
     private static StaleMemberScope? Current { get; set; }
 
@@ -68,7 +93,7 @@ internal sealed class StaleMemberScope : IDisposable
         var options = new Lazy<JsonSerializerOptions>(() => OptionsOf(member));
         var loss = new Loss(
             $"'{type.Name}.{name}' is get-only and differs from the value that the constructor gives "
-                + "it, so it can be outdated. To compute the member on each read, declare it with '=>'. "
+                + "it in a read, so it can be outdated. To compute the member, declare it with '=>'. "
                 + "To store it, declare it with '{ get; private init; }'."
         )
         {
@@ -109,6 +134,30 @@ internal sealed class StaleMemberScope : IDisposable
             }
         }
     }
+
+    /// <summary>Reports an object's outdated members if the object is written within a scope.</summary>
+    /// <remarks>The copy of a value that is declared as <c>object</c> has no members to compare.</remarks>
+    public static void CheckWhenWritten(JsonTypeInfo info) =>
+        info.OnSerializing += value =>
+        {
+            if (Current is not { ChecksWrites: true, Found: null } outer)
+            {
+                return;
+            }
+
+            using var inner = new StaleMemberScope();
+            using var omissions = new WriteScope();
+            try
+            {
+                JsonSerializer.Deserialize(JsonSerializer.SerializeToUtf8Bytes(value, info), info);
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                // A type that cannot be read has no constructor's result to compare with.
+            }
+
+            outer.Found = inner.Found;
+        };
 
     public void Dispose() => Current = _outer;
 

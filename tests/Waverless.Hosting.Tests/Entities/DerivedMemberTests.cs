@@ -28,11 +28,38 @@ public sealed class DerivedMemberTests
                         _ = await store.SetJsonAsync("k", Stale, TileJson.Default.Tile, ct: Ct),
                     async () => _ = await store.SetJsonAsync("k", new List<Tile> { Stale }, ct: Ct),
                     async () => _ = await store.CommitAsync(new KvBatch().SetJson("k", Stale), Ct),
+                    async () => _ = await store.SetJsonAsync<object>("k", Stale, ct: Ct),
+                    async () =>
+                        _ = await store.SetJsonAsync(
+                            "k",
+                            new Dictionary<int, object> { [1] = Stale },
+                            ct: Ct
+                        ),
+                    async () =>
+                        _ = await store.SetJsonAsync(
+                            "k",
+                            new StructTile(2) with
+                            {
+                                Side = 3,
+                            },
+                            ct: Ct
+                        ),
+                    async () =>
+                        _ = await store.SetJsonAsync(
+                            "k",
+                            new BlankTile(1, 2) with
+                            {
+                                Side = 3,
+                            },
+                            ct: Ct
+                        ),
+                    async () =>
+                        _ = await store.SaveAsync(new BlankTile(1, 2) with { Side = 3 }, ct: Ct),
                 ];
                 foreach (var write in writes)
                 {
                     var refusal = await Assert.ThrowsAsync<NotSupportedException>(write);
-                    Assert.Contains("'Tile.Area'", refusal.Message);
+                    Assert.Contains("Tile.Area'", refusal.Message);
                     Assert.Contains("'=>'", refusal.Message);
                 }
 
@@ -52,7 +79,11 @@ public sealed class DerivedMemberTests
                 );
                 _ = await store.SaveAsync(tile, ct: Ct);
                 _ = await store.SetJsonAsync("k", route, ct: Ct);
+                _ = await store.SetJsonAsync<object>("o", tile, ct: Ct);
+                _ = await store.SetJsonAsync("t", new Ticket(7, "open"), ct: Ct);
 
+                Assert.Equal(7, (await store.GetJsonAsync<Ticket>("t", Ct))!.Number);
+                Assert.Equal(tile, await store.GetJsonAsync<Tile>("o", Ct));
                 Assert.Equal(tile, await store.GetAsync(Tile.KeyOf(1), Ct));
                 Assert.Equivalent(route, await store.GetJsonAsync<Route>("k", Ct));
             }
@@ -163,6 +194,21 @@ public sealed class DerivedMemberTests
         public Guid Token { get; private init; } = Guid.NewGuid();
     }
 
+    private readonly record struct StructTile(int Side)
+    {
+        public int Area { get; } = Side * Side;
+    }
+
+    private sealed class Ticket(int number, string state)
+    {
+        public Ticket()
+            : this(0, "") { }
+
+        public int Number { get; } = number;
+
+        public string State { get; set; } = state;
+    }
+
     private sealed class Login
     {
         public int Pin { private get; set; }
@@ -177,6 +223,15 @@ internal sealed partial record Tile(int Id, int Side)
     public int Area { get; } = Side * Side;
 
     public Guid Serial { get; private init; } = Guid.NewGuid();
+}
+
+[Entity("blank_{Id}")]
+internal sealed partial record BlankTile(int Id, int Side)
+{
+    public BlankTile()
+        : this(0, 0) { }
+
+    public int Area { get; } = Side * Side;
 }
 
 [JsonSerializable(typeof(Tile))]

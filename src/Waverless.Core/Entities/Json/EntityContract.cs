@@ -171,7 +171,9 @@ public sealed class EntityContract : IJsonTypeInfoResolver
             ? owner => (TValue)source.GetValue(owner)!
             : ((PropertyInfo)target!).GetMethod!.CreateDelegate<Func<TClass, TValue>>();
         var isReadOnly = set is null && target is FieldInfo { IsInitOnly: true };
-        var canBeStale = isReadOnly && _arguments.Count > 0;
+        var canBeStale =
+            isReadOnly
+            && (_arguments.Count > 0 || ReadOnlyMembers.CanBeComputed(typeof(TClass), name));
         var isSkipped = isReadOnly ? ReadOnlyMembers.OptionFor(typeof(TClass)) : false;
         CanBeStale |= canBeStale;
         set ??= target switch
