@@ -50,6 +50,11 @@ internal static class CallCodec
             wire.PartitionKey = partitionKey;
         }
 
+        if (request.GivenKey is { } givenKey)
+        {
+            wire.GivenKey = givenKey;
+        }
+
         if (request.IdempotencyKey is { } key)
         {
             wire.IdempotencyKey = key;
@@ -133,6 +138,7 @@ internal static class CallCodec
             WaitForCascade = wire.WaitForCascade,
             Timeout = timeout,
             PartitionKey = wire.HasPartitionKey ? wire.PartitionKey : null,
+            GivenKey = wire.HasGivenKey ? wire.GivenKey : null,
             IdempotencyKey = wire.HasIdempotencyKey ? wire.IdempotencyKey : null,
             Principal = wire.HasPrincipal ? wire.Principal : null,
             FormerPrincipal = wire.HasFormerPrincipal ? wire.FormerPrincipal : null,

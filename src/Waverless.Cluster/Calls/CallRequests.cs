@@ -229,6 +229,7 @@ internal sealed class CallRequests(
         {
             Hops = request.Hops,
             PartitionKey = request.PartitionKey,
+            GivenKey = request.GivenKey,
             App = version,
             RemoteChain = [.. wire.Callers.Select(LockWaitCodec.Decode)],
         };

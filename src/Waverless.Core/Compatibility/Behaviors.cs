@@ -55,8 +55,8 @@ internal sealed record Behaviors
     /// <summary>Whether the key of a header or query parameter ignores the arguments with its name.</summary>
     public bool KeepKeyArguments { get; init; }
 
-    /// <summary>Whether 0 and an empty Guid contradict a partition key, instead of receiving it.</summary>
-    public bool CompareDefaultKeys { get; init; }
+    /// <summary>Whether 0, an empty Guid and a member of a subtype can contradict a partition key.</summary>
+    public bool CompareAllKeyCopies { get; init; }
 
     /// <summary>Whether a partition key keeps its spelling although entities give it a type.</summary>
     public bool KeepKeySpellings { get; init; }

@@ -271,8 +271,12 @@ public sealed class InvocationRequest
         return copy;
     }
 
-    /// <summary>The caller's partition key, if this node has converted it. Otherwise null.</summary>
-    internal string? GivenKey => _rare?.GivenKey;
+    /// <summary>The caller's partition key, if a node has converted it. Otherwise null.</summary>
+    internal string? GivenKey
+    {
+        get => _rare?.GivenKey;
+        init => _rare = value is null ? _rare : (_rare ?? new()) with { GivenKey = value };
+    }
 
     /// <summary>Returns the call with the time that is left after it has waited.</summary>
     internal InvocationRequest After(TimeSpan waited)

@@ -9,8 +9,6 @@ namespace Waverless.Repartitioning;
 /// <remarks>The findings come from the stored data, so a restart finds them again.</remarks>
 internal sealed class LeftoverSurvey(LayoutParts parts, LayoutStore store)
 {
-    private const int SpellingsMax = 100_000;
-
     // In a cluster, partitions arrive one by one, and the calls of the old version must end.
     private static readonly TimeSpan StartDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RepeatInterval = TimeSpan.FromMinutes(1);
@@ -151,7 +149,6 @@ internal sealed class LeftoverSurvey(LayoutParts parts, LayoutStore store)
             .Select(entry => TimerKeys.ScopeOf(entry.Key.Span)!)
             .Where(key => app.Manifest.OtherSpelling(key) is not null)
             .Distinct()
-            .Take(SpellingsMax)
             .ToLookupAsync(app.Manifest.StandardKey);
 
     private async Task<string?> SurveyKeysAsync(DeployedApp app)

@@ -115,7 +115,7 @@ internal static class BehaviorSettings
                 options.DataFolderLockTimeout ?? TimeSpan.FromSeconds(from12 ? 100 : 0),
 
             RefuseStaleMembers = from13,
-            CompareDefaultKeys = from13,
+            CompareAllKeyCopies = from13,
         };
     }
 

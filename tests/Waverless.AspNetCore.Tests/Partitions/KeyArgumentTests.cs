@@ -1,4 +1,5 @@
 using System.Security.Claims;
+using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Mvc;
@@ -9,6 +10,11 @@ using Waverless.Runtime.Managed;
 namespace Waverless.AspNetCore.Partitions;
 
 public sealed record ShopParcel(ShopOrder To);
+
+[JsonDerivedType(typeof(ShopRefund), "refund")]
+public abstract record ShopCommand;
+
+public sealed record ShopRefund(int Shop) : ShopCommand;
 
 public sealed class KeyArgumentTests
 {
@@ -35,6 +41,11 @@ public sealed class KeyArgumentTests
                 w.ConfigureApp("a", app => app.Partitions(2))
                     .AddFunction("a/body", (ShopOrder order) => order.Shop, Key())
                     .AddFunction("a/nested", (ShopParcel parcel) => parcel.To.Shop, Key("to.shop"))
+                    .AddFunction(
+                        "a/subtype",
+                        (ShopCommand command) => ((ShopRefund)command).Shop,
+                        Key()
+                    )
                     .AddFunction("a/query", ([FromQuery] int shop) => shop, Key())
                     .AddFunction("a/form", ([FromForm] ShopOrder order) => order.Shop, Key())
                     .AddFunction(
@@ -77,6 +88,11 @@ public sealed class KeyArgumentTests
         Assert.Equal(other, await PostAsync("r/8"));
         Assert.Equal(other, await PostAsync("form", "shop=8"));
         Assert.Equal("403", await PostAsync("claim", """{"shop":8}"""));
+        Assert.Equal("7", await PostAsync("subtype", """{"$type":"refund","shop":7}"""));
+        Assert.Equal(
+            level == "1.3" ? "400" : "8",
+            await PostAsync("subtype", """{"$type":"refund","shop":8}""")
+        );
         Assert.Equal(missing, await PostAsync("body", "{}"));
         Assert.Equal(zero, await PostAsync("body", """{"shop":0}"""));
         Assert.Equal(zero, await PostAsync("form", "shop=0"));

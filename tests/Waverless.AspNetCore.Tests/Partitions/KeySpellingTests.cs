@@ -158,6 +158,28 @@ public sealed class KeySpellingTests : IDisposable
         Assert.Empty(await flow.ListRulesAsync());
     }
 
+    [Fact]
+    public async Task The_spelling_of_a_call_reaches_the_node_that_runs_it()
+    {
+        await using var cluster = await WebCluster.StartAsync(
+            2,
+            w =>
+                w.ConfigureApp("a", app => app.Partitions(8))
+                    .AddFunction(
+                        "a/spell",
+                        (FunctionContext context) => KeySpellings.OtherOf(context.Call) ?? "none",
+                        f => f.Post().PartitionBy("shop", header: "X-Shop").Reads<ShopRow>()
+                    )
+        );
+
+        foreach (var node in new[] { 1, 2 })
+        {
+            var invoker = cluster.ServicesOf(node).GetRequiredService<IFunctionInvoker>();
+            var result = await invoker.InvokeAsync(new("a/spell") { PartitionKey = "007" });
+            Assert.Equal("007", result.Text);
+        }
+    }
+
     private static async Task<string> PostAsync(
         WebNode node,
         string function,

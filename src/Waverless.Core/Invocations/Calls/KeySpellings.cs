@@ -48,6 +48,19 @@ internal static class KeySpellings
             OtherOf(caller.Invocation)
         );
 
+    /// <summary>Returns that spelling as the caller's text, for a call to another node.</summary>
+    public static string? GivenBy(in Caller caller, AppManifest app) =>
+        app.InferredKeyType is not null
+        && caller.PartitionKey is { } key
+        && app.OtherSpelling(
+            PartitionKeyText.Normalize(key),
+            Encode(caller.GivenKey),
+            OtherOf(caller.Invocation)
+        )
+            is { } other
+            ? PartitionKeyText.Display(other)
+            : null;
+
     /// <summary>Returns the other spelling of a bound message's key.</summary>
     public static string? OtherOf(DeployedApp target, Message message) =>
         target.Manifest.InferredKeyType is not null

@@ -99,7 +99,11 @@ internal sealed class NestedCalls(
             }
 
             context = context.PrefersTags ? context.WithLongKey(caller.PartitionKey) : context;
-            caller = caller with { PartitionKey = key.Key, GivenKey = caller.PartitionKey };
+            caller = caller with
+            {
+                PartitionKey = key.Key,
+                GivenKey = caller.GivenKey ?? caller.PartitionKey,
+            };
             var route = new CallRoute(
                 TriggerKind.Rpc,
                 caller.PartitionKey,
@@ -115,6 +119,7 @@ internal sealed class NestedCalls(
                 {
                     Trigger = TriggerKind.Rpc,
                     PartitionKey = caller.PartitionKey,
+                    GivenKey = KeySpellings.GivenBy(caller, function!.App.Manifest),
                     IdempotencyKey = idempotencyKey,
                     Hops = caller.Hops,
                     Trace = context.Trace.ToContext(),

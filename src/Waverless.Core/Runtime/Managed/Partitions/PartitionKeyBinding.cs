@@ -58,7 +58,7 @@ internal sealed class PartitionKeyBinding(FunctionDeclaration function, HostJson
         {
             source.Copies = [.. FindCopies(places)];
             source.HasCopies = true;
-            source.ComparesDefaults = function.Partition.Behaviors is { CompareDefaultKeys: true };
+            source.ComparesDefaults = function.Partition.Behaviors is { CompareAllKeyCopies: true };
             source.BindsPayload = Body is null ? () => !host.IsStrict : source.BindsPayload;
         }
     }
@@ -86,8 +86,22 @@ internal sealed class PartitionKeyBinding(FunctionDeclaration function, HostJson
         return parameters
             .Concat(places.Skip(IsTenant ? 0 : 1).Where(one => !one.IsComputed))
             .DistinctBy(one => (one.Part, one.Name))
+            .Concat(
+                places.Exists(one => one.Part == KeyInputPart.Payload) ? [] : FindInSubtypes(key)
+            )
             .Select(one => one.Type == typeof(string) ? one with { Type = key.Type } : one);
     }
+
+    private IEnumerable<PartitionKeyPlace> FindInSubtypes(PartitionKeyPlace key) =>
+        from subtype in ContractOf(Body)?.PolymorphismOptions?.DerivedTypes ?? []
+        where function.Partition!.Behaviors is { CompareAllKeyCopies: true }
+        let place = FindMember(subtype.DerivedType, _key.Name)
+        where place is { IsComputed: false } && PartitionKeyPlace.Supports(place.Type)
+        select place with
+        {
+            Type = _key.KeyType ?? place.Type,
+            AppKeyType = key.AppKeyType,
+        };
 
     private string? Validate(List<PartitionKeyPlace> places)
     {
@@ -146,7 +160,7 @@ internal sealed class PartitionKeyBinding(FunctionDeclaration function, HostJson
         var payload = IsSame(function.PayloadName, name)
             ? OfMember(PartitionKeyPlace.WholePayload)
             : null;
-        payload = FindMember(name) ?? payload;
+        payload = FindMember(Body, name) ?? payload;
         if (function.Manifest.Http.Select(http => http.Route).FirstOrDefault(HasKey) is { } route)
         {
             var type = TypeOf(RequestPart.Route, name) ?? ConstraintIn(route) ?? payload?.Type;
@@ -188,16 +202,16 @@ internal sealed class PartitionKeyBinding(FunctionDeclaration function, HostJson
 
         return ContractOf(Body) is null
             ? PartitionKeyPlace.OfMember(path)
-            : FindMember(path)
+            : FindMember(Body, path)
                 ?? throw new SignatureException(
                     $"Its partition key '{path}' is not a member of {Body!.Name}; expected a property "
                         + "of its JSON, not a field."
                 );
     }
 
-    private PartitionKeyPlace? FindMember(string path)
+    private PartitionKeyPlace? FindMember(Type? type, string path)
     {
-        var (type, names, isComputed) = (Body, new List<string[]>(), false);
+        var (names, isComputed) = (new List<string[]>(), false);
         foreach (var step in path.Split('.'))
         {
             var members =
