@@ -66,4 +66,7 @@ internal readonly record struct FunctionOutcome(
 
     /// <summary>Whether the function has rolled back and returned an error response.</summary>
     public bool IsRolledBack { get; init; }
+
+    /// <summary>Whether the run has failed, and the result is the response of middleware.</summary>
+    public bool IsReplaced { get; init; }
 }

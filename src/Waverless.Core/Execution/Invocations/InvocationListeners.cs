@@ -145,7 +145,7 @@ internal sealed class InvocationListeners(
         Runs.Ended(end);
         Recorder?.Ended(end);
         if (
-            !end.Result.IsCompleted
+            end is { Result.IsCompleted: false, IsHandled: false }
             && end.Call is { Trigger: TriggerKind.Http or TriggerKind.Host, IsDryRun: false }
             && NeedsLog(end.Result)
         )

@@ -18,8 +18,11 @@ internal readonly ref struct InvocationEnd
     /// <summary>The invocation.</summary>
     public required Invocation Call { get; init; }
 
-    /// <summary>Result for the caller.</summary>
+    /// <summary>Result of the run.</summary>
     public required InvocationResult Result { get; init; }
+
+    /// <summary>Whether middleware has given the caller a response in place of the failure.</summary>
+    public bool IsHandled { get; init; }
 
     /// <summary>Whether the commit had a conflict. The function then runs again.</summary>
     public bool IsConflict { get; init; }

@@ -45,13 +45,15 @@ internal static class InvocationOutcome
     ) => OfInterrupt(call, environment.Time.GetTimestamp(), caller) ?? TimedOut(call);
 
     /// <summary>
-    /// Returns the result for an exception. Logs the exception if the function caused it.
+    /// Returns the result for an exception. Logs the exception if the function caused it, unless middleware
+    /// has handled it.
     /// </summary>
     public static InvocationResult OfException(
         ManagedEnvironment environment,
         FunctionContext context,
         Exception exception,
-        CancellationToken caller
+        CancellationToken caller,
+        bool isHandled = false
     )
     {
         if (Throttle.Of(exception, environment.Time) is { } later)
@@ -59,7 +61,7 @@ internal static class InvocationOutcome
             return later.ToResult(exception.Message);
         }
 
-        var result = ResultOf(environment, context, exception, caller);
+        var result = ResultOf(environment, context, exception, isHandled, caller);
         if (
             environment.Behaviors.RethrowExceptions
             && context.Call.Trigger is TriggerKind.Http or TriggerKind.Host
@@ -120,6 +122,7 @@ internal static class InvocationOutcome
         ManagedEnvironment environment,
         FunctionContext context,
         Exception exception,
+        bool isHandled,
         CancellationToken caller
     )
     {
@@ -142,7 +145,10 @@ internal static class InvocationOutcome
 
         if (context.Resources.FailureOf(exception) is { } failure)
         {
-            if (failure.Status is not (InvocationStatus.Conflict or InvocationStatus.Deadlock))
+            if (
+                !isHandled
+                && failure.Status is not (InvocationStatus.Conflict or InvocationStatus.Deadlock)
+            )
             {
                 environment.Log.FunctionThrew(
                     context.MaskSecrets(exception),
@@ -154,7 +160,11 @@ internal static class InvocationOutcome
             return InvocationResult.Fail(failure.Status, failure.Reason).WithFunction(call.Address);
         }
 
-        environment.Log.FunctionThrew(context.MaskSecrets(exception), call.Address, call.Id);
+        if (!isHandled)
+        {
+            environment.Log.FunctionThrew(context.MaskSecrets(exception), call.Address, call.Id);
+        }
+
         return InvocationResult.Fail(
             InvocationStatus.Failed,
             $"'{call.Address}' threw {exception.GetType().Name}: {exception.Message}"

@@ -41,6 +41,9 @@ internal sealed class InvocationMiddleware(
     /// <summary>Response for the caller after the rollback. Null to respond with the failure.</summary>
     public InvocationResult? Replacement { get; private set; }
 
+    /// <summary>The result that the run would have had without <see cref="Replacement"/>.</summary>
+    public InvocationResult Replaced { get; private set; }
+
     public override IServiceProvider Services => Owner.Services;
 
     public override CancellationToken CancellationToken => Owner.CancellationToken;
@@ -177,8 +180,17 @@ internal sealed class InvocationMiddleware(
             return base.RollBack(success, failure);
         }
 
-        Replacement = success;
         var thrown = failure.Thrown?.SourceException;
+        Replaced = thrown is null
+            ? failure.Result.WithFunction(Call.Address)
+            : InvocationOutcome.OfException(
+                Pipeline.Environment,
+                Owner,
+                thrown,
+                ct,
+                isHandled: true
+            );
+        Replacement = success;
         return thrown switch
         {
             null => failure.Result,

@@ -379,6 +379,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
             ? outcome with
             {
                 Result = response,
+                IsReplaced = true,
             }
             : outcome;
     }
@@ -436,7 +437,10 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
         var ticks = now - run.Call.StartTimestamp;
         var end = new InvocationEnd
         {
-            Result = outcome.Result,
+            Result = outcome.IsReplaced
+                ? run.Log.WithoutSecrets(Middleware!.Replaced)
+                : outcome.Result,
+            IsHandled = outcome.IsReplaced,
             IsConflict = outcome.IsConflict,
             Function = run.Function,
             Call = run.Call,
