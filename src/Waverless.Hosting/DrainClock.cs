@@ -10,15 +10,6 @@ namespace Waverless.Hosting;
 /// </summary>
 internal sealed class DrainClock : IDisposable
 {
-    private const string HostOptionsType =
-        "Microsoft.Extensions.Hosting.HostOptions, Microsoft.Extensions.Hosting";
-
-    private const string HostOptionsService =
-        $"Microsoft.Extensions.Options.IOptions`1[[{HostOptionsType}]], Microsoft.Extensions.Options";
-
-    /// <summary>Default of <c>HostOptions.ShutdownTimeout</c>.</summary>
-    private static readonly TimeSpan HostTimeoutDefault = TimeSpan.FromSeconds(30);
-
     /// <summary>Time after the drain timeout to respond to cancelled calls and hand over data.</summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(20);
 
@@ -58,24 +49,8 @@ internal sealed class DrainClock : IDisposable
     /// Raises <c>HostOptions.ShutdownTimeout</c> if its default would cut the drain timeout short.
     /// Keeps any other value, because the application has set it.
     /// </summary>
-    /// <remarks>
-    /// Uses reflection, because a reference to Microsoft.Extensions.Hosting would add all its logging
-    /// and configuration providers to the dependencies of every host.
-    /// </remarks>
-    public void ExtendShutdownTimeout(IServiceProvider services)
-    {
-        var needed = _timeout + CloseTimeout;
-        if (
-            needed > HostTimeoutDefault
-            && Type.GetType(HostOptionsService) is { } service
-            && services.GetService(service) is IOptions<object> { Value: var host }
-            && Type.GetType(HostOptionsType)?.GetProperty("ShutdownTimeout") is { } timeout
-            && HostTimeoutDefault.Equals(timeout.GetValue(host))
-        )
-        {
-            timeout.SetValue(host, needed);
-        }
-    }
+    public void ExtendShutdownTimeout(IServiceProvider services) =>
+        HostSettings.RaiseShutdownTimeout(services, _timeout + CloseTimeout);
 
     /// <summary>Starts the timeout. Later calls have no effect.</summary>
     public void Begin()

@@ -13,13 +13,14 @@ namespace Waverless.Hosting;
 /// <summary>
 /// Starts and stops the node together with its host. Events and timers are processed only after all
 /// services of the host have started. On shutdown, running invocations can finish within the drain
-/// timeout and are then cancelled.
+/// timeout and are then cancelled. The store stays open for the services that stop later.
 /// </summary>
 internal sealed class NodeLifetime(
     Node node,
     NodeStart start,
     JoinCoordinator joins,
     DrainClock drain,
+    HostStop stop,
     WorkflowProblems workflows,
     SettingsCheck settings,
     TimeProvider time,
@@ -81,7 +82,20 @@ internal sealed class NodeLifetime(
             late?.Token ?? drain.Expired,
             cancellationToken
         );
-        await node.StopAsync(either.Token);
+        try
+        {
+            await node.DrainAsync(either.Token);
+        }
+        finally
+        {
+            await stop.CloseLastAsync(CloseAsync, cancellationToken);
+        }
+    }
+
+    private async Task CloseAsync(CancellationToken ct)
+    {
+        await node.StopAsync(ct);
+
         // Log only once. A test host stops its services twice.
         if (!Interlocked.Exchange(ref _isStopped, true))
         {

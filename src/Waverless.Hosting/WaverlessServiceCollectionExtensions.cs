@@ -205,6 +205,7 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton<JoinCoordinator>();
         services.AddSingleton<IClusterNodes, ClusterNodes>();
         services.AddSingleton(IndexBuilds.CreateCatalog);
+        HostStop.AddTo(services);
         services.AddHostedService<NodeLifetime>();
         services.AddHostedService<IndexBuilds>();
     }

@@ -30,6 +30,7 @@ internal sealed class JobRuns(
     private readonly ConcurrentDictionary<JobId, JobRun> _runs = new();
     private readonly ConcurrentDictionary<JobId, TaskCompletionSource> _changes = new();
     private int _isWatching;
+    private volatile bool _isDrained;
 
     public JobRecords Records => records;
 
@@ -37,6 +38,9 @@ internal sealed class JobRuns(
 
     /// <summary>Null if the host has no tenants.</summary>
     public TenantRuns? Tenants { get; init; }
+
+    /// <summary>Fails the waits for unfinished work, which would keep the host from stopping.</summary>
+    public void EndWaits() => _isDrained = true;
 
     public string? NameOf(PendingEvent pending) =>
         pending.Job is { Caller: null } job ? job.Key : null;
@@ -197,10 +201,20 @@ internal sealed class JobRuns(
                 var changed = _changes
                     .GetOrAdd(SignalOf(id), static _ => new TaskCompletionSource())
                     .Task;
+                var isDrained = _isDrained;
                 var status = await read();
                 if (status is null || hasEnded(status))
                 {
                     return status;
+                }
+
+                if (isDrained)
+                {
+                    throw new StorageException(
+                        StorageError.Closed,
+                        $"The work in app '{id.Home.App}' has not ended, and this host is stopping. The work "
+                            + "stays stored. Wait for it after the next start, or on another host."
+                    );
                 }
 
                 await Task.WhenAny(changed, tasks.DelayAsync(pause)).OrCancelledAsync(ct);

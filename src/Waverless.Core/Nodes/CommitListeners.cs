@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Timers;
@@ -11,8 +12,9 @@ namespace Waverless.Nodes;
 internal sealed class CommitListeners(
     EventQueues events,
     DeadlineDriver deadlines,
-    OwnerSweeps sweeps
-) : ICommitListener
+    OwnerSweeps sweeps,
+    AppCatalog catalog
+) : ICommitListener, INodeWork
 {
     public void OnCommitted(
         PartitionId p,
@@ -25,4 +27,22 @@ internal sealed class CommitListeners(
         sweeps.OnCommitted(p, revision.Number, commit);
         deadlines.OnCommitted(p, revision, commit, skippedOrdinals);
     }
+
+    public bool IsRunning(
+        PartitionId partition,
+        string function,
+        Func<PendingEvent, bool> matches
+    ) =>
+        events.Find(partition)?.FindLane(function) is { } lane
+        && lane.Queue.Survey(_ =>
+            lane.State.Events.Tracked.All.Any(one =>
+                one.Stage == EventStage.Running && matches(one)
+            )
+        );
+
+    public DeployedApp? FindRenamed(string app) =>
+        catalog.Current.Apps.TryGetValue(app, out var found) && found.HasFormerNames ? found : null;
+
+    public void OnDeadlineSkipped(PartitionId partition, long deadlineMs) =>
+        deadlines.OnSkipped(partition, deadlineMs);
 }

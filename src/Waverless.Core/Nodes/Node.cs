@@ -24,15 +24,13 @@ namespace Waverless.Nodes;
 internal sealed class Node : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
-    private readonly TaskCompletionSource _stopped = new(
-        TaskCreationOptions.RunContinuationsAsynchronously
-    );
     private readonly ConcurrentDictionary<string, AppKvStore> _stores = new(StringComparer.Ordinal);
     private readonly NodeFoundation _node;
     private readonly NodeEvents _events;
     private readonly NodeWrites _writes;
     private readonly NodeTimers _timers;
-    private int _stops;
+    private Task? _drained;
+    private Task? _stopped;
     private int _disposals;
 
     public Node(NodeParts parts)
@@ -196,7 +194,7 @@ internal sealed class Node : IAsyncDisposable
     public CommitPipeline Commits => _writes.Commits;
 
     /// <summary>Whether the node serves calls.</summary>
-    public bool IsReady => Readiness.IsReady && Volatile.Read(ref _stops) == 0;
+    public bool IsReady => Readiness.IsReady && Volatile.Read(ref _drained) is null;
 
     public IKvStore Store(string app) => TenantStore.Over(StoredKeys(app));
 
@@ -246,7 +244,7 @@ internal sealed class Node : IAsyncDisposable
     public async Task OpenAsync(Func<Task> deploy, CancellationToken ct)
     {
         await _node.Parts.Engine.OpenAsync(
-            new CommitListeners(Events, _timers.Deadlines, _writes.Sweeps),
+            new CommitListeners(Events, _timers.Deadlines, _writes.Sweeps, Catalog),
             _node.Parts.Time,
             ct
         );
@@ -286,7 +284,7 @@ internal sealed class Node : IAsyncDisposable
     public void StartEvents()
     {
         using var outside = CallerContext.Suspend();
-        if (Volatile.Read(ref _stops) == 0)
+        if (Volatile.Read(ref _drained) is null)
         {
             Events.Begin(Execution.Dispatcher.Start);
             _timers.Deadlines.Start();
@@ -301,23 +299,10 @@ internal sealed class Node : IAsyncDisposable
     /// When the token is cancelled, the running functions are cancelled too. Events that have not
     /// run stay in the store.
     /// </summary>
-    public async Task StopAsync(CancellationToken ct)
-    {
-        if (Interlocked.Exchange(ref _stops, 1) != 0)
-        {
-            await _stopped.Task;
-            return;
-        }
+    public Task StopAsync(CancellationToken ct) => RunOnce(ref _stopped, () => StopOnceAsync(ct));
 
-        try
-        {
-            await StopOnceAsync(ct);
-        }
-        finally
-        {
-            _stopped.TrySetResult();
-        }
-    }
+    /// <summary>Like <see cref="StopAsync"/>, but leaves the store open for host code.</summary>
+    public Task DrainAsync(CancellationToken ct) => RunOnce(ref _drained, () => DrainOnceAsync(ct));
 
     /// <summary>
     /// Stops the node if it is still running, and releases its resources. Cancels running functions
@@ -343,7 +328,26 @@ internal sealed class Node : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    private async Task StopOnceAsync(CancellationToken ct)
+    /// <summary>Runs a step, or waits for its first run. Only the first caller gets an exception.</summary>
+    private static Task RunOnce(ref Task? first, Func<Task> step)
+    {
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        return Interlocked.CompareExchange(ref first, ended.Task, null) ?? RunAsync();
+
+        async Task RunAsync()
+        {
+            try
+            {
+                await step();
+            }
+            finally
+            {
+                ended.SetResult();
+            }
+        }
+    }
+
+    private async Task DrainOnceAsync(CancellationToken ct)
     {
         Readiness.Cancel();
         Execution.Finder.Stop();
@@ -363,6 +367,13 @@ internal sealed class Node : IAsyncDisposable
             _stopping.Cancel();
             await WaitForCancelledAsync(retiring);
         }
+
+        _writes.Jobs.EndWaits();
+    }
+
+    private async Task StopOnceAsync(CancellationToken ct)
+    {
+        await DrainAsync(ct);
 
         // CancelAsync would run the callbacks on the thread pool and not on the node's scheduler.
         _stopping.Cancel();

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
+using Waverless.Hosting;
 using Waverless.Kv;
 using Waverless.Nodes;
 using Waverless.Storage.Postgres.Sql;
@@ -17,6 +18,7 @@ namespace Waverless.Storage.Postgres.Sending;
 internal sealed class OutboxRelay(
     OutboxTable table,
     ApplicationDatabase database,
+    HostStop stop,
     IServiceProvider services
 ) : IHostedService, IDisposable
 {
@@ -126,7 +128,10 @@ internal sealed class OutboxRelay(
         return Task.CompletedTask;
     }
 
-    public async Task StopAsync(CancellationToken cancellationToken)
+    public Task StopAsync(CancellationToken cancellationToken) =>
+        stop.FlushLastAsync(EndAsync, cancellationToken);
+
+    private async Task EndAsync(CancellationToken cancellationToken)
     {
         await WaitAsync(HasSends ? FlushAsync(retries: false, cancellationToken) : null)
             .ConfigureAwait(false);

@@ -10,9 +10,11 @@ internal sealed class EntityTableService : IEntityTables, IHostedService
 {
     // Null in a test host, and at design time.
     private readonly PostgresCluster? _cluster;
+    private readonly HostStop _stop;
 
     public EntityTableService(IServiceProvider services)
     {
+        _stop = services.GetRequiredService<HostStop>();
         _cluster = services.GetService<ISharedDatabase>() as PostgresCluster;
         if (
             _cluster is null
@@ -42,5 +44,8 @@ internal sealed class EntityTableService : IEntityTables, IHostedService
     }
 
     public Task StopAsync(CancellationToken cancellationToken) =>
-        _cluster?.Followers?.FlushAsync(cancellationToken) ?? Task.CompletedTask;
+        _stop.FlushLastAsync(
+            ct => _cluster?.Followers?.FlushAsync(ct) ?? Task.CompletedTask,
+            cancellationToken
+        );
 }

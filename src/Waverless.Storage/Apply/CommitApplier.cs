@@ -8,9 +8,8 @@ namespace Waverless.Storage.Apply;
 
 /// <summary>
 /// Accepts or rejects commits, and converts accepted ones to records of a batch. The outcome
-/// depends only on the state and the commit, so every engine and replica produces the same bytes.
-/// Calls must be in revision order. Not thread-safe: the partition's sequencer serializes the
-/// calls.
+/// depends only on the state, the commit and <see cref="MessageKeys"/>. Replicas receive the records.
+/// Calls must be in revision order. Not thread-safe: the partition's sequencer serializes the calls.
 /// </summary>
 internal sealed class CommitApplier
 {
@@ -23,6 +22,7 @@ internal sealed class CommitApplier
     private readonly RecordBatch _batch;
     private readonly GroupIndex _group;
     private readonly OldValues _old;
+    private readonly MessageKeys _messageKeys;
     private readonly EventValues _events;
     private readonly ChangeRecord _changes = new();
 
@@ -36,17 +36,19 @@ internal sealed class CommitApplier
         PartitionKeys keys,
         PartitionIdentity identity,
         KvLimits limits,
-        RecordBatch batch
+        RecordBatch batch,
+        MessageKeys messageKeys
     )
     {
         _keyspace = keyspace;
         _keys = keys;
         _identity = identity;
         _batch = batch;
+        _messageKeys = messageKeys;
         _group = new GroupIndex(batch);
         _old = new OldValues(keyspace, keys, _group);
         _events = new EventValues(keys, _old, batch);
-        _check = new CommitCheck(keyspace, keys, limits, _old);
+        _check = new CommitCheck(keyspace, keys, limits, _old, messageKeys);
         _usage = new UsageMeter(keyspace, keys, _old);
         _deferred = new DeferredMeter(keys, _old);
         Fence = new FenceKeeper(keys, _old, batch, identity.Id.App);
@@ -419,7 +421,7 @@ internal sealed class CommitApplier
         }
 
         var written = _once.GetAlternateLookup<ReadOnlySpan<byte>>();
-        if (_old.TryGetRevision(KeyArea.System, o.Key, out _) || !written.Add(o.Key))
+        if (_messageKeys.IsDuplicate(o, _old, _once) || !written.Add(o.Key))
         {
             return false;
         }

@@ -12,7 +12,8 @@ internal sealed class CommitCheck(
     IKeyspace keyspace,
     PartitionKeys keys,
     KvLimits limits,
-    OldValues old
+    OldValues old,
+    MessageKeys messageKeys
 )
 {
     /// <summary>
@@ -234,7 +235,7 @@ internal sealed class CommitCheck(
         {
             CommitTag.RequireRevision => old.TryGetRevision(o.Area, o.Key, out var found)
                 && found == o.Number,
-            CommitTag.RequireAbsent => !old.TryGetRevision(o.Area, o.Key, out _),
+            CommitTag.RequireAbsent => !messageKeys.IsPresent(o.Area, o.Key, old),
             CommitTag.RequirePresent => old.TryGetRevision(o.Area, o.Key, out _),
             CommitTag.RequireEvent => EventExists(o.State, o.Function, o.Position),
             _ => RangeUnchanged(state, o.Key, o.Value, o.Number, ref ranges),

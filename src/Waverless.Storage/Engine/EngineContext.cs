@@ -35,6 +35,9 @@ internal sealed class EngineContext
     /// </summary>
     public required ICommitListener Listener { get; init; }
 
+    /// <summary>Null if the listener does not belong to a node.</summary>
+    public INodeWork? Node => Listener as INodeWork;
+
     /// <summary>Clock that decides which values have expired.</summary>
     public required TimeProvider Time { get; init; }
 

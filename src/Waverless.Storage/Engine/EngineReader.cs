@@ -172,6 +172,7 @@ internal sealed class EngineReader(
                 fromMs,
                 untilMs,
                 limit,
+                ReadTime.Of(context, partition).Frozen(),
                 hidden
             )
         );

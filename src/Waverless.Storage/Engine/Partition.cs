@@ -44,7 +44,8 @@ internal sealed partial class Partition
         }
 
         Identity = new PartitionIdentity(id, unchecked(context.Incarnation + offset));
-        _applier = new CommitApplier(context.Keyspace, Keys, Identity, context.Limits.Kv, _batch);
+        MessageKeys = new(context.Keyspace, Keys, Id, context.Node, () => Progress!.Last);
+        _applier = new(context.Keyspace, Keys, Identity, context.Limits.Kv, _batch, MessageKeys);
         Reservations = head is null ? null : new Reservations(context, this, _applier, _batch);
         Sequencer = new PartitionSequencer(this, context);
         _write = new GroupWrite(_batch, Sequencer);
@@ -79,6 +80,8 @@ internal sealed partial class Partition
 
     /// <inheritdoc cref="Relocation.FenceKeeper.Current"/>
     public PartitionFence? Fence => _applier.Fence.Current;
+
+    public MessageKeys MessageKeys { get; }
 
     public ChangeLogTrimmer Trimmer { get; }
 

@@ -131,7 +131,21 @@ internal sealed class LoggedPartitions(
     {
         var (batch, keys) = (new RecordBatch(), new PartitionKeys(number));
         var identity = new PartitionIdentity(head.Partition, head.Incarnation);
-        var applier = new CommitApplier(context.Keyspace, keys, identity, context.Limits.Kv, batch);
+        var once = new MessageKeys(
+            context.Keyspace,
+            keys,
+            head.Partition,
+            context.Node,
+            () => head.Revision
+        );
+        var applier = new CommitApplier(
+            context.Keyspace,
+            keys,
+            identity,
+            context.Limits.Kv,
+            batch,
+            once
+        );
         var state = PartitionState.Load(context.Keyspace, keys);
         applier.Fence.Load(context.Keyspace);
         var left = new Queue<StagedCommit>(head.Staged);

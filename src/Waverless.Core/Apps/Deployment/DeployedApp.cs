@@ -131,6 +131,16 @@ internal sealed class DeployedApp
     public bool TryFind(string name, [NotNullWhen(true)] out DeployedFunction? function) =>
         Functions.TryGetValue(name, out function) || _byFormerName.TryGetValue(name, out function);
 
+    public bool HasFormerNames => _byFormerName.Count > 0;
+
+    /// <summary>Returns the other current and former names of the function that has a name.</summary>
+    public string[] OtherNamesOf(string name) =>
+        HasFormerNames
+        && TryFind(name, out var found)
+        && found.Manifest is { FormerNames.IsEmpty: false } renamed
+            ? [.. renamed.FormerNames.Append(renamed.Name).Except([name])]
+            : [];
+
     /// <summary>Storage quota of each partition. Null if the manifest has no quota.</summary>
     public AppQuota? QuotaPerPartition { get; }
 

@@ -61,10 +61,8 @@ internal sealed class Debouncer(
 
     /// <summary>The other current and former names of the function.</summary>
     public IEnumerable<string> OtherNames =>
-        parts.Catalog.Current.TryFind(partition.Id.App, function, out var found)
-        && found.Manifest is { FormerNames.IsEmpty: false } renamed
-            ? renamed.FormerNames.Append(renamed.Name).Except([function])
-            : [];
+        parts.Catalog.Current.Apps.GetValueOrDefault(partition.Id.App)?.OtherNamesOf(function)
+        ?? [];
 
     /// <summary>Called when a held event has been committed.</summary>
     public void Committed(EventPosition position)

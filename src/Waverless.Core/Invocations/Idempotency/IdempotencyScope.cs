@@ -17,8 +17,27 @@ internal static class IdempotencyScope
     private const char Batch = 'b';
     private const char Queued = 'm';
 
+    public static ReadOnlySpan<byte> JobPrefix => "job-of/"u8;
+
+    private static ReadOnlySpan<byte> MessagePrefix => "idempotency/m/"u8;
+
     /// <summary>Returns whether a system key belongs to an idempotency record.</summary>
     public static bool IsRecordKey(ReadOnlySpan<byte> key) => key.StartsWith("idempotency/"u8);
+
+    /// <summary>Returns whether a system key belongs to the record of a message or job.</summary>
+    public static bool IsMessageKey(ReadOnlySpan<byte> key) =>
+        key.StartsWith(MessagePrefix) && key[MessagePrefix.Length..].Contains((byte)'/');
+
+    /// <summary>Returns the function's name in the system key of a message or job.</summary>
+    public static string FunctionOf(ReadOnlySpan<byte> key) =>
+        Encoding.UTF8.GetString(key[MessagePrefix.Length..EndOfFunction(key)]);
+
+    /// <summary>Returns the system key of a message or job under another name of its function.</summary>
+    public static byte[] WithFunction(ReadOnlySpan<byte> key, string name) =>
+        [.. MessagePrefix, .. Encoding.UTF8.GetBytes(name), .. key[EndOfFunction(key)..]];
+
+    /// <summary>Returns the key of the system record that maps an idempotency key to its job.</summary>
+    public static byte[] JobOf(ReadOnlySpan<byte> key) => [.. JobPrefix, .. key];
 
     /// <summary>Returns the system key for a function call.</summary>
     public static byte[] OfCall(
@@ -26,7 +45,7 @@ internal static class IdempotencyScope
         string principal,
         string key,
         RecordScope scope = default
-    ) => Of(Call, function.Function, principal, key, scope);
+    ) => Of(Call, scope.Function ?? function.Function, principal, key, scope);
 
     /// <summary>Returns the system key for a message's idempotency key.</summary>
     /// <remarks>
@@ -38,7 +57,7 @@ internal static class IdempotencyScope
         FunctionAddress target,
         string key,
         RecordScope scope = default
-    ) => Of(Queued, target.Function, principal, key, scope);
+    ) => Of(Queued, scope.Function ?? target.Function, principal, key, scope);
 
     /// <summary>Returns the system key for a message that an app sends with an idempotency key.</summary>
     public static byte[] OfMessage(Message message, string app, RecordScope scope) =>
@@ -59,6 +78,9 @@ internal static class IdempotencyScope
     /// <summary>Returns the key that shows the tenant of a record without that partition key.</summary>
     public static byte[] MarkOf(string tenant, ReadOnlySpan<byte> key) =>
         [.. Encoding.UTF8.GetBytes($"tenant/{tenant}/"), .. key];
+
+    private static int EndOfFunction(ReadOnlySpan<byte> key) =>
+        MessagePrefix.Length + key[MessagePrefix.Length..].IndexOf((byte)'/');
 
     private static byte[] Of(
         char kind,
@@ -94,6 +116,9 @@ internal static class IdempotencyScope
 /// <param name="Tenant">Empty for work without a tenant. Null if tenants share their keys.</param>
 internal readonly record struct RecordScope(string? PartitionKey, string? Tenant)
 {
+    /// <summary>Another name of the operation's function. Null for the name in the operation.</summary>
+    public string? Function { get; init; }
+
     /// <summary>This scope, and the scope from before tenants were separated if that differs.</summary>
     public RecordScope[] WithShared =>
         Tenant is null ? [this] : [this, this with { Tenant = null }];

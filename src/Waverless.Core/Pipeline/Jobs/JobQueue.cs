@@ -83,7 +83,8 @@ internal sealed class JobQueue(CommitPipeline commits)
             return RanAsCall;
         }
 
-        return await FindAsync(home, once, message, ct);
+        // A concurrent sender can have used another name of the function.
+        return await FindFormerAsync(message, ct) ?? await FindAsync(home, once, message, ct);
     }
 
     /// <summary>
@@ -103,8 +104,16 @@ internal sealed class JobQueue(CommitPipeline commits)
     public void Claim(Commit commit, byte[] once, JobId id)
     {
         commit.RequireAbsent(once, KeyArea.System);
+        if (commits.Catalog.Apps.GetValueOrDefault(id.Home.App) is { HasFormerNames: true } app)
+        {
+            foreach (var name in app.OtherNamesOf(IdempotencyScope.FunctionOf(once)))
+            {
+                commit.RequireAbsent(IdempotencyScope.WithFunction(once, name), KeyArea.System);
+            }
+        }
+
         commit.PutFor(
-            NameKeyOf(once),
+            IdempotencyScope.JobOf(once),
             Encoding.UTF8.GetBytes(id.Key),
             (long)commits.Retention.TotalMilliseconds,
             KeyArea.System
@@ -135,7 +144,7 @@ internal sealed class JobQueue(CommitPipeline commits)
         return bound;
     }
 
-    /// <summary>Returns the outcome for an idempotency key that an earlier layout has, or null.</summary>
+    /// <summary>Returns the outcome for an idempotency key that an earlier layout or name has.</summary>
     private async ValueTask<QueuedJob?> FindFormerAsync(Message message, CancellationToken ct)
     {
         var target = message.Target;
@@ -237,16 +246,13 @@ internal sealed class JobQueue(CommitPipeline commits)
         );
 
         // Read the job id. There is none if the idempotency key was used for an ordinary message.
-        var name = await ReadAsync(home, NameKeyOf(once), ct);
+        var name = await ReadAsync(home, IdempotencyScope.JobOf(once), ct);
         return new QueuedJob(
             first,
             name is { } known ? new JobId(Encoding.UTF8.GetString(known.Span), home) : null,
             CommitResult.Committed(default)
         );
     }
-
-    /// <summary>Returns the key of the system record that maps an idempotency key to its job.</summary>
-    private static byte[] NameKeyOf(byte[] once) => [.. "job-of/"u8, .. once];
 
     private ValueTask<ReadOnlyMemory<byte>?> ReadAsync(
         PartitionId home,

@@ -78,6 +78,10 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
         Of(p).OnCommitted(earliest);
     }
 
+    /// <inheritdoc cref="PartitionDeadlines.OnSkipped"/>
+    public void OnSkipped(PartitionId partition, long deadlineMs) =>
+        _partitions.GetValueOrDefault(partition)?.OnSkipped(deadlineMs);
+
     /// <summary>Starts to process the deadlines of all partitions in the store.</summary>
     public void Start()
     {

@@ -15,6 +15,8 @@ internal sealed class PartitionDeadlines : IDisposable
     /// </summary>
     private const int FirstPageSize = 8;
 
+    private const long RevisitDelayMinMs = 10 * TimeSpan.MillisecondsPerMinute;
+
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
@@ -35,6 +37,10 @@ internal sealed class PartitionDeadlines : IDisposable
     // _committedMs is the earliest deadline committed since the last sweep began.
     private long _fromMs;
     private long _committedMs = long.MaxValue;
+
+    // The earliest deadline that the store has skipped, and the time at which a sweep reads it again.
+    private long _skippedMs = long.MaxValue;
+    private long _revisitMs = long.MaxValue;
 
     public PartitionDeadlines(PartitionId id, DeadlineDriver driver)
     {
@@ -70,6 +76,20 @@ internal sealed class PartitionDeadlines : IDisposable
         if (sweep)
         {
             StartSweep();
+        }
+    }
+
+    /// <summary>Plans another read of a passed deadline whose record the store still needs.</summary>
+    public void OnSkipped(long deadlineMs)
+    {
+        var retentionMs = (long)_driver.Parts.Commits.Retention.TotalMilliseconds;
+        lock (_lock)
+        {
+            _skippedMs = Math.Min(_skippedMs, deadlineMs);
+            _revisitMs = Math.Min(
+                _revisitMs,
+                _driver.Parts.NowMs + Math.Max(RevisitDelayMinMs, retentionMs)
+            );
         }
     }
 
@@ -150,6 +170,12 @@ internal sealed class PartitionDeadlines : IDisposable
             long fromMs;
             lock (_lock)
             {
+                if (_revisitMs <= _driver.Parts.NowMs)
+                {
+                    _fromMs = Math.Min(_fromMs, _skippedMs);
+                    _skippedMs = _revisitMs = long.MaxValue;
+                }
+
                 _fromMs = fromMs = Math.Min(_fromMs, _committedMs);
                 _committedMs = _dueMs = long.MaxValue;
             }
@@ -157,7 +183,7 @@ internal sealed class PartitionDeadlines : IDisposable
             var next = await SweepOnceAsync(fromMs);
             lock (_lock)
             {
-                _dueMs = Math.Min(_dueMs, next);
+                _dueMs = Math.Min(_dueMs, Math.Min(next, _revisitMs));
                 _isSweeping = false;
                 more = TryBeginSweep();
             }

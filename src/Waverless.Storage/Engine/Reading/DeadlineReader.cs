@@ -18,6 +18,7 @@ internal static class DeadlineReader
         long fromMs,
         long untilMs,
         int limit,
+        in ReadTime time,
         HiddenRecords? hidden = null
     )
     {
@@ -32,18 +33,17 @@ internal static class DeadlineReader
                 break;
             }
 
-            if (
-                hidden?.Contains((KeyArea)listed[sizeof(long)], listed[(sizeof(long) + 1)..])
-                == true
-            )
+            var area = (KeyArea)listed[sizeof(long)];
+            var key = listed[(sizeof(long) + 1)..];
+            if (hidden?.Contains(area, key) == true || time.PostponesExpiry(area, key, deadlineMs))
             {
                 continue;
             }
 
             found.Add(
                 new ExpiringKey(
-                    (KeyArea)listed[sizeof(long)],
-                    new KvKey(listed[(sizeof(long) + 1)..].ToArray()),
+                    area,
+                    new KvKey(key.ToArray()),
                     BinaryPrimitives.ReadUInt64LittleEndian(cursor.Value),
                     deadlineMs
                 )

@@ -40,7 +40,7 @@ internal static class RangeReader
             var stored = cursor.Value;
             var deadlineMs = StoredValue.DeadlineMs(stored);
             var key = cursor.Key[PartitionKeys.PrefixBytes..];
-            if (time.HasPassed(deadlineMs) || hidden?.Contains(area, key) == true)
+            if (time.HasExpired(area, key, deadlineMs) || hidden?.Contains(area, key) == true)
             {
                 continue;
             }

@@ -1,4 +1,5 @@
 using Waverless.Kv;
+using Waverless.Storage.Apply;
 
 namespace Waverless.Storage.Engine;
 
@@ -10,11 +11,13 @@ internal readonly struct ReadTime
 {
     private readonly TimeProvider? _time;
     private readonly long _newestMs;
+    private readonly MessageKeys _messageKeys;
 
-    private ReadTime(TimeProvider? time, long newestMs)
+    private ReadTime(TimeProvider? time, long newestMs, MessageKeys messageKeys)
     {
         _time = time;
         _newestMs = newestMs;
+        _messageKeys = messageKeys;
     }
 
     /// <summary>
@@ -22,17 +25,22 @@ internal readonly struct ReadTime
     /// partition's newest commit, unless the clock was set back after that commit.
     /// </summary>
     public static ReadTime Of(EngineContext context, Partition partition) =>
-        new(context.Time, partition.Progress.StoreTimeMs);
+        new(context.Time, partition.Progress.StoreTimeMs, partition.MessageKeys);
 
     /// <summary>
     /// Returns a copy that is fixed at the current time, so that several reads use the same time.
     /// </summary>
-    public ReadTime Frozen() => new(null, NowMs);
+    public ReadTime Frozen() => new(null, NowMs, _messageKeys);
 
     /// <summary>
-    /// Returns whether a deadline has passed. A deadline of 0 means that there is none.
+    /// Returns whether a value counts as absent. A deadline of 0 means that there is none.
     /// </summary>
-    public bool HasPassed(long deadlineMs) => deadlineMs != 0 && deadlineMs <= NowMs;
+    public bool HasExpired(KeyArea area, ReadOnlySpan<byte> key, long deadlineMs) =>
+        deadlineMs != 0 && deadlineMs <= NowMs && !_messageKeys.IsHeld(area, key);
+
+    /// <inheritdoc cref="MessageKeys.PostponesExpiry"/>
+    public bool PostponesExpiry(KeyArea area, ReadOnlySpan<byte> key, long deadlineMs) =>
+        deadlineMs <= NowMs && _messageKeys.PostponesExpiry(area, key, deadlineMs);
 
     private long NowMs =>
         _time is null

@@ -34,7 +34,7 @@ internal static class ValueReader
             using var value = newest.Pin(full);
             if (queue.IsUnchanged(stamp))
             {
-                return value.IsFound ? Copy(value.Bytes, time, into) : KvRead.Absent;
+                return value.IsFound ? Copy(area, key, value.Bytes, time, into) : KvRead.Absent;
             }
         }
 
@@ -56,17 +56,19 @@ internal static class ValueReader
         var full = fullBytes <= StackBytes ? stackalloc byte[fullBytes] : new byte[fullBytes];
         keys.Value(full, area, key);
         using var value = keyspace.Pin(full);
-        return value.IsFound ? Copy(value.Bytes, time, into) : KvRead.Absent;
+        return value.IsFound ? Copy(area, key, value.Bytes, time, into) : KvRead.Absent;
     }
 
     private static KvRead Copy(
+        KeyArea area,
+        ReadOnlySpan<byte> key,
         ReadOnlySpan<byte> stored,
         in ReadTime time,
         IBufferWriter<byte> into
     )
     {
         var deadlineMs = StoredValue.DeadlineMs(stored);
-        if (time.HasPassed(deadlineMs))
+        if (time.HasExpired(area, key, deadlineMs))
         {
             return KvRead.Absent;
         }

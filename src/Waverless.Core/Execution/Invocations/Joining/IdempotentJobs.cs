@@ -1,4 +1,5 @@
 using Waverless.Binary;
+using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
@@ -56,11 +57,13 @@ internal sealed class IdempotentJobs(InvocationRun run)
         }
 
         var (record, writes) = (_queue.RecordOf(job), run.EnsureTransaction().Writes);
+        var name = run.Catalog.CurrentOf(job.Target).Function;
+        var key = new KvKey(IdempotencyScope.WithFunction(record, name));
 
         // A failed event of a batch removes its messages.
         if (
             writes.HasWrites
-            && _buffered.TryGetValue(new(record), out var first)
+            && _buffered.TryGetValue(key, out var first)
             && writes.Messages.ElementAtOrDefault(first.Index)?.Job == first.Job.Job
         )
         {
@@ -78,7 +81,7 @@ internal sealed class IdempotentJobs(InvocationRun run)
 
         var id = new JobId(job.Job!.Key, home);
         _queue.Claim(batch.Commit, record, id);
-        _buffered[new(record)] = (writes.Messages.Count, job);
+        _buffered[key] = (writes.Messages.Count, job);
         await new InvocationWrites(run).CommitAsync(batch, ct);
         return $"{id}";
     }

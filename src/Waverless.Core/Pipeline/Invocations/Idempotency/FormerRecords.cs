@@ -8,7 +8,9 @@ using Waverless.Kv.Messages;
 
 namespace Waverless.Invocations.Idempotency;
 
-/// <summary>Finds idempotency records from before a change of the layout, the level or the tenants.</summary>
+/// <summary>
+/// Finds idempotency records from before a change of the layout, the level, the tenants or a function's name.
+/// </summary>
 /// <remarks>These records do not change, so a read before the commit is enough.</remarks>
 internal static class FormerRecords
 {
@@ -48,20 +50,36 @@ internal static class FormerRecords
             return [];
         }
 
+        var current = (
+            message.PartitionIn(commits.Catalog, app),
+            RecordScope.In(target.Partitions, message.PartitionKey, message.KeyTenant)
+        );
         var places = PlacesOf(
             commits,
             target.Partitions,
-            (
-                message.PartitionIn(commits.Catalog, app),
-                RecordScope.In(target.Partitions, message.PartitionKey, message.KeyTenant)
-            ),
+            current,
             message.PartitionKey,
             layout => message.PartitionIn(target, layout)
         );
-        return KeySpellings.OtherOf(target, message) is { } other
+        places = KeySpellings.OtherOf(target, message) is { } other
             ? places.Union(PlacesOfSpelling(commits, target.Partitions, other, message.KeyTenant))
             : places;
+        return target.OtherNamesOf(message.Target.Function) is [_, ..] names
+            ? WithNames(places.Prepend(current), names).Skip(1)
+            : places;
     }
+
+    /// <summary>Returns some places, and then the same places under other names of the function.</summary>
+    public static IEnumerable<(PartitionId Home, RecordScope Scope)> WithNames(
+        IEnumerable<(PartitionId Home, RecordScope Scope)> places,
+        IEnumerable<string> names
+    ) =>
+        places.Concat(
+            names.SelectMany(
+                _ => places,
+                (name, at) => (at.Home, at.Scope with { Function = name })
+            )
+        );
 
     /// <summary>Returns where a record may exist under another spelling of its partition key.</summary>
     /// <param name="commits">The commit pipeline.</param>
@@ -117,7 +135,7 @@ internal static class FormerRecords
 
         return count == 0
             ? new([])
-            : ScanAsync(commits, layout!, count, endedMs, tenant, keyOf, ct);
+            : ScanAsync(commits, layout!, function?.Manifest, count, endedMs, tenant, keyOf, ct);
     }
 
     /// <summary>Finds the record of a message under a changed or removed partition key, or null.</summary>
@@ -214,7 +232,7 @@ internal static class FormerRecords
 
                 // A record from before UseTenants that has no key can belong to any tenant.
                 var isOfAny =
-                    scope == default
+                    scope is (null, null)
                     && message.PartitionKey is not null
                     && commits.Catalog.Apps.GetValueOrDefault(home.App)?.Manifest.Tenancy
                         is not null;
@@ -274,6 +292,7 @@ internal static class FormerRecords
     private static async ValueTask<(PartitionId Home, RecordScope Scope)[]> ScanAsync(
         CommitPipeline commits,
         KeyPartitioner layout,
+        FunctionManifest? function,
         int count,
         long endedMs,
         string? tenant,
@@ -285,12 +304,13 @@ internal static class FormerRecords
         var lastMs = layout.IsKeyed
             ? endedMs + (long)commits.Retention.TotalMilliseconds
             : long.MaxValue;
+        string?[] names = [function?.Name, .. function?.FormerNames ?? []];
+        var scopes = names
+            .Distinct()
+            .SelectMany(name => new RecordScope(null, tenant) { Function = name }.WithShared);
         var all = await Enumerable
             .Range(0, count)
-            .SelectMany(
-                _ => new RecordScope(null, tenant).WithShared,
-                (number, scope) => InAsync(layout.IdOf(number), scope)
-            )
+            .SelectMany(_ => scopes, (number, scope) => InAsync(layout.IdOf(number), scope))
             .AllEndedAsync();
         return [.. all.SelectMany(places => places)];
 

@@ -143,7 +143,9 @@ internal static class IdempotentBatch
                     key,
                     one => one.IdOfValue(key).Number
                 )
-                : FormerRecords.PlacesOf(commits, app, first with { KeyTenant = scope.Tenant })
+                : FormerRecords
+                    .PlacesOf(commits, app, first with { KeyTenant = scope.Tenant })
+                    .Where(at => at.Scope.Function is null)
         );
     }
 

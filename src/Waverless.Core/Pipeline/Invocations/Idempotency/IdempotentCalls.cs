@@ -61,6 +61,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
             request is { Former: null, OtherSpelling: null }
             && tenant is null
             && layout.Former.IsEmpty
+            && function.Manifest.FormerNames.IsEmpty
                 ? run
                 : RunUnlessStoredAsync,
             ct
@@ -85,7 +86,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
                     : null,
             };
 
-        // Looks for the records of earlier layouts and of earlier releases.
+        // Looks for the records of earlier layouts, names and releases.
         async ValueTask<InvocationResult> RunUnlessStoredAsync(IdempotentCall first) =>
             await FindEarlierAsync(request.Principal, request.Former)
             ?? (request.Separated is { } separated ? await FindEarlierAsync(separated, null) : null)
@@ -101,7 +102,8 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
                 .Union(
                     FormerRecords.PlacesOfSpelling(commits, layout, request.OtherSpelling, tenant)
                 );
-            foreach (var at in earlier.Prepend(place))
+            var names = function.Manifest.FormerNames;
+            foreach (var at in FormerRecords.WithNames(earlier.Prepend(place), names))
             {
                 if (
                     (at != place || principal != request.Principal)
