@@ -123,7 +123,11 @@ public static class Shop
 
     // Each message still has its own statement.
     [QueueTrigger, Batch(32, withinMs: 0)]
-    public static async Task SharedAsync(FunctionContext context, NpgsqlTransaction sql) =>
+    public static async Task SharedAsync(
+        IReadOnlyList<FunctionEvent> events,
+        FunctionContext context,
+        NpgsqlTransaction sql
+    ) =>
         await context.ForEachAsync(async one =>
             await InsertAsync(
                 JsonSerializer.Deserialize(one.Payload.Span, ShopJson.Default.Item)!,

@@ -58,12 +58,12 @@ internal sealed class EventBatchRow : IRow
     {
         waverless.AddFunction(
             $"{App}/{kind}-single",
-            handle,
+            (IReadOnlyList<FunctionEvent> events, FunctionContext context) => handle(context),
             f => f.OnSet($"{kind}-single_{{}}").Reads("out_{}").Writes("out_{}").Concurrency(1)
         );
         waverless.AddFunction(
             $"{App}/{kind}-window",
-            handle,
+            (IReadOnlyList<FunctionEvent> events, FunctionContext context) => handle(context),
             f =>
                 f.OnSet($"{kind}-window_{{}}")
                     .Reads("out_{}")

@@ -89,6 +89,9 @@ internal sealed record Behaviors
     /// <summary>Whether a failed event of a batch has the same error class as a single event.</summary>
     public bool ClassifyBatchErrors { get; init; }
 
+    /// <summary>Whether only a list parameter takes a batch, and loops equal single runs too.</summary>
+    public bool StrictBatches { get; init; }
+
     /// <summary>Whether timers wait for their runs, end their events, and survive an equal set.</summary>
     public bool StrictTimers { get; init; }
 

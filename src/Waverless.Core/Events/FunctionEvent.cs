@@ -20,21 +20,28 @@ public sealed class FunctionEvent
     }
 
     /// <summary>Id of the event. All attempts have the same id.</summary>
-    public EventId Id { get; }
+    public EventId Id
+    {
+        get
+        {
+            _batch?.Reads?.Add(Index);
+            return field;
+        }
+    }
 
     /// <summary>Kind of the event.</summary>
-    public EventKind Kind => _record.Kind;
+    public EventKind Kind => Record.Kind;
 
     /// <summary>Headers that the sender has set or inherited. Names ignore case.</summary>
-    public IReadOnlyDictionary<string, string> Headers => _record.Context.Baggage.Headers;
+    public IReadOnlyDictionary<string, string> Headers => Record.Context.Baggage.Headers;
 
     /// <summary>Id of the signed-in user whose request has led to the event. Null if unknown.</summary>
-    public string? CallerId => _record.Context.Baggage[BaggageTag.Caller];
+    public string? CallerId => Record.Context.Baggage[BaggageTag.Caller];
 
     /// <summary>
     /// Number of the current attempt, starting at 1. Increases with each failed attempt.
     /// </summary>
-    public int Attempt => _record.Attempt + 1;
+    public int Attempt => Record.Attempt + 1;
 
     /// <summary>
     /// Key that was written or deleted, or that expired. Null if this is not a key event.
@@ -59,7 +66,7 @@ public sealed class FunctionEvent
     /// With the defaults of 1.2, the value can have any length, and is null for a blob.
     /// </remarks>
     public ReadOnlyMemory<byte>? Value =>
-        (_record.Flags & EventFlags.HasValue) != 0
+        (Record.Flags & EventFlags.HasValue) != 0
         && !(_hidesBlob && BlobDescriptor.Decode(_record.Payload.Span) is not null)
             ? _record.Payload
             : default(ReadOnlyMemory<byte>?);
@@ -96,7 +103,14 @@ public sealed class FunctionEvent
         _batch.Fail(this, InvocationResult.Fail(InvocationStatus.Failed, reason));
     }
 
-    internal EventRecord Record => _record;
+    internal EventRecord Record
+    {
+        get
+        {
+            _batch?.Reads?.Add(Index);
+            return _record;
+        }
+    }
 
     internal EventBatch? Batch => _batch;
 

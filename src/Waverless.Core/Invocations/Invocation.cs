@@ -100,7 +100,9 @@ public sealed class Invocation
 
     /// <summary>Events that started the function. Several only in a batch, and none for a call.</summary>
     public IReadOnlyList<FunctionEvent> Events =>
-        Batch?.Events ?? (Event is { } single ? [new FunctionEvent(single, EventId)] : []);
+        Batch?.Only is { } only
+            ? [only]
+            : Batch?.Events ?? (Event is { } single ? [new FunctionEvent(single, EventId)] : []);
 
     /// <summary>Time by which the attempt must end.</summary>
     public required Deadline Deadline
@@ -162,12 +164,7 @@ public sealed class Invocation
     /// </summary>
     public string? CallerId => CurrentBaggage[BaggageTag.Caller];
 
-    internal Baggage CurrentBaggage =>
-        Batch is { Current: >= 0 and var current } batch
-            ? batch
-                .Pending[current]
-                .Record.Context.Baggage.With(BaggageTag.Scoped, Context.Baggage.Scoped)
-            : Context.Baggage;
+    internal Baggage CurrentBaggage => Batch is { } batch ? BaggageIn(batch) : Context.Baggage;
 
     /// <summary>The received context. A workflow replaces that of its message with its own.</summary>
     internal WorkContext Context { get; set; }
@@ -318,14 +315,19 @@ public sealed class Invocation
     {
         foreach (var item in Events)
         {
-            if (Batch?.Succeeded(item.Index) != false)
+            if (
+                Batch is not { } batch
+                || (
+                    !batch.IsSplit && item.Index < batch.Events.Count && batch.Succeeded(item.Index)
+                )
+            )
             {
                 Batch?.Begin(item);
                 yield return item;
             }
         }
 
-        Batch?.Visited = null;
+        Batch?.Visited = Batch.Only;
     }
 
     /// <summary>Moves the deadline by the time for which the function has waited for its compiler.</summary>
@@ -366,6 +368,20 @@ public sealed class Invocation
         }
 
         return above is not null;
+    }
+
+    private Baggage BaggageIn(EventBatch batch)
+    {
+        var own = batch
+            .Pending[Math.Max(0, batch.Current)]
+            .Record.Context.Baggage.With(BaggageTag.Scoped, Context.Baggage.Scoped);
+        if (batch.Current != EventBatch.AllEvents || batch.Reads is { IsSingle: true })
+        {
+            return own;
+        }
+
+        batch.Reads?.HasSeenOthers |= own != Context.Baggage;
+        return Context.Baggage;
     }
 }
 

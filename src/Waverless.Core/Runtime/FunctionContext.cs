@@ -57,7 +57,7 @@ public sealed class FunctionContext : IInputErrors
     public FunctionAddress Address => Call.Address;
 
     /// <summary>Kind of trigger that started the invocation.</summary>
-    public TriggerKind Trigger => BatchInput.Read(Call).Trigger;
+    public TriggerKind Trigger => BatchInput.ReadTrigger(Call);
 
     /// <summary>Partition key of the invocation. Null if it has none.</summary>
     /// <exception cref="InvocationRefusedException">
@@ -88,7 +88,7 @@ public sealed class FunctionContext : IInputErrors
     /// </summary>
     public KvKey? Key =>
         !Trigger.IsKeyTrigger() ? default(KvKey?)
-        : Input.Event is { } cause ? new KvKey(cause.LocalKey)
+        : BatchInput.Read(Call).Event is { } cause ? new KvKey(cause.LocalKey)
         : new KvKey(Call.Payload.Bytes.ToArray());
 
     /// <summary>
@@ -108,8 +108,8 @@ public sealed class FunctionContext : IInputErrors
 
     /// <summary>
     /// Events that started the invocation. Events with the same key are in order. Contains several
-    /// events only for functions with <c>batch</c>. Empty if the invocation was not started by an
-    /// event.
+    /// events only for functions that take a whole <c>batch</c>. Empty if the invocation was not
+    /// started by an event.
     /// </summary>
     public IReadOnlyList<FunctionEvent> Events =>
         BatchInput.List(Call) is var all && Behaviors.CompleteReads

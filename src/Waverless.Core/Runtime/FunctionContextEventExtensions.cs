@@ -54,6 +54,17 @@ public static class FunctionContextEventExtensions
             try
             {
                 await handler(item);
+
+                // The queries of the next event must see the changes of this event.
+                if (
+                    batch is { Only: null, HasFailed: false, Events.Count: > 1 }
+                    && context is { Behaviors.CompleteContexts: true, Gate.IsClosed: false }
+                    && context.Resources.NeedsSave
+                )
+                {
+                    batch.HasSaved = true;
+                    await context.Resources.SaveAsync();
+                }
             }
             catch (Exception failure)
                 when (Throttle.Of(failure, context.Resources.Environment.Time) is { } later)
@@ -63,6 +74,14 @@ public static class FunctionContextEventExtensions
             catch (Exception failure)
                 when (failure is not (OutOfMemoryException or OperationCanceledException))
             {
+                if (
+                    failure is InvocationRefusedException { Status: InvocationStatus.TooLarge }
+                    && context.Host is INodeHost { HasUsedStore: true }
+                )
+                {
+                    batch.OnLimitReached();
+                }
+
                 batch.HasBadPayload |=
                     failure is InvocationRefusedException { Status: InvocationStatus.BadPayload };
                 batch.Fail(

@@ -115,6 +115,7 @@ internal static class BehaviorSettings
                 options.DataFolderLockTimeout ?? TimeSpan.FromSeconds(from12 ? 100 : 0),
 
             RefuseStaleMembers = from13,
+            StrictBatches = from13,
             CompareAllKeyCopies = from13,
         };
     }

@@ -26,12 +26,13 @@ internal static class BatchRun
         CancellationToken ct
     )
     {
+        call.Batch!.HidesLaterEvents = !call.HasMiddleware;
         foreach (var item in call.BeginEvents())
         {
             var result = await run.CallAsync(connection, item, ct);
             if (result.Status is InvocationStatus.Failed or InvocationStatus.BadPayload)
             {
-                call.Batch!.HasBadPayload |= result.Status == InvocationStatus.BadPayload;
+                call.Batch.HasBadPayload |= result.Status == InvocationStatus.BadPayload;
                 call.Batch.Fail(
                     item,
                     InvocationResult.Fail(
@@ -42,7 +43,7 @@ internal static class BatchRun
             }
             else if (result.Status == InvocationStatus.Throttled)
             {
-                call.Batch!.RetryRestLater(result);
+                call.Batch.RetryRestLater(result);
             }
             else if (!result.IsCompleted)
             {

@@ -38,6 +38,7 @@ internal sealed class ScriptRun(
     private async ValueTask<InvocationResult> RunBatchAsync(EventBatch batch)
     {
         InvocationResult last = default;
+        batch.HidesLaterEvents = !call.HasMiddleware;
         foreach (var item in call.BeginEvents())
         {
             last = await RunAsync(item);

@@ -35,6 +35,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
     private bool _hasBegunSynchronously;
     private bool _isOpening;
     private bool _isDisposed;
+    private bool _isBorrowed;
 
     // A connection that was opened in advance, and the connection of the transaction.
     private ConnectionSlot? _spare;
@@ -77,8 +78,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
                 + "functions and to the steps of workflows. Other code must open its own connection."
         );
 
-    // All contexts share the savepoints. As in PostgreSQL, a name refers to its latest use.
-    private List<(string Name, int WriteCount)> Savepoints => field ??= [];
+    private OpenSavepoints Savepoints => field ??= new();
 
     private FunctionConnections Connections => database.Connections;
 
@@ -95,7 +95,17 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
         }
     }
 
-    public void Open(FunctionContext context) => _context = context;
+    public void Open(FunctionContext context, ITransactionScope? earlier)
+    {
+        _context = context;
+        if (earlier is FunctionDatabase lender)
+        {
+            (_connection, _used) = (lender._connection, lender._used);
+            (_transaction, _beginning) = (lender._transaction, lender._beginning);
+            _hasBegunSynchronously = lender._hasBegunSynchronously;
+            _isBorrowed = _isRequested = true;
+        }
+    }
 
     public void SaveBeforeCommit(IUnsavedChanges changes)
     {
@@ -117,21 +127,21 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
     /// <summary>Records a new savepoint, and returns its name.</summary>
     public string OnSavepoint(string name)
     {
-        Savepoints.Add((name, WriteCount));
+        Savepoints.Add(name, WriteCount);
         return name;
     }
 
     /// <summary>Records the release of a savepoint, and returns its name.</summary>
     public string OnReleased(string name)
     {
-        RemoveSavepoint(name);
+        Savepoints.Remove(name);
         return name;
     }
 
     /// <summary>Records a rollback to a savepoint, and returns its name.</summary>
     public string OnUndone(string name)
     {
-        if (WriteCount > RemoveSavepoint(name))
+        if (WriteCount > Savepoints.Remove(name))
         {
             OnRollback($"Keys or messages were written after the savepoint '{name}'.");
         }
@@ -338,20 +348,6 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
 
     private List<IUnsavedChanges> FindUnsaved() => _unsaved?.FindAll(one => one.HasChanges()) ?? [];
 
-    /// <summary>Also removes all later savepoints. Returns the write count, or 0 if it is unknown.</summary>
-    private int RemoveSavepoint(string name)
-    {
-        var index = Savepoints.FindLastIndex(one => one.Name == name);
-        if (index < 0)
-        {
-            return 0;
-        }
-
-        var count = Savepoints[index].WriteCount;
-        Savepoints.RemoveRange(index, Savepoints.Count - index);
-        return count;
-    }
-
     private void ReportTrap()
     {
         try
@@ -377,7 +373,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
         {
             _isDisposed = true;
             _transaction?.Dispose();
-            return Interlocked.Exchange(ref _used, null);
+            return _isBorrowed ? null : Interlocked.Exchange(ref _used, null);
         }
     }
 

@@ -49,8 +49,7 @@ public sealed class BatchInputTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.TrapMet)]
-    public async Task Without_the_defaults_a_function_that_takes_one_event_is_reported()
+    public async Task Without_the_defaults_a_function_that_takes_one_event_is_called_for_each()
     {
         await RunAsync(
             (int id) => _seen.Add($"{id}"),
@@ -58,7 +57,7 @@ public sealed class BatchInputTests
             hasDefaults: false
         );
 
-        Assert.Equal(["1"], _seen);
+        Assert.Equal(["1", "2"], _seen);
     }
 
     [Theory]

@@ -15,15 +15,15 @@ internal sealed class EventBatch
     /// </summary>
     public const int AllEvents = -1;
 
-    private readonly IReadOnlyList<PendingEvent> _pending;
-    private readonly FunctionEvent[] _events;
+    private IReadOnlyList<PendingEvent> _pending;
+    private FunctionEvent[] _events;
     private readonly Failure?[] _failures;
     private readonly bool[] _isBlocked;
     private readonly bool[] _hasWritten;
 
     public EventBatch(IReadOnlyList<PendingEvent> pending)
     {
-        _pending = pending;
+        Taken = _pending = pending;
         _events = new FunctionEvent[pending.Count];
         for (var index = 0; index < _events.Length; index++)
         {
@@ -39,6 +39,9 @@ internal sealed class EventBatch
     public IReadOnlyList<FunctionEvent> Events => _events;
 
     public IReadOnlyList<PendingEvent> Pending => _pending;
+
+    /// <summary>The events that have left their lane, including those that the run has dropped.</summary>
+    public IReadOnlyList<PendingEvent> Taken { get; }
 
     /// <summary>Whether any event of the window failed.</summary>
     public bool HasFailed { get; private set; }
@@ -56,20 +59,33 @@ internal sealed class EventBatch
     /// <summary>The event that the function's context describes. Null outside of a loop.</summary>
     public FunctionEvent? Visited { get; set; }
 
-    /// <summary>Whether the function has read the input of the first event outside of a loop.</summary>
-    public bool HasReadFirst { get; set; }
+    /// <summary>The event for which a .NET function is called. Null if the call has all events.</summary>
+    public FunctionEvent? Only { get; private set; }
 
-    /// <summary>Whether middleware runs, whose reads are not those of the function.</summary>
-    public bool IsInMiddleware { get; set; }
+    /// <summary>Null unless the reads of the function decide which events it has processed.</summary>
+    public BatchReads? Reads { get; set; }
 
-    /// <summary>Whether the function has seen all events.</summary>
-    public bool HasListed { get; set; }
+    /// <summary>Whether no code of the run sees an event before that event has begun.</summary>
+    public bool HidesLaterEvents { get; set; }
+
+    /// <summary>Whether the run must be rolled back, so that each event runs alone.</summary>
+    public bool IsSplit { get; private set; }
+
+    /// <summary>Whether a run has called another function, which a rollback does not undo.</summary>
+    public bool HasCalled { get; private set; }
+
+    /// <summary>Whether the calls belong to the only event, and are recorded in the store.</summary>
+    public bool StoresCalls { get; private set; }
+
+    /// <summary>Whether a loop has saved a database context before the function's end.</summary>
+    public bool HasSaved { get; set; }
 
     /// <summary>Resets all outcomes before the function runs again.</summary>
     public void Restart()
     {
+        (Only, Reads) = (null, null);
         EndEvents();
-        HasFailed = HasReadFirst = HasListed = false;
+        HasFailed = HasSaved = HidesLaterEvents = false;
         Array.Clear(_failures);
         Array.Clear(_isBlocked);
         Array.Clear(_hasWritten);
@@ -87,10 +103,54 @@ internal sealed class EventBatch
         }
 
         (Current, Visited) = (index, item);
+        Reads?.Add(index);
+        Reads?.AddList();
     }
 
-    /// <summary>Ends the last event. Further writes belong to all events again.</summary>
-    public void EndEvents() => (Current, Visited) = (AllEvents, null);
+    /// <summary>Begins an event, and hides all others from the function and its middleware.</summary>
+    public void BeginOnly(int index)
+    {
+        (Only, Reads, HidesLaterEvents) = (_events[index], null, true);
+        Begin(_events[index]);
+    }
+
+    /// <summary>Ends the last event. Further writes belong to all events of the call again.</summary>
+    public void EndEvents() => (Current, Visited) = (Only?.Index ?? AllEvents, Only);
+
+    /// <summary>Drops all events but the first, so that they run alone. They must not have begun.</summary>
+    public void KeepFirst()
+    {
+        _pending = [_pending[0]];
+        _events = [_events[0]];
+    }
+
+    /// <summary>Splits the batch of an atomic function, unless that would repeat calls.</summary>
+    public bool TrySplit() => IsSplit |= _events.Length > 1 && !HasCalled;
+
+    /// <summary>Splits the batch if earlier events may have used up a limit of the transaction.</summary>
+    public void OnLimitReached() => _ = Current > 0 && TrySplit();
+
+    /// <summary>Precedes each call by an atomic function. Returns false if the batch is split.</summary>
+    /// <remarks>
+    /// The called function would not see the writes of earlier events, and would run again after the
+    /// failure of a later event.
+    /// </remarks>
+    /// <param name="includesLoops">Whether the events of a loop must make their calls alone too.</param>
+    public bool TryBeginCall(bool includesLoops)
+    {
+        if (!HasCalled && !IsSplit && Current != AllEvents && (includesLoops || Only is not null))
+        {
+            if (Current == 0 && HidesLaterEvents)
+            {
+                KeepFirst();
+            }
+
+            StoresCalls = !TrySplit();
+        }
+
+        HasCalled = true;
+        return !IsSplit;
+    }
 
     public void MarkWritten()
     {

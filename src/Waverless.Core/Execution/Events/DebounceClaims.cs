@@ -50,7 +50,7 @@ internal static class DebounceClaims
 
         if (events.Count > 1 && (waits || events.Exists(pending => pending.IsConsumed)))
         {
-            EventSettlement.RunSingly(lane, events);
+            SingleRuns.ReturnAll(lane, events);
             return false;
         }
 

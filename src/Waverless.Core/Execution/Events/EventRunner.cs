@@ -100,7 +100,7 @@ internal sealed class EventRunner(
         }
         else if (events is { Count: > 1 })
         {
-            EventSettlement.RunSingly(lane, events);
+            SingleRuns.ReturnAll(lane, events);
         }
         else
         {

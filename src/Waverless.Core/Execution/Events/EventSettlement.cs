@@ -84,6 +84,11 @@ internal sealed partial class EventSettlement(
     )
     {
         var events = batch.Pending;
+        if (batch.Taken.Count > events.Count && !lane.Partition.Ownership.HasEnded)
+        {
+            SingleRuns.ReturnRest(lane, batch.Taken);
+        }
+
         var isCompleted = outcome?.Result.IsCompleted == true;
         if (events.Count == 1 && (!isCompleted || batch.Succeeded(0)))
         {
@@ -129,25 +134,18 @@ internal sealed partial class EventSettlement(
 
         foreach (var group in BatchGroups.Of(events))
         {
-            if (isCompleted)
+            if (isCompleted || (batch.IsSplit && batch.FailureAt(group[0])?.Throttle is not null))
             {
-                await SettleGroupAsync(lane, batch, group, function, outcome!.Value);
+                await SettleGroupAsync(lane, batch, group, function, outcome ?? default);
             }
             else
             {
-                ReturnGroup(lane, [.. group.Select(index => events[index])], runsAgainSoon);
+                ReturnGroup(
+                    lane,
+                    [.. group.Select(index => events[index])],
+                    runsAgainSoon || batch.IsSplit
+                );
             }
-        }
-    }
-
-    /// <summary>
-    /// Runs the events of a batch again, one at a time. The batch run does not count as an attempt.
-    /// </summary>
-    public static void RunSingly(FunctionLane lane, List<PendingEvent> events)
-    {
-        foreach (var group in BatchGroups.Of(events))
-        {
-            ReturnSingly(lane, [.. group.Select(index => events[index])]);
         }
     }
 
@@ -232,17 +230,7 @@ internal sealed partial class EventSettlement(
             return;
         }
 
-        ReturnSingly(lane, group);
-    }
-
-    private static void ReturnSingly(FunctionLane lane, PendingEvent[] group)
-    {
-        foreach (var pending in group)
-        {
-            pending.RunsAlone = true;
-        }
-
-        lane.Return(group[0], group.AsSpan(1));
+        SingleRuns.Return(lane, group);
     }
 
     private static bool IsOverload(InvocationStatus status) =>

@@ -233,7 +233,7 @@ internal sealed class LaneDispatcher(
 
         if (run.Batch is { Count: > 1 } batch && batch.Exists(pending => pending.IsConsumed))
         {
-            EventSettlement.RunSingly(run.Lane, batch);
+            SingleRuns.ReturnAll(run.Lane, batch);
             return;
         }
 

@@ -49,7 +49,7 @@ internal sealed class SetTracker(
         }
         else
         {
-            EventSettlement.RunSingly(lane, events);
+            SingleRuns.ReturnAll(lane, events);
         }
     }
 

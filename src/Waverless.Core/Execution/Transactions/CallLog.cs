@@ -34,14 +34,14 @@ internal sealed class CallLog(Invocation caller)
 
     /// <summary>
     /// Whether the recorded calls are also written to the store, so that they survive a restart.
-    /// False for a batch of events, because the next attempt may run a different batch.
+    /// False for a whole batch, because the next attempt may run a different batch.
     /// </summary>
-    public bool IsDurable => caller is { Event: not null, Batch: null };
+    public bool IsDurable => caller is { Event: not null, Batch: null or { StoresCalls: true } };
 
     /// <summary>
     /// Whether the store contains records that must be deleted when the event completes.
     /// </summary>
-    public bool HasStored => Volatile.Read(ref _stored) > 0;
+    public bool HasStored => Volatile.Read(ref _stored) > 0 && caller.Batch?.Succeeded(0) != false;
 
     /// <summary>Size of the responses in memory.</summary>
     public long ResultBytes { get; private set; }
@@ -124,7 +124,7 @@ internal sealed class CallLog(Invocation caller)
     /// </summary>
     public void AppendRemovals(Commit commit)
     {
-        foreach (var ordinal in Stored())
+        foreach (var ordinal in HasStored ? Stored() : [])
         {
             commit.Delete(KeyOf(ordinal), KeyArea.System);
         }

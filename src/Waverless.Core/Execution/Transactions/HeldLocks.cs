@@ -251,6 +251,7 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
         {
             if (Count >= LocksMax)
             {
+                (isAtomic ? run.Call.Batch : null)?.OnLimitReached();
                 throw new InvocationRefusedException(
                     InvocationStatus.TooLarge,
                     $"The invocation already holds {LocksMax} locks, which is the maximum."

@@ -12,7 +12,7 @@ internal sealed class StoreUse
     public UsedKeys Apps => _apps;
 
     /// <summary>Applies to the calling asynchronous method, and to the code that it calls.</summary>
-    public static StoreUse Begin() => Running.Value = new();
+    public static StoreUse Begin(StoreUse? earlier) => Running.Value = earlier ?? new();
 
     public static void Add(string app) => Running.Value?._apps.Add(UsedKeys.OfWholeApp(app));
 }

@@ -50,6 +50,9 @@ internal struct InvocationResources(
     /// <summary>Whether an injected service may have made a change through the context.</summary>
     public bool IsJoined { get; set; }
 
+    /// <summary>The previous event of a batch, whose SQL transaction this event continues, or null.</summary>
+    public FunctionContext? Earlier { get; set; }
+
     /// <summary>Whether the deadline token was created and has been cancelled.</summary>
     public bool DeadlineFired => _deadline is { } present && present.Token.IsCancellationRequested;
 
@@ -116,7 +119,7 @@ internal struct InvocationResources(
 
         if (environment.HasTransactions)
         {
-            TransactionsOf(fresh).Open(context);
+            TransactionsOf(fresh).Open(context, Earlier?.Resources.Transactions);
         }
 
         var first = Interlocked.CompareExchange(ref _scope, fresh, null);

@@ -3,8 +3,8 @@ using Waverless.Runtime.Managed;
 namespace Waverless.Functions;
 
 /// <summary>
-/// Processes several events in one invocation. The function receives the events in a parameter of
-/// type <c>IReadOnlyList&lt;FunctionEvent&gt;</c>.
+/// Processes several events in one transaction. The function is called for each event, or once if its
+/// only input is a parameter of type <c>IReadOnlyList&lt;FunctionEvent&gt;</c>.
 /// </summary>
 /// <param name="events">Maximum number of events per invocation, from 1 to 1,000.</param>
 /// <param name="withinMs">

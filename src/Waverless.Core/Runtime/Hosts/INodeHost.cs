@@ -48,6 +48,9 @@ internal interface INodeHost : IInvocationHost
     /// <summary>Null if the host has no middleware, and for the turn of a workflow.</summary>
     InvocationMiddleware? Middleware { get; set; }
 
+    /// <summary>The context whose transaction is part of the commit. Null if there is none.</summary>
+    FunctionContext? Joined { get; }
+
     /// <summary>Tracks the threads of the function. Null if the node does not use the thread pool.</summary>
     IFunctionThreads? Threads { get; }
 
@@ -95,7 +98,15 @@ internal interface INodeHost : IInvocationHost
     /// <param name="release">
     /// Releases the services of the invocation, including the transaction. Called after the commit.
     /// </param>
-    void Join(ISharedTransaction transaction, Func<ValueTask> release);
+    /// <param name="owner">The new value of <see cref="Joined"/>.</param>
+    void Join(
+        ISharedTransaction transaction,
+        Func<ValueTask> release,
+        FunctionContext? owner = null
+    );
+
+    /// <summary>Undoes <see cref="Join"/>. The caller must release the context that is returned.</summary>
+    FunctionContext? TakeJoined();
 
     /// <summary>Waits until all data that the function has read is durable.</summary>
     /// <exception cref="InvocationRefusedException">A commit that the function has read was lost.</exception>

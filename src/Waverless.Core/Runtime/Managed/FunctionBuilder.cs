@@ -281,8 +281,8 @@ public sealed class FunctionBuilder
 
     /// <summary>
     /// Processes several events in one invocation. The invocation starts when the batch is full or
-    /// when its first event has waited for the maximum time. The function receives the events as an
-    /// <c>IReadOnlyList&lt;FunctionEvent&gt;</c>.
+    /// when its first event has waited for the maximum time. The function is called for each event,
+    /// or once if its only input is an <c>IReadOnlyList&lt;FunctionEvent&gt;</c>.
     /// </summary>
     /// <param name="events">Maximum number of events per invocation, from 1 to 1,000.</param>
     /// <param name="within">

@@ -21,7 +21,9 @@ internal interface ITransactionScope : IAsyncDisposable
     void ObserveAmbient();
 
     /// <summary>Sets the invocation that the service scope belongs to.</summary>
-    void Open(FunctionContext context);
+    /// <param name="context">The invocation.</param>
+    /// <param name="earlier">Lends its open transaction, and must be disposed later. Null for none.</param>
+    void Open(FunctionContext context, ITransactionScope? earlier = null);
 
     /// <summary>
     /// Opens the database connection in advance, so that requesting the transaction does not block

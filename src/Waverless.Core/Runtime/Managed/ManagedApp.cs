@@ -42,6 +42,8 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
     /// <inheritdoc/>
     public bool ReturnsNull => environment.Behaviors.StrictCalls;
 
+    public ManagedFunction FunctionOf(Invocation call) => functions[call.FunctionIndex];
+
     /// <inheritdoc/>
     public Loss? FindLoss(FunctionAddress function, object? input)
     {
@@ -123,8 +125,16 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         InvocationResult result;
         try
         {
+            context.Resources.Earlier = call.Batch is null
+                ? null
+                : (host as INodeHost)?.TakeJoined();
             context.Resources.EnterContext(context);
-            if (UsesSql(host))
+            if (context.Resources.Earlier is not null)
+            {
+                // The scope continues the transaction, also if this event runs no SQL.
+                _ = context.Services;
+            }
+            else if (UsesSql(host))
             {
                 await PrepareSqlAsync((INodeHost)host, context);
             }
@@ -151,7 +161,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
                 watched.Begin();
             }
 
-            if (function is not null)
+            if (function is not null && call.Batch is not { Current: > 0 })
             {
                 host.InstanceReady();
             }
@@ -160,17 +170,6 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             var pending = context.Middleware is null
                 ? function!.Handler(context)
                 : context.Middleware.RunAsync(context, function);
-            if (call.Batch is not null && context.Middleware is null)
-            {
-                pending = BatchInput.CompleteAsync(
-                    call,
-                    environment.Behaviors,
-                    pending,
-                    (function!.Handler, context),
-                    static next => next.Handler(next.context)
-                );
-            }
-
             if (UsesSql(host))
             {
                 // Behind middleware, the function may not have started yet.
@@ -239,7 +238,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         }
         else if (context.Resources.Transaction is { } transaction && host is INodeHost committing)
         {
-            committing.Join(transaction, () => EndAsync(context));
+            committing.Join(transaction, () => EndAsync(context), context);
         }
         else
         {
@@ -445,17 +444,21 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         await EndAsync(context);
     }
 
-    private async ValueTask EndAsync(FunctionContext context)
+    // The earliest context comes last, because it closes the connection that the others use.
+    private async ValueTask EndAsync(FunctionContext last)
     {
-        try
+        for (var context = last; context is not null; context = context.Resources.Earlier)
         {
-            await context.Resources.ReleaseAsync();
-        }
-        catch (Exception e)
-        {
-            environment.Log.ReleaseFailed(e, context.Address, context.Call.Id);
-        }
+            try
+            {
+                await context.Resources.ReleaseAsync();
+            }
+            catch (Exception e)
+            {
+                environment.Log.ReleaseFailed(e, context.Address, context.Call.Id);
+            }
 
-        _active.Leave();
+            _active.Leave();
+        }
     }
 }

@@ -5,6 +5,7 @@ using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Invocations;
+using Waverless.Kv;
 
 namespace Waverless.Runtime.Managed;
 
@@ -32,7 +33,7 @@ internal sealed record ManagedFunction(
     /// <summary>Whether the handler can bind the arguments without calling the function.</summary>
     public bool CanDeferCall { get; init; }
 
-    /// <summary>Finds the user's method. Only middleware needs it, so the host starts without it.</summary>
+    /// <summary>Finds the user's method. Few runs need it, so the host starts without it.</summary>
     public Func<MethodInfo?>? FindMethod { private get; init; }
 
     /// <summary>The filters that the function declares. Null if there are none.</summary>
@@ -51,6 +52,22 @@ internal sealed record ManagedFunction(
 
     /// <summary>Whether the function reads its payload while the payload arrives.</summary>
     public bool ReadsStream => Endpoint.Parameters.Any(parameter => parameter.IsStream);
+
+    /// <summary>Whether a parameter takes the payload or the key of an event, or a part of these.</summary>
+    public bool TakesOneEvent =>
+        Endpoint.Parameters is [_, ..]
+        || Array.Exists(
+            Parameters,
+            one =>
+                one.ParameterType == typeof(KvKey)
+                || one.ParameterType == typeof(KvKey?)
+                || (one.Name is { } name && Placeholders.Contains(name))
+        );
+
+    public bool TakesEventList =>
+        Array.Exists(Parameters, one => one.ParameterType == typeof(IReadOnlyList<FunctionEvent>));
+
+    private ParameterInfo[] Parameters => field ??= Method?.GetParameters() ?? [];
 
     /// <summary>Finds the places of the partition key in the input. Null if there is no key.</summary>
     public Action<PartitionKeySource, HostJson, Type?>? BindKey { get; init; }

@@ -20,6 +20,7 @@ internal sealed class InvocationMiddleware(
 {
     private FunctionContext? _context;
     private Func<ValueTask<InvocationResult>>? _runtime;
+    private bool _hasRunCode;
 
     /// <summary>Null unless the function is a .NET function.</summary>
     public DeferredCall? Deferred { get; private set; }
@@ -74,7 +75,7 @@ internal sealed class InvocationMiddleware(
     )
     {
         _context = context;
-        Call.Batch?.IsInMiddleware = true;
+        Call.Batch?.Reads?.IsInMiddleware = true;
         Deferred = managed is null ? null : new(managed, context);
         var result = await RunPipelineAsync(
             new(this)
@@ -85,6 +86,12 @@ internal sealed class InvocationMiddleware(
                 IsAtomic = IsAtomic,
             }
         );
+        if (result.IsCompleted && !_hasRunCode && IsAtomic && Call.Batch is { Only: null } batch)
+        {
+            // The middleware may have responded because of the first event.
+            batch.TrySplit();
+        }
+
         return
             result.IsCompleted && Abandoned is not null && context.Resources.Transaction is not null
             ? InvocationResult.Fail(
@@ -96,15 +103,15 @@ internal sealed class InvocationMiddleware(
 
     public override async ValueTask<IList<object?>> GetArgumentsAsync()
     {
-        var wasInMiddleware = Call.Batch is { IsInMiddleware: true };
-        Call.Batch?.IsInMiddleware = false;
+        var wasInMiddleware = Call.Batch is { Reads.IsInMiddleware: true };
+        Call.Batch?.Reads?.IsInMiddleware = false;
         try
         {
             return await (Deferred?.GetArgumentsAsync() ?? base.GetArgumentsAsync());
         }
         finally
         {
-            Call.Batch?.IsInMiddleware = wasInMiddleware;
+            Call.Batch?.Reads?.IsInMiddleware = wasInMiddleware;
         }
     }
 
@@ -136,17 +143,9 @@ internal sealed class InvocationMiddleware(
 
         try
         {
-            Call.Batch?.IsInMiddleware = false;
-            var running =
-                Call.Batch is not null && Deferred is not null
-                    ? BatchInput.CompleteAsync(
-                        Call,
-                        Owner.Behaviors,
-                        CallAsync(),
-                        this,
-                        static own => own.CallAgainAsync()
-                    )
-                    : CallAsync();
+            _hasRunCode = true;
+            Call.Batch?.Reads?.IsInMiddleware = false;
+            var running = Filter?.RunAsync(host) ?? Deferred?.InvokeAsync() ?? RunForeignAsync();
             if (usesSql)
             {
                 function.ConnectsLate = !Owner.Resources.KeepConnectionIfUsed();
@@ -159,17 +158,9 @@ internal sealed class InvocationMiddleware(
             if (!Owner.Gate.IsClosed)
             {
                 Call.Batch?.EndEvents();
+                Call.Batch?.Reads?.IsInMiddleware = true;
             }
         }
-    }
-
-    private ValueTask<InvocationResult> CallAsync() =>
-        Filter?.RunAsync(host) ?? Deferred?.InvokeAsync() ?? RunForeignAsync();
-
-    private ValueTask<InvocationResult> CallAgainAsync()
-    {
-        Deferred = new(Deferred!.Function, Owner);
-        return CallAsync();
     }
 
     protected override InvocationResult RollBack(InvocationResult success, Failure failure)

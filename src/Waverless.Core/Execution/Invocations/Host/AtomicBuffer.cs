@@ -177,6 +177,27 @@ internal sealed class AtomicBuffer(FunctionCall call, bool numbersWrites)
             : null;
     }
 
+    /// <summary>Returns whether writes would replace the key event of an earlier event's write.</summary>
+    public bool ReplacesEvent(Commit writes, KeyPatternIndex triggers)
+    {
+        var reader = writes.Read();
+        while (triggers.Count > 0 && reader.TryRead(out var operation))
+        {
+            if (
+                operation.ChangesData
+                && triggers.Find(operation.Key).GetEnumerator().MoveNext()
+                && new KvKey(operation.Key.ToArray()) is var key
+                && Wrote(key) is not null
+                && !_savepoint!.Contains(key)
+            )
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>Returns the number of a written key, for a condition that expects a number.</summary>
     /// <remarks>0 is the revision in the result of a buffered commit, and matches any own write.</remarks>
     public ulong NumberFor(KvKey key, ulong expected) =>

@@ -39,6 +39,9 @@ internal sealed class BatchSavepoint(EventBatch batch)
         return batch.Succeeded(_event);
     }
 
+    /// <summary>Returns whether the current event has written a key.</summary>
+    public bool Contains(KvKey key) => _event == batch.Current && _overwritten.ContainsKey(key);
+
     /// <summary>Saves the previous value of a key before it is written.</summary>
     public void SavePrevious(
         KvKey key,

@@ -1,4 +1,5 @@
 using Waverless.Kv.Logs;
+using Waverless.Runtime;
 
 namespace Waverless.Invocations;
 
@@ -13,6 +14,9 @@ internal sealed class DatabaseCommit(
 )
 {
     private Task? _released;
+
+    /// <inheritdoc cref="INodeHost.Joined"/>
+    public FunctionContext? Owner { get; init; }
 
     /// <summary>
     /// Whether the invocation must also commit to its partition. If true, the function's database

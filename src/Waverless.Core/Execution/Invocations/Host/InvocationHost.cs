@@ -60,6 +60,8 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
 
     public InvocationMiddleware? Middleware { get; set; }
 
+    public FunctionContext? Joined => _database?.Owner;
+
     public IFunctionThreads? Threads => node.ThreadsOf(run.Function);
 
     // False for workflows, because each workflow step opens its own database connection.
@@ -143,7 +145,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
         run.StoresLines && run.Function.Sampler.ShouldObserveLogs(run.Call.StartTimestamp);
 
     public void ObserveStores() =>
-        _stores = run is { RecordsKeys: true, StoresLines: true } ? StoreUse.Begin() : null;
+        _stores = run is { RecordsKeys: true, StoresLines: true } ? StoreUse.Begin(_stores) : null;
 
     public void ExpectLogs() => run.ExpectLogs();
 
@@ -156,8 +158,13 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
         node.ReportProgress(run, value, text);
     }
 
-    public void Join(ISharedTransaction transaction, Func<ValueTask> release) =>
-        _database = new DatabaseCommit(run, transaction, release);
+    public void Join(
+        ISharedTransaction transaction,
+        Func<ValueTask> release,
+        FunctionContext? owner
+    ) => _database = new DatabaseCommit(run, transaction, release) { Owner = owner };
+
+    public FunctionContext? TakeJoined() => Interlocked.Exchange(ref _database, null)?.Owner;
 
     public ValueTask ConfirmAsync(CancellationToken ct) => run.ConfirmAsync(ct);
 
@@ -395,6 +402,11 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
         if (result.Error is not null)
         {
             result = run.Log.WithoutSecrets(result);
+        }
+
+        if (run.Call.Batch is { IsSplit: true })
+        {
+            _ = run.EnsureTransaction().MarkConflicted();
         }
 
         if (run.Call.Batch is { HasFailed: true } batch)

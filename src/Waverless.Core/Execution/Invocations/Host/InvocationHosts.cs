@@ -6,6 +6,7 @@ using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Runtime;
+using Waverless.Runtime.Managed;
 using Waverless.Runtime.Middleware;
 using Waverless.Transactions;
 
@@ -122,6 +123,11 @@ internal sealed class InvocationHosts(
             );
         }
 
+        if (run.Call.Batch?.TryBeginCall(run.Behaviors.StrictBatches) == false)
+        {
+            throw run.EnsureTransaction().MarkConflicted();
+        }
+
         run.Calls ??= new CallLog(run.Call);
         var recorder = new CallRecorder(calls.Value, commits, budget, run.Call, run.Calls);
         return recorder.CallAsync(
@@ -136,6 +142,20 @@ internal sealed class InvocationHosts(
     }
 
     private ValueTask<InvocationResult> EnterAsync(InvocationHost host, CancellationToken ct) =>
+        host.Run is { Call.Batch: not null, Function.App.Loaded: ManagedApp app }
+            ? EnterBatchAsync(host, app, ct)
+            : EnterOnceAsync(host, ct);
+
+    private ValueTask<InvocationResult> EnterBatchAsync(
+        InvocationHost host,
+        ManagedApp app,
+        CancellationToken ct
+    ) =>
+        new ManagedBatch(host.Run, host, () => EnterOnceAsync(host, ct)).RunAsync(
+            app.FunctionOf(host.Run.Call)
+        );
+
+    private ValueTask<InvocationResult> EnterOnceAsync(InvocationHost host, CancellationToken ct) =>
         middleware is null
             ? host.Run.Function.App.Loaded.InvokeAsync(host.Run.Call, host, ct)
             : middleware.InvokeAsync(host.Run.Function, host.Run.Call, host, ct);

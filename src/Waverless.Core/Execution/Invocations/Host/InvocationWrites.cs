@@ -16,10 +16,43 @@ internal readonly struct InvocationWrites(InvocationRun run)
         ArgumentNullException.ThrowIfNull(batch);
         run.CheckLoops?.Invoke(batch);
         batch = run.ToStored(batch);
-        return batch.Timers is { Count: > 0 } && RespelledTimers.KeysOf(run.Call) is [_, ..] others
+        return run.Call.Batch is { Current: > 0 } events && run.IsAtomic
+            ? CommitLaterEventAsync(events, batch, ct)
+            : CommitStoredAsync(batch, ct);
+    }
+
+    /// <summary>Splits a batch of events if its earlier events would change the result of a write.</summary>
+    private async ValueTask<CommitResult> CommitLaterEventAsync(
+        EventBatch events,
+        KvBatch batch,
+        CancellationToken ct
+    )
+    {
+        if (
+            (events.Only is not null || run.Behaviors.StrictBatches)
+            && run.Transaction is { Writes: var writes }
+            && writes.ReplacesEvent(batch.Commit, run.Catalog.TriggersOn(run.Call.Address.App))
+        )
+        {
+            events.TrySplit();
+        }
+
+        try
+        {
+            return await CommitStoredAsync(batch, ct);
+        }
+        catch (InvocationRefusedException refused)
+            when (refused.Status == InvocationStatus.TooLarge)
+        {
+            events.OnLimitReached();
+            throw;
+        }
+    }
+
+    private ValueTask<CommitResult> CommitStoredAsync(KvBatch batch, CancellationToken ct) =>
+        batch.Timers is { Count: > 0 } && RespelledTimers.KeysOf(run.Call) is [_, ..] others
             ? CheckTimersAndWriteAsync(batch, others, ct)
             : GuardAndWriteAsync(batch, ct);
-    }
 
     private async ValueTask<CommitResult> CheckTimersAndWriteAsync(
         KvBatch batch,

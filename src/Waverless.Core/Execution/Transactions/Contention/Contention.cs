@@ -48,7 +48,7 @@ internal sealed class Contention(
         FunctionOutcome outcome
     )
     {
-        if (!outcome.IsConflict)
+        if (!outcome.IsConflict || call.Invocation.Batch is { IsSplit: true })
         {
             return false;
         }

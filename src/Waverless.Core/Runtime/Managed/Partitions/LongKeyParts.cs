@@ -10,9 +10,10 @@ namespace Waverless.Runtime.Managed;
 internal static class LongKeyParts
 {
     public static FunctionHandler Wrap(FunctionManifest function, FunctionHandler handler) =>
-        function is { Triggers.IsEmpty: false, Batch: null, AllKeys: null, IsWorkflow: false }
+        function is { Triggers.IsEmpty: false, AllKeys: null, IsWorkflow: false }
             ? context =>
-                context is { Behaviors.StrictEntities: true, Key: { } key }
+                context.Call.Batch is null or { Only: not null }
+                && context is { Behaviors.StrictEntities: true, Key: { } key }
                 && KeyPart.ContainsHash(key.Span)
                     ? RunAsync(context, key, handler)
                     : handler(context)
