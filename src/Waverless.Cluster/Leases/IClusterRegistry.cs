@@ -74,7 +74,11 @@ internal sealed record RegistryView(
     string Server,
     ImmutableArray<RegisteredNode> Nodes,
     ImmutableArray<ShardOwner> Shards
-);
+)
+{
+    /// <summary>False if the database certainly has all that it had since the previous renewal.</summary>
+    public bool MayHaveLostCommits { get; init; }
+}
 
 /// <summary>A node in the registry.</summary>
 /// <param name="Node">Id, address and roles.</param>

@@ -31,6 +31,7 @@ internal sealed class ShardLeases
     private readonly ClusterDeadlines _deadlines;
     private readonly LostNodes _lost;
     private readonly ShardLoader _loader;
+    private readonly CopyCheck _copies;
     private readonly ShardRelease _release;
     private readonly PeerProbes _probes;
     private readonly ShardPlacement _placement;
@@ -40,7 +41,6 @@ internal sealed class ShardLeases
     private TaskCompletionSource _wake = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile RegistryView? _view;
     private DataAlert? _eviction;
-    private string? _server;
     private long _generation;
     private TimeSpan? _renewed;
     private long _failures;
@@ -60,6 +60,7 @@ internal sealed class ShardLeases
         Preloading = new(parts, _placement, Wake);
         _release = new ShardRelease(parts, Preloading);
         _loader = new ShardLoader(parts, _release.IsReleasing, Wake);
+        _copies = new(parts, _loader);
         _database.PartitionLost += OnLost;
         _database.TryRenew = TryRenewAfterBreakpoint;
     }
@@ -228,6 +229,12 @@ internal sealed class ShardLeases
 
         _renewed = received;
         ApplyView(view);
+        var comparing = _copies.StepAsync(view);
+        if (!comparing.IsCompleted && !lease.IsValid)
+        {
+            // After an outage, reads must not resume with commits that the database has lost.
+            await comparing.WithinAsync(_deadlines.LeaseStepTimeout, _parts.Time, _parts.Stopping);
+        }
 
         // Extend the lease only after the call to ApplyView, which stops serving the shards that this
         // node no longer owns.
@@ -246,7 +253,6 @@ internal sealed class ShardLeases
         }
 
         await ReassignAsync(view, lost);
-        await CheckServerAsync(view);
         _loader.Signal();
         Preloading.Step(_parts.Apps.Roster!);
         if (
@@ -364,23 +370,6 @@ internal sealed class ShardLeases
         _database
             .Registry.AssignAsync(changes, lost, _parts.Stopping)
             .WithinAsync(_deadlines.LeaseStepTimeout, _parts.Time, _parts.Stopping);
-
-    /// <summary>
-    /// If the database server has changed, reloads each partition whose local copy is ahead of the
-    /// database. A standby server that was promoted may lack the latest commits.
-    /// </summary>
-    private async Task CheckServerAsync(RegistryView view)
-    {
-        if (_server is not null && _server != view.Server)
-        {
-            LeaseLog.ServerChanged(_parts.Logger);
-            await _loader
-                .CheckAsync()
-                .WithinAsync(_deadlines.LeaseStepTimeout, _parts.Time, _parts.Stopping);
-        }
-
-        _server = view.Server;
-    }
 
     private static List<ShardChange> Changes(
         RegistryView view,

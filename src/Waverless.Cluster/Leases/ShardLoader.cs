@@ -65,6 +65,18 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing,
         }
     }
 
+    /// <summary>Whether a shard is being loaded or deleted.</summary>
+    public bool IsBusy
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _busy.Count > 0;
+            }
+        }
+    }
+
     /// <summary>
     /// Signals that node startup has begun to load events. From now until the node is ready, only the
     /// metadata shard may start to load.
@@ -126,28 +138,6 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing,
         if (closed.Count > 0)
         {
             parts.Start(() => LoadAsync(closed));
-        }
-    }
-
-    /// <summary>Reloads each partition whose local copy has more commits than the database.</summary>
-    /// <exception cref="StorageException">The database cannot be reached.</exception>
-    public async Task CheckAsync()
-    {
-        var own = Enumerable.Range(0, IClusterRegistry.ShardCount).Where(IsOwn).ToList();
-
-        // Read the local revisions before the database's revisions. Otherwise, a commit between the
-        // two reads would look as if the database had lost it.
-        var expected = parts.Engine.Partitions.ToDictionary(
-            static partition => partition,
-            partition => _transfer.LastRevisionOf(partition).Number
-        );
-        foreach (var head in await parts.Database.Log.FindAsync(own, parts.Stopping))
-        {
-            if (expected.GetValueOrDefault(head.Partition) is var last && last > head.Revision)
-            {
-                LeaseLog.CommitsLost(parts.Logger, head.Partition, head.Revision, last);
-                parts.Owners.Close(PartitionOwners.ShardOf(head.Partition));
-            }
         }
     }
 
@@ -247,17 +237,21 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing,
         try
         {
             // Discard the events that are still in memory for the partitions that will be reloaded.
-            foreach (var partition in parts.Engine.Partitions.Where(id => IsIn(shards, id)))
-            {
-                Forget(partition);
-            }
-
+            var copies = parts.Engine.Partitions.Where(id => IsIn(shards, id)).ToList();
+            copies.ForEach(Forget);
             var found = await _timeouts.RunAsync(
                 AllPartitions,
                 new ProgressWatch(parts.Time),
                 ct => parts.Database.Log.FindAsync(shards, ct),
                 parts.Stopping
             );
+
+            // The database can have lost the creation of a partition.
+            foreach (var lost in copies.Except(found.Select(head => head.Partition)))
+            {
+                _transfer.Delete(lost);
+            }
+
             heads = found.ToLookup(head => PartitionOwners.ShardOf(head.Partition));
             parts.Health.Clear(WorkKind.Load, AllPartitions);
         }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Data;
 using System.Diagnostics;
 using Npgsql;
 using Waverless.Kv;
@@ -44,6 +45,12 @@ internal sealed class ConnectionQuota(NpgsqlDataSource source, int size, Session
     /// their statements.
     /// </summary>
     public bool HasSessions { get; init; }
+
+    /// <summary>
+    /// Whether work starts once more if its connection breaks before the first response, as one does that
+    /// has died in the pool. The first call of all work must then be idempotent.
+    /// </summary>
+    public bool CanRepeat { get; init; } = true;
 
     /// <summary>Runs work on a connection.</summary>
     /// <param name="work">The work. It can still be running when this method has failed.</param>
@@ -121,10 +128,40 @@ internal sealed class ConnectionQuota(NpgsqlDataSource source, int size, Session
         Session? session = null;
         try
         {
-            session = _idle.TryPop(out var idle)
-                ? idle
-                : await OpenAsync(use.Token).ConfigureAwait(false);
-            var result = await work(session, use.Token).ConfigureAwait(false);
+            T result;
+            for (var canRepeat = CanRepeat; ; canRepeat = false)
+            {
+                var isKept = _idle.TryPop(out session);
+                session ??= new(
+                    await DataSources.OpenAsync(source, use.Token).ConfigureAwait(false),
+                    HasSessions ? null : settings,
+                    isPreparing: HasSessions
+                );
+                try
+                {
+                    if (HasSessions && !isKept)
+                    {
+                        await session
+                            .ExecuteAsync(use.Token, settings!.ToStatement(isLocal: false))
+                            .ConfigureAwait(false);
+                    }
+
+                    session.HasResponded = false;
+                    result = await work(session, use.Token).ConfigureAwait(false);
+                    break;
+                }
+                catch (NpgsqlException)
+                    when (canRepeat
+                        && !use.IsCancellationRequested
+                        && session
+                            is { HasResponded: false, Connection.FullState: ConnectionState.Broken }
+                    )
+                {
+                    await session.Connection.DisposeAsync().ConfigureAwait(false);
+                    await ClearAsync().ConfigureAwait(false);
+                }
+            }
+
             Volatile.Write(ref _succeeded, Stopwatch.GetTimestamp());
             if (IsKeeping && !use.Token.IsCancellationRequested)
             {
@@ -160,29 +197,6 @@ internal sealed class ConnectionQuota(NpgsqlDataSource source, int size, Session
             {
                 use.End();
             }
-        }
-    }
-
-    private async Task<Session> OpenAsync(CancellationToken ct)
-    {
-        var connection = await DataSources.OpenAsync(source, ct).ConfigureAwait(false);
-        if (!HasSessions)
-        {
-            return new Session(connection, settings, isPreparing: false);
-        }
-
-        try
-        {
-            var session = new Session(connection, settings: null, isPreparing: true);
-            await session
-                .ExecuteAsync(ct, settings!.ToStatement(isLocal: false))
-                .ConfigureAwait(false);
-            return session;
-        }
-        catch
-        {
-            await connection.DisposeAsync().ConfigureAwait(false);
-            throw;
         }
     }
 

@@ -102,15 +102,32 @@ internal sealed class DataSources : IAsyncDisposable
         CancellationToken ct
     )
     {
-        using var scope = SuppressAmbientTransaction();
-        return await source.OpenConnectionAsync(ct).ConfigureAwait(false);
+        // A connection that has failed to open holds no resources.
+        var connection = source.CreateConnection();
+        await OpenAsync(connection, ct).ConfigureAwait(false);
+        return connection;
     }
 
     /// <inheritdoc cref="OpenAsync(NpgsqlDataSource, CancellationToken)"/>
     public static async ValueTask OpenAsync(NpgsqlConnection connection, CancellationToken ct)
     {
         using var scope = SuppressAmbientTransaction();
-        await connection.OpenAsync(ct).ConfigureAwait(false);
+        try
+        {
+            await connection.OpenAsync(ct).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is TimeoutException or System.Net.Sockets.SocketException)
+        {
+            // Npgsql wraps these exceptions only in some phases of connecting.
+            throw new NpgsqlException(e.Message, e);
+        }
+        catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
+        {
+            throw new NpgsqlException(
+                "The connection attempt has timed out.",
+                new TimeoutException(e.Message, e)
+            );
+        }
     }
 
     public async ValueTask DisposeAsync()

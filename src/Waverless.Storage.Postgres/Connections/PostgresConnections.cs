@@ -32,6 +32,8 @@ internal sealed class PostgresConnections : IAsyncDisposable
             SessionSettings.OfNode(server, schema, isForCommits: true)
         )
         {
+            // The resolver finds out whether an append without a response is stored.
+            CanRepeat = false,
             IsKeeping = true,
             HasSessions = hasSessions,
         };

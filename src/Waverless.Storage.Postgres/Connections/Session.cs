@@ -20,6 +20,9 @@ internal sealed class Session(
 
     public NpgsqlConnection Connection => connection;
 
+    /// <summary>Whether a call has received a result since this property was last reset.</summary>
+    public bool HasResponded { get; set; }
+
     /// <summary>Begins a transaction for all further calls.</summary>
     public async Task<NpgsqlTransaction> BeginAsync(CancellationToken ct)
     {
@@ -41,6 +44,7 @@ internal sealed class Session(
     {
         await using var batch = await CreateBatchAsync(statements, ct).ConfigureAwait(false);
         await batch.ExecuteNonQueryAsync(ct).ConfigureAwait(false);
+        HasResponded = true;
         return statements[^1].RecordsAffected;
     }
 
@@ -73,6 +77,7 @@ internal sealed class Session(
     {
         await using var batch = await CreateBatchAsync(statements, ct);
         await using var reader = await batch.ExecuteReaderAsync(ct);
+        HasResponded = true;
         if (NeedsSettings)
         {
             await reader.NextResultAsync(ct);

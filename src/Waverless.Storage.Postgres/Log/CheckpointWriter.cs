@@ -27,20 +27,31 @@ internal sealed class CheckpointWriter
     private readonly long _checkpoint;
     private int _bytes;
 
+    // Counts the transactions, so that the checkpoint stays incomplete if the database loses one.
+    private long _stamp;
+
     private CheckpointWriter(ConnectionQuota connections, LogHead head, long checkpoint)
     {
         (_connections, _head, _checkpoint) = (connections, head, checkpoint);
     }
 
     /// <summary>
-    /// Starts a checkpoint. Returns null if the epoch of the partition has changed.
+    /// Starts a checkpoint. Returns null if the epoch of the partition has changed, or if the database
+    /// lacks the checkpoint or the entry with the given revisions.
     /// </summary>
     public static async Task<CheckpointWriter?> BeginAsync(
         ConnectionQuota connections,
-        LogHead head
+        LogHead head,
+        long flushed = 0,
+        long appended = 0
     )
     {
-        var begin = Statement.Of(LogStatements.BeginCheckpoint).With(head.Id).With(head.Epoch);
+        var begin = Statement
+            .Of(LogStatements.BeginCheckpoint)
+            .With(head.Id)
+            .With(head.Epoch)
+            .With(flushed)
+            .With(appended);
         var fence = Statement.Of(LogStatements.LockStaging).With(head.Id);
         return await QueryAsync(connections, fence, begin) is { } checkpoint
             ? new CheckpointWriter(connections, head, checkpoint)
@@ -51,7 +62,7 @@ internal sealed class CheckpointWriter
     {
         if (!change.End.IsEmpty)
         {
-            await ExecuteAsync(
+            await StepAsync(
                 Fenced(LogStatements.DeleteRange)
                     .With(change.Key.ToArray())
                     .With(change.End.ToArray())
@@ -78,12 +89,12 @@ internal sealed class CheckpointWriter
 
     /// <summary>
     /// Completes the checkpoint, and deletes the log entries that it replaces. Returns false if the
-    /// epoch of the partition has changed, or a later checkpoint has started.
+    /// epoch of the partition has changed, a later checkpoint has started, or records are lost.
     /// </summary>
     public async Task<bool> CompleteAsync(long revision)
     {
         await FlushAsync();
-        if (await ExecuteAsync(Fenced(LogStatements.Complete).With(revision)) == 0)
+        if (await ExecuteAsync(Fenced(LogStatements.Complete).With(revision).With(_stamp)) == 0)
         {
             return false;
         }
@@ -150,14 +161,14 @@ internal sealed class CheckpointWriter
     {
         if (_keys.Count > 0)
         {
-            await ExecuteAsync(
+            await StepAsync(
                 Fenced(LogStatements.PutRecords).With(_keys.ToArray()).With(_values.ToArray())
             );
         }
 
         if (_deleted.Count > 0)
         {
-            await ExecuteAsync(Fenced(LogStatements.DeleteRecords).With(_deleted.ToArray()));
+            await StepAsync(Fenced(LogStatements.DeleteRecords).With(_deleted.ToArray()));
         }
 
         _keys.Clear();
@@ -166,9 +177,16 @@ internal sealed class CheckpointWriter
         _bytes = 0;
     }
 
-    private Task<int> ExecuteAsync(NpgsqlBatchCommand statement) =>
+    private Task<int> StepAsync(NpgsqlBatchCommand statement)
+    {
+        var step = Fenced(_stamp == 0 ? LogStatements.FirstStep : LogStatements.NextStep);
+        _stamp = _stamp == 0 ? Random.Shared.NextInt64(1, long.MaxValue / 2) : _stamp + 1;
+        return ExecuteAsync(statement, step.With(_stamp));
+    }
+
+    private Task<int> ExecuteAsync(params NpgsqlBatchCommand[] statements) =>
         _connections.RunAsync(
-            (session, ct) => session.ExecuteAsync(ct, statement),
+            (session, ct) => session.ExecuteAsync(ct, statements),
             StatementTimeout,
             CancellationToken.None
         );

@@ -127,7 +127,7 @@ internal static class LogStatements
 
     /// <summary>Returns the partitions of the given shards.</summary>
     public const string Find = $"""
-        SELECT id, app, number, epoch, incarnation, {Head}, {ReplicaStatements.History} FROM wv_partition p
+        SELECT id, app, number, epoch, incarnation, {Head}, {EpochStatements.CurrentId} FROM wv_partition p
         WHERE shard = ANY($1) ORDER BY app, number
         """;
 
@@ -146,24 +146,28 @@ internal static class LogStatements
 
     /// <summary>Returns a partition, if the node ($3) owns its shard.</summary>
     public const string FindOne = $"""
-        SELECT p.id, p.app, p.number, p.epoch, p.incarnation, {Head}, {ReplicaStatements.History}
+        SELECT p.id, p.app, p.number, p.epoch, p.incarnation, {Head}, {EpochStatements.CurrentId}
         FROM wv_partition p JOIN wv_shard s USING (shard)
         WHERE p.app = $1 AND p.number = $2 AND s.node = $3
         """;
 
     /// <summary>
-    /// Starts a new epoch of a partition, if the node ($2) owns the partition's shard. Later writes by
+    /// Starts an epoch with the id $3, if the node ($2) owns the partition's shard. Later writes by
     /// the previous owner fail. Follows <see cref="Lock"/>. The last two columns are whether the
     /// partition is unchanged since it was restored, and whether its checkpoint has records.
     /// </summary>
     public const string Claim = $"""
-        UPDATE wv_partition p SET epoch = p.epoch + 1, revision = {Head}
-        FROM wv_shard s WHERE p.id = $1 AND s.shard = p.shard AND s.node = $2
-        RETURNING p.epoch, p.revision, p.flushed, EXISTS (
+        WITH p AS (
+            UPDATE wv_partition p SET epoch = p.epoch + 1, revision = {Head}
+            FROM wv_shard s WHERE p.id = $1 AND s.shard = p.shard AND s.node = $2
+            RETURNING p.id, p.epoch, p.revision, p.flushed
+        ), {EpochStatements.Begin}
+        SELECT p.epoch, p.revision, p.flushed, EXISTS (
             SELECT FROM wv_record r
             WHERE r.partition = 0 AND r.key = convert_to('restored/' || p.id, 'UTF8')
                 AND r.value = int8send(p.revision)
         ), (SELECT true FROM wv_record r WHERE r.partition = p.id ORDER BY r.key LIMIT 1) IS NOT NULL
+        FROM p
         """;
 
     /// <summary>
@@ -206,14 +210,18 @@ internal static class LogStatements
         WHERE earlier < $4 ORDER BY revision
         """;
 
-    /// <summary>Starts a checkpoint and returns its number.</summary>
+    /// <summary>
+    /// Starts a checkpoint and returns its number, unless the database has lost the checkpoint of the
+    /// revision $3 or the entry $4.
+    /// </summary>
     /// <remarks>
     /// The statement waits for any running statements of an earlier checkpoint that lost its
     /// connection. From then on, statements with an older checkpoint number have no effect, so they
     /// cannot overwrite newer records.
     /// </remarks>
-    public const string BeginCheckpoint = """
-        UPDATE wv_partition SET checkpoint = checkpoint + 1 WHERE id = $1 AND epoch = $2
+    public const string BeginCheckpoint = $"""
+        UPDATE wv_partition p SET checkpoint = checkpoint + 1
+        WHERE id = $1 AND epoch = $2 AND flushed >= $3 AND {Head} >= $4
         RETURNING checkpoint
         """;
 
@@ -224,6 +232,22 @@ internal static class LogStatements
             SELECT id FROM wv_partition WHERE id = $1 AND epoch = $2 AND checkpoint = $3
             FOR KEY SHARE
         )
+        """;
+
+    private const string StepKey = "convert_to('checkpoint/' || $1, 'UTF8')";
+
+    /// <summary>Stores the stamp ($4) of a checkpoint's first transaction.</summary>
+    public const string FirstStep = $"""
+        {Current}
+        INSERT INTO wv_record (partition, key, value) SELECT 0, {StepKey}, int8send($4) FROM mine
+        ON CONFLICT (partition, key) DO UPDATE SET value = excluded.value
+        """;
+
+    /// <summary>Stores the next stamp ($4), unless the database has lost the previous one.</summary>
+    public const string NextStep = $"""
+        {Current}
+        UPDATE wv_record SET value = int8send($4) FROM mine
+        WHERE partition = 0 AND key = {StepKey} AND value = int8send($4 - 1)
         """;
 
     /// <summary>Writes records to the checkpoint.</summary>
@@ -262,12 +286,15 @@ internal static class LogStatements
             """;
 
     /// <summary>
-    /// Completes a checkpoint. Changes one row if the partition still has the given epoch and
-    /// checkpoint number, otherwise none.
+    /// Completes a checkpoint. Changes one row if the partition still has the given epoch, checkpoint
+    /// number and stamp ($5, or 0 for none), otherwise none.
     /// </summary>
-    public const string Complete = """
+    public const string Complete = $"""
         UPDATE wv_partition SET flushed = $4, revision = greatest(revision, $4)
         WHERE id = $1 AND epoch = $2 AND checkpoint = $3
+            AND ($5 = 0 OR int8send($5) = (
+                SELECT value FROM wv_record WHERE partition = 0 AND key = {StepKey}
+            ))
         """;
 
     /// <summary>

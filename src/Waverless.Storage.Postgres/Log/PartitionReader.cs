@@ -59,11 +59,15 @@ internal sealed class PartitionReader(PostgresConnections connections, NodeId se
     )
     {
         var begun = await QueryAsync(
-            row => head with { Revision = (ulong)row.GetInt64(0), History = row.GetString(1) },
+            row => StateOf(head, (ulong)row.GetInt64(2), row),
             ct,
             Statement.Of(ReplicaStatements.LockToBegin).With(head.Id),
             Statement.Of(ReplicaStatements.Clean).With(head.Id),
-            Statement.Of(ReplicaStatements.Begin).With(head.Id).With(Self)
+            Statement
+                .Of(ReplicaStatements.Begin)
+                .With(head.Id)
+                .With(Self)
+                .With(EpochStatements.NewId())
         );
         if (begun is not [var replica])
         {
@@ -77,9 +81,29 @@ internal sealed class PartitionReader(PostgresConnections connections, NodeId se
             async (session, ct) =>
             {
                 await using var transaction = await session.BeginAsync(ct);
+                var found = await session.QueryAsync(
+                    static _ => true,
+                    ct,
+                    Statement
+                        .Of(ReplicaStatements.HasCheckpoint)
+                        .With(head.Id)
+                        .With((long)replica.Revision)
+                );
                 await ReadRecordsAsync(session, head.Id, reader, ct);
+                var states = await session.QueryAsync(
+                    row => StateOf(replica, replica.Revision, row),
+                    ct,
+                    Continues(replica)
+                );
                 await transaction.CommitAsync(ct);
-                return replica;
+
+                // No log continues a replica without a history.
+                return found is [_] && states is [var state]
+                    ? state
+                    : replica with
+                    {
+                        History = "",
+                    };
             },
             ct
         );
@@ -98,7 +122,7 @@ internal sealed class PartitionReader(PostgresConnections connections, NodeId se
                     replica,
                     reader,
                     async (rows, last) =>
-                        await rows.ReadAsync(ct) ? replica with { Revision = last } : null,
+                        await rows.ReadAsync(ct) ? StateOf(replica, last, rows) : null,
                     ct,
                     Continues(replica)
                 ),
@@ -162,8 +186,19 @@ internal sealed class PartitionReader(PostgresConnections connections, NodeId se
             .Of(ReplicaStatements.Continues)
             .With(replica.Id)
             .With((long)replica.Revision)
+            .With((long)replica.Incarnation)
+            .With(replica.Epoch)
             .With(replica.History)
-            .With((long)replica.Incarnation);
+            .With((long)Math.Max(replica.Revision, replica.SeenRevision));
+
+    private static LogHead StateOf(LogHead replica, ulong revision, NpgsqlDataReader row) =>
+        replica with
+        {
+            Revision = revision,
+            Epoch = row.GetInt64(0),
+            History = row.GetString(1),
+            SeenRevision = (ulong)row.GetInt64(2),
+        };
 
     private Task<T> StreamAsync<T>(
         Func<Session, CancellationToken, Task<T>> read,
@@ -187,6 +222,7 @@ internal sealed class PartitionReader(PostgresConnections connections, NodeId se
         CancellationToken ct
     )
     {
+        var history = EpochStatements.NewId();
         var rows = await QueryAsync(
             row =>
                 (
@@ -194,6 +230,7 @@ internal sealed class PartitionReader(PostgresConnections connections, NodeId se
                     {
                         Epoch = row.GetInt64(0),
                         Revision = (ulong)row.GetInt64(1),
+                        History = history,
                         IsRestored = row.GetBoolean(3),
                     },
                     row.GetInt64(2),
@@ -202,7 +239,7 @@ internal sealed class PartitionReader(PostgresConnections connections, NodeId se
             ct,
             Statement.Of(LogStatements.LockStaging).With(head.Id),
             Statement.Of(LogStatements.Lock).With(head.Id),
-            Statement.Of(LogStatements.Claim).With(head.Id).With(Self)
+            Statement.Of(LogStatements.Claim).With(head.Id).With(Self).With(history)
         );
         return rows is [var claim] ? claim : throw NotOwner(head.Partition);
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Npgsql;
 using Waverless.Cluster;
 using Waverless.Cluster.Placement;
@@ -30,6 +31,9 @@ internal sealed class PostgresLog(
         connections.Deadlines.CommitTimeout
     );
     private readonly PartitionReader _reader = new(connections, self);
+
+    // The last checkpoint of each partition, if it has succeeded. The next one has only the later changes.
+    private readonly ConcurrentDictionary<long, (string History, long Revision)> _flushed = new();
 
     public IReplicaLog Replicas => _reader;
 
@@ -163,7 +167,15 @@ internal sealed class PostgresLog(
         IEnumerable<MovedRecord> changes
     )
     {
-        if (await CheckpointWriter.BeginAsync(connections.Checkpoints, head) is not { } writer)
+        _flushed.TryRemove(head.Id, out var flushed);
+        var (epoch, appended) = connections.Confirmed.Of(head.Partition);
+        var writer = await CheckpointWriter.BeginAsync(
+            connections.Checkpoints,
+            head,
+            flushed.History == head.History ? flushed.Revision : 0,
+            epoch == head.Epoch ? appended : 0
+        );
+        if (writer is null)
         {
             return false;
         }
@@ -173,7 +185,13 @@ internal sealed class PostgresLog(
             await writer.AddAsync(change);
         }
 
-        return await writer.CompleteAsync((long)revision);
+        if (!await writer.CompleteAsync((long)revision))
+        {
+            return false;
+        }
+
+        _flushed[head.Id] = (head.History, (long)revision);
+        return true;
     }
 
     public Task PurgeAsync(LogHead head, ulong revision) =>

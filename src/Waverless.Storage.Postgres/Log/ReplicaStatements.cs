@@ -9,14 +9,6 @@ namespace Waverless.Storage.Postgres.Log;
 internal static class ReplicaStatements
 {
     /// <summary>
-    /// Changes if the server or the tables were replaced. Their revisions can then mean other commits.
-    /// </summary>
-    public const string History = """
-        (SELECT concat_ws(' ', extract(epoch FROM pg_postmaster_start_time()), oid,
-            pg_relation_filenode('wv_log')) FROM pg_database WHERE datname = current_database())
-        """;
-
-    /// <summary>
     /// The oldest revision of a running follower, or null. A follower is given up after 1,024 checkpoints
     /// without progress, which cover about 4 GiB.
     /// </summary>
@@ -47,12 +39,12 @@ internal static class ReplicaStatements
         """;
 
     /// <summary>
-    /// Makes a node ($2) a follower at the revision of the checkpoint, and returns that revision and the
-    /// <see cref="History"/>. An empty entry takes the place of the deleted one with that revision.
+    /// Makes a node ($2) a follower at the revision of the checkpoint, and returns the columns of
+    /// <see cref="Continues"/> for it. An empty entry takes the place of the deleted one with that revision.
     /// </summary>
     public const string Begin = $"""
         WITH p AS (
-            SELECT id, flushed, checkpoint FROM wv_partition WHERE id = $1 FOR SHARE
+            SELECT id, epoch, flushed, checkpoint FROM wv_partition WHERE id = $1 FOR SHARE
         ), marked AS (
             INSERT INTO wv_log (partition, revision, batch) SELECT id, flushed, '' FROM p WHERE flushed > 0
             ON CONFLICT DO NOTHING
@@ -60,9 +52,15 @@ internal static class ReplicaStatements
             INSERT INTO wv_record (partition, key, value)
             SELECT 0, {Key}, convert_to(flushed || ' ' || checkpoint, 'UTF8') FROM p
             ON CONFLICT (partition, key) DO UPDATE SET value = excluded.value
+        ), identified AS (
+            {EpochStatements.Identify}
         )
-        SELECT flushed, {History} FROM p
+        SELECT epoch, (TABLE identified), flushed FROM p
         """;
+
+    /// <summary>Returns a row if the checkpoint has reached a revision ($2).</summary>
+    public const string HasCheckpoint =
+        "SELECT id FROM wv_partition WHERE id = $1 AND flushed >= $2";
 
     /// <summary>Stores the revision ($3) that a node ($2) has read.</summary>
     public const string Advance = $"""
@@ -74,12 +72,12 @@ internal static class ReplicaStatements
     public const string End = $"DELETE FROM wv_record WHERE partition = 0 AND key = {Key}";
 
     /// <summary>
-    /// Returns a row if the log has all entries after a revision ($2) of a history ($3) and an incarnation
-    /// ($4). Must follow the read of these entries.
+    /// Returns the current epoch, its id and the last revision, if the log has the commits of a replica and
+    /// all entries after its revision ($2). Must follow the read of these entries in the same transaction.
     /// </summary>
     public const string Continues = $"""
-        SELECT id FROM wv_partition p
-        WHERE id = $1 AND {History} = $3 AND incarnation = $4
+        SELECT epoch, {EpochStatements.CurrentId}, {LogStatements.Head} FROM wv_partition p
+        WHERE id = $1 AND incarnation = $3 AND {EpochStatements.Reaches}
             AND (flushed = $2 OR EXISTS (SELECT FROM wv_log WHERE partition = $1 AND revision = $2))
         """;
 

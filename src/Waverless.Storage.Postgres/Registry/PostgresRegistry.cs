@@ -52,7 +52,13 @@ internal sealed class PostgresRegistry(
                 ct
             );
             functions.Fit(_known.View.Nodes.Length);
-            return _known.View;
+            return _known.View with { MayHaveLostCommits = !IsContinuation(known, _known) };
+        }
+        catch (StorageException e) when (e.InnerException is TimeoutException)
+        {
+            // The network may be dropping the packets of these connections too.
+            connections.Sources.Functions.Clear();
+            throw;
         }
         finally
         {
@@ -107,6 +113,16 @@ internal sealed class PostgresRegistry(
     }
 
     public ValueTask DisposeAsync() => _changes.DisposeAsync();
+
+    /// <summary>A crash or a failover ends all sessions, and a restore sets the heartbeat back.</summary>
+    private bool IsContinuation(Known before, Known after)
+    {
+        return before.View.Nodes.IsEmpty
+            || (after.Process == before.Process && BeatOf(after) == BeatOf(before) + 1);
+
+        long BeatOf(Known known) =>
+            known.View.Nodes.First(node => node.Id == own.Self.Id).Heartbeat;
+    }
 
     private static NpgsqlBatchCommand ReadNodes(Known known) =>
         Statement.Of(RegistryStatements.ReadNodes).With(known.Details.Keys.ToArray());
@@ -210,7 +226,11 @@ internal sealed class PostgresRegistry(
         var nodes = await Session.RowsAsync(reader, row => NodeOf(row, known, details), ct);
         await reader.NextResultAsync(ct);
         await reader.ReadAsync(ct);
-        var (version, server) = (reader.GetInt64(0), reader.GetString(1));
+        var (version, server, process) = (
+            reader.GetInt64(0),
+            reader.GetString(1),
+            reader.GetInt32(2)
+        );
         await reader.NextResultAsync(ct);
         var shards = await Session.RowsAsync(
             reader,
@@ -218,15 +238,22 @@ internal sealed class PostgresRegistry(
             ct
         );
         ImmutableArray<ShardOwner> owners = shards.Count > 0 ? [.. shards] : known.View.Shards;
-        return new Known(new RegistryView(version, server, [.. nodes], owners), details, null);
+        return new Known(
+            new RegistryView(version, server, [.. nodes], owners),
+            details,
+            null,
+            process
+        );
     }
 
     /// <param name="View">The registry.</param>
     /// <param name="Details">The details of the nodes, by their versions.</param>
     /// <param name="Published">This node's details in the database. Null if they are unknown.</param>
+    /// <param name="Process">The server's process that has run the renewal.</param>
     private sealed record Known(
         RegistryView View,
         Dictionary<string, byte[]> Details,
-        ReadOnlyMemory<byte>? Published
+        ReadOnlyMemory<byte>? Published,
+        int Process = 0
     );
 }

@@ -100,11 +100,11 @@ internal static class RegistryStatements
         """;
 
     /// <summary>
-    /// Returns the version of the shard assignment, and the start time of the database server, which
-    /// changes when a standby is promoted.
+    /// Returns the version of the shard assignment, the start time of the database server, and the
+    /// process of the session.
     /// </summary>
     public const string ReadVersion = """
-        SELECT version, extract(epoch FROM pg_postmaster_start_time())::text FROM wv_cluster
+        SELECT version, extract(epoch FROM pg_postmaster_start_time())::text, pg_backend_pid() FROM wv_cluster
         """;
 
     /// <summary>

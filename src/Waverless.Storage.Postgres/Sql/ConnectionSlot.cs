@@ -1,7 +1,9 @@
+using System.Data;
 using System.Diagnostics;
 using Npgsql;
 using Waverless.Invocations;
 using Waverless.Kv.Logs;
+using Waverless.Storage.Postgres.Connections;
 
 namespace Waverless.Storage.Postgres.Sql;
 
@@ -33,6 +35,18 @@ internal sealed class ConnectionSlot(ShareKey key, InvocationRun? run = null)
 
     /// <summary>Null until the connection is open.</summary>
     public NpgsqlConnection? Connection { get; set; }
+
+    /// <summary>Whether the connection is being opened, or the database was unavailable for that.</summary>
+    public bool IsConnecting { get; set; }
+
+    /// <summary>The number of responses with which the server begins the transaction.</summary>
+    public (PhysicalConnection On, int Responses)? Beginning { get; set; }
+
+    /// <summary>Whether the connection has broken before the server confirmed <c>BEGIN</c>.</summary>
+    public bool WasDead =>
+        Connection?.FullState == ConnectionState.Broken
+        && Beginning is var (physical, responses)
+        && physical.PendingResponses >= responses;
 
     /// <summary>The server's process. 0 behind a pooler.</summary>
     public int ProcessId { get; set; }

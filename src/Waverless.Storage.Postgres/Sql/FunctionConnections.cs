@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
+using System.Data;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Invocations;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Log;
@@ -102,12 +104,13 @@ internal sealed class FunctionConnections : IDisposable
         try
         {
             await slot.Task.WaitAsync(ct).ConfigureAwait(false);
+            slot.IsConnecting = !ct.IsCancellationRequested;
             while (!await TryOpenAsync(connection, ct).ConfigureAwait(false))
             {
                 await Task.Delay(RetryDelay, ct).ConfigureAwait(false);
             }
 
-            slot.Connection = connection;
+            (slot.Connection, slot.IsConnecting) = (connection, false);
 
             // With multiplexing, a connection has no process before its transaction begins.
             slot.ProcessId =
@@ -115,8 +118,11 @@ internal sealed class FunctionConnections : IDisposable
                     ? 0
                     : slot.Connection.ProcessID;
         }
-        catch
+        catch (Exception e)
         {
+            slot.IsConnecting &=
+                e is OperationCanceledException
+                || DatabaseFailure.Of(e, slot)?.Status == InvocationStatus.Unavailable;
             Shares.Release(slot);
             throw;
         }
@@ -178,6 +184,11 @@ internal sealed class FunctionConnections : IDisposable
         try
         {
             await DataSources.OpenAsync(connection, ct).ConfigureAwait(false);
+            if (PhysicalConnection.Of(connection)?.HasInput ?? !Node.Sources.Settings.Multiplexing)
+            {
+                await ReplaceIfDeadAsync(connection, ct).ConfigureAwait(false);
+            }
+
             return true;
         }
         catch (NpgsqlException e)
@@ -191,6 +202,29 @@ internal sealed class FunctionConnections : IDisposable
             Shares.Resize(Math.Min(Shares.Size, Math.Max(ConnectionsMin, open - 2)));
             Node.Sources.Functions.Clear();
             return false;
+        }
+    }
+
+    private async Task ReplaceIfDeadAsync(NpgsqlConnection connection, CancellationToken ct)
+    {
+        try
+        {
+            await using var probe = new NpgsqlCommand("SELECT", connection);
+            await probe.ExecuteNonQueryAsync(ct).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            var isDead =
+                e is not OperationCanceledException
+                && connection.FullState == ConnectionState.Broken;
+            await connection.CloseAsync().ConfigureAwait(false);
+            if (!isDead)
+            {
+                throw;
+            }
+
+            Node.Sources.Functions.Clear();
+            await DataSources.OpenAsync(connection, ct).ConfigureAwait(false);
         }
     }
 

@@ -40,8 +40,11 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
     // A connection that was opened in advance, and the connection of the transaction.
     private ConnectionSlot? _spare;
     private ConnectionSlot? _used;
+    private ConnectionSlot? _lastRequested;
 
     public ISharedTransaction? Transaction => _transaction;
+
+    public bool IsUnreached => _lastRequested is { IsConnecting: true } or { WasDead: true };
 
     /// <summary>Whether the service scope belongs to a function or a workflow step.</summary>
     public bool IsInFunction => _context is not null;
@@ -450,7 +453,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
         var host = _context!.Host as InvocationHost;
         var slot = new ConnectionSlot(ShareKey.Of(_context.Call, host?.Run), host?.Run);
         var (threads, key) = (host?.Threads, _context.Call.FairnessKey);
-        _isOpening = true;
+        (_lastRequested, _isOpening) = (slot, true);
         var opening = Connections.OpenAsync(slot, connection, ct);
         var queue = opening.IsCompleted || key is null ? null : host?.Run.Attempt.Lane?.Queue;
         queue?.CountConnectionWait(key!, 1, threads);

@@ -66,6 +66,12 @@ internal sealed class FunctionTransaction(
 
     public async ValueTask<bool> CompleteAsync(bool mayDefer = false)
     {
+        if (slot.WasDead)
+        {
+            Fail(DatabaseFailure.DeadConnection);
+            return false;
+        }
+
         // The function can have caught the error of a cancelled statement, and continued from a savepoint.
         if ((HasEnded() ? Ended : slot.Cancellation) is { } failure)
         {

@@ -1,10 +1,8 @@
-using System.Buffers.Binary;
 using System.Globalization;
-using System.Runtime.CompilerServices;
-using System.Text;
 using System.Text.RegularExpressions;
 using Npgsql;
 using Waverless.Invocations;
+using Waverless.Storage.Postgres.Connections;
 
 namespace Waverless.Storage.Postgres.Sql;
 
@@ -21,12 +19,8 @@ internal sealed partial class TransactionMarks(string? name, long cluster, uint 
     public const string IsIntact =
         "(current_setting('waverless.function', true) IS NOT DISTINCT FROM 'on')";
 
-    private const string Connector = "Npgsql.Internal.NpgsqlConnector, Npgsql";
-
     /// <summary>Characters of the name that fit beside the ids in the server's 63.</summary>
     private const int NameLength = 16;
-
-    private static bool s_canPrepend = true;
 
     private readonly string? _name = name is null
         ? null
@@ -49,7 +43,14 @@ internal sealed partial class TransactionMarks(string? name, long cluster, uint 
             sql += $"; SET LOCAL application_name = '{slot.Label}'";
         }
 
-        if (!TryPrepend(slot.Connection!, sql, statements: slot.Label is null ? 1 : 2))
+        if (
+            PhysicalConnection.Of(slot.Connection!) is { } physical
+            && physical.TryPrepend(sql, statements: slot.Label is null ? 1 : 2)
+        )
+        {
+            slot.Beginning = (physical, physical.PendingResponses);
+        }
+        else
         {
             using var command = new NpgsqlCommand(sql, slot.Connection);
             command.ExecuteNonQuery();
@@ -69,40 +70,6 @@ internal sealed partial class TransactionMarks(string? name, long cluster, uint 
         && ulong.TryParse(run, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var id)
             ? (owner, new(bootId, id, ""))
             : null;
-
-    /// <summary>
-    /// Sends statements with the next command, as Npgsql sends <c>BEGIN</c>. Npgsql has no public
-    /// way to do so. Returns false if its version lacks the members, which costs a round trip.
-    /// </summary>
-    private static bool TryPrepend(NpgsqlConnection connection, string sql, int statements)
-    {
-        var query = Encoding.ASCII.GetBytes($"Q....{sql}\0");
-        BinaryPrimitives.WriteInt32BigEndian(query.AsSpan(1), query.Length - 1);
-        try
-        {
-            if (s_canPrepend)
-            {
-                Prepend(ConnectorOf(connection), query, responses: statements + 1);
-            }
-        }
-        catch (Exception e) when (e is MissingMemberException or TypeLoadException)
-        {
-            s_canPrepend = false;
-        }
-
-        return s_canPrepend;
-    }
-
-    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_Connector")]
-    [return: UnsafeAccessorType(Connector)]
-    private static extern object ConnectorOf(NpgsqlConnection connection);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "PrependInternalMessage")]
-    private static extern void Prepend(
-        [UnsafeAccessorType(Connector)] object connector,
-        byte[] message,
-        int responses
-    );
 
     [GeneratedRegex("[^A-Za-z0-9 ._-]")]
     private static partial Regex Special();

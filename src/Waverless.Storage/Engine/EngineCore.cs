@@ -111,6 +111,15 @@ internal sealed class EngineCore
         return partition is null ? new(refusal) : CommitAsync(partition, commit, ct);
     }
 
+    /// <inheritdoc cref="ILoggedEngine.HeadOf"/>
+    public LogHead? HeadOf(PartitionId p) =>
+        _directory.Find(p) is { Log: { } log, Progress.Last: var last }
+            ? log.Head with
+            {
+                Revision = last,
+            }
+            : null;
+
     /// <summary>See <see cref="ILoggedEngine.LoadAsync"/>.</summary>
     public Task LoadAsync(LogHead head, CancellationToken ct)
     {

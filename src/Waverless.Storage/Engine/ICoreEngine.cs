@@ -64,6 +64,8 @@ internal interface ICoreEngine
 
     IPartitionReplicas? ILoggedEngine.Replicas => Core.Replicas;
 
+    LogHead? ILoggedEngine.HeadOf(PartitionId partition) => Core.HeadOf(partition);
+
     Task ILoggedEngine.LoadAsync(LogHead head, CancellationToken ct) => Core.LoadAsync(head, ct);
 
     IReadOnlyCollection<int> IPartitionTransfer.Fenced => Core.Fenced;

@@ -26,7 +26,7 @@ internal sealed record KeptCopy(LogHead Head, uint Number)
 internal static class KeptCopies
 {
     /// <summary>The copies are a cache, so a version that does not know the format deletes them.</summary>
-    private const byte Format = 1;
+    private const byte Format = 2;
 
     /// <summary>Stores the list of copies. No partition may accept commits anymore.</summary>
     /// <returns>False if there is nothing to keep.</returns>
@@ -73,12 +73,13 @@ internal static class KeptCopies
             var head = new LogHead(
                 new PartitionId(reader.ReadString(), reader.ReadInt32()),
                 Id: reader.ReadInt64(),
-                Epoch: 0,
+                Epoch: reader.ReadInt64(),
                 Incarnation: reader.ReadUInt32(),
                 Revision: reader.ReadUInt64()
             )
             {
                 History = reader.ReadString(),
+                SeenRevision = reader.ReadUInt64(),
             };
             copies.Add(new(head, reader.ReadUInt32()));
         }
@@ -97,9 +98,11 @@ internal static class KeptCopies
             writer.Write(head.Partition.App);
             writer.Write(head.Partition.Number);
             writer.Write(head.Id);
+            writer.Write(head.Epoch);
             writer.Write(head.Incarnation);
             writer.Write(head.Revision);
             writer.Write(head.History);
+            writer.Write(head.SeenRevision);
             writer.Write(number);
         }
 

@@ -251,12 +251,11 @@ internal sealed class PartitionReplicas(
         /// <summary>Whether the log knows of the replica, and keeps the entries that it lacks.</summary>
         public bool IsRegistered { get; set; }
 
-        public bool IsCurrent(LogHead head) => IsRegistered && Head!.Revision == head.Revision;
+        public bool IsCurrent(LogHead head) =>
+            IsRegistered && (Head!.History, Head.Revision) == (head.History, head.Revision);
 
         public bool IsOf(LogHead head) =>
-            Import is not null
-            && (Head!.Id, Head.Incarnation, Head.History)
-                == (head.Id, head.Incarnation, head.History);
+            Import is not null && (Head!.Id, Head.Incarnation) == (head.Id, head.Incarnation);
 
         public void Discard()
         {

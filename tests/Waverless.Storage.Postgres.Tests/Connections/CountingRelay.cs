@@ -9,6 +9,7 @@ internal sealed class CountingRelay : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private int _roundTrips;
+    private int _generation;
 
     public CountingRelay(string database)
     {
@@ -25,6 +26,9 @@ internal sealed class CountingRelay : IDisposable
 
     /// <summary>Returns the number of round trips since the last call.</summary>
     public int Take() => Interlocked.Exchange(ref _roundTrips, 0);
+
+    /// <summary>Closes each open connection at its next use, as a firewall does after a timeout.</summary>
+    public void Expire() => Interlocked.Increment(ref _generation);
 
     public void Dispose() => _listener.Dispose();
 
@@ -53,6 +57,7 @@ internal sealed class CountingRelay : IDisposable
 
     private async Task RelayAsync(Socket accepted)
     {
+        var generation = Volatile.Read(ref _generation);
         using var client = accepted;
         using var server = new Socket(
             AddressFamily.Unix,
@@ -72,6 +77,11 @@ internal sealed class CountingRelay : IDisposable
                 server,
                 sent =>
                 {
+                    if (generation != Volatile.Read(ref _generation))
+                    {
+                        throw new IOException("The connection has expired.");
+                    }
+
                     isRegistration |= sent.Span.IndexOf("SET beat = beat + 1"u8) >= 0;
                     Interlocked.Add(ref _roundTrips, isAnswered && !isRegistration ? 1 : 0);
                     isAnswered = false;

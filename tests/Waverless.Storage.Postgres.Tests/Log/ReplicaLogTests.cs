@@ -68,7 +68,8 @@ public sealed class ReplicaLogTests : IAsyncLifetime
 
     [Theory]
     [InlineData("UPDATE wv_partition SET incarnation = 2")]
-    [InlineData("VACUUM FULL wv_log")]
+    [InlineData("UPDATE wv_record SET value = 'other' WHERE key LIKE 'epoch/%'")]
+    [InlineData("TRUNCATE wv_log")]
     [InlineData("UPDATE wv_log SET revision = 9 WHERE revision = 3")]
     public async Task A_replica_of_another_history_is_not_continued(string sql)
     {
@@ -77,6 +78,33 @@ public sealed class ReplicaLogTests : IAsyncLifetime
         replica = (await _log.Replicas.ReadAfterAsync(replica, _read, Ct))!;
 
         await SqlAsync(sql);
+        await AssertUselessAsync(replica);
+    }
+
+    [Fact]
+    public async Task A_replica_outlasts_a_rewritten_table_and_15_owners()
+    {
+        var replica = await _log.Replicas.ReadCheckpointAsync(_head, _read, Ct);
+        await SqlAsync("VACUUM FULL wv_log");
+        for (var owner = 0; owner < 15; owner++)
+        {
+            Assert.NotNull(await _log.Replicas.TakeOverAsync(replica, _read, Ct));
+        }
+
+        Assert.Null(await _log.Replicas.TakeOverAsync(replica, _read, Ct));
+        Assert.Equal(
+            16L,
+            await SqlAsync("SELECT count(*) FROM wv_record WHERE key LIKE 'epoch/%'")
+        );
+    }
+
+    [Fact]
+    public async Task A_checkpoint_that_can_have_values_of_a_lost_commit_is_not_continued()
+    {
+        await WriteAsync(1, hasCheckpoint: false);
+        var replica = await _log.Replicas.ReadCheckpointAsync(_head, _read, Ct);
+
+        await SqlAsync("DELETE FROM wv_log WHERE revision = 3");
         await AssertUselessAsync(replica);
     }
 

@@ -14,6 +14,9 @@ internal interface ILoggedEngine
     /// <summary>Sets the log. Must be called before the engine is opened.</summary>
     void UseLog(LogSource source);
 
+    /// <summary>Returns the state of the log that a loaded partition shows. Null for any other.</summary>
+    LogHead? HeadOf(PartitionId partition);
+
     /// <summary>Reads a partition from the log and replaces the engine's copy of it.</summary>
     /// <exception cref="StorageException">
     /// The database cannot be reached, another node owns the partition, or the disk has failed. If

@@ -148,8 +148,16 @@ internal sealed record LogHead(
     /// </summary>
     public bool IsRestored { get; init; }
 
-    /// <summary>Changes with a replaced database, where a revision can be another commit.</summary>
+    /// <summary>
+    /// Unique id of the <see cref="Epoch"/>. A database that has lost commits repeats epochs and revisions,
+    /// but not this id. Empty if the epoch has none.
+    /// </summary>
     public string History { get; init; } = "";
+
+    /// <summary>
+    /// The log's last revision when a replica was read. Records of a checkpoint can be as new as that.
+    /// </summary>
+    public ulong SeenRevision { get; init; }
 
     /// <summary>The commits that earlier owners have not moved to the log, ordered by ticket.</summary>
     public IReadOnlyList<StagedCommit> Staged { get; init; } = [];

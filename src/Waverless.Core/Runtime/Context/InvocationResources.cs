@@ -193,6 +193,12 @@ internal struct InvocationResources(
     public ValueTask ConnectAsync(FunctionContext context) =>
         TransactionsOf(GetScope(context)).ConnectAsync(Deadline.Token);
 
+    /// <inheritdoc cref="ITransactionScope.IsUnreached"/>
+    public bool IsDatabaseUnreached =>
+        environment.HasTransactions
+        && !environment.AreServicesDisposed()
+        && Transactions is { IsUnreached: true };
+
     /// <inheritdoc cref="ITransactionScope.NeedsSave"/>
     public bool NeedsSave => Transactions is { NeedsSave: true };
 

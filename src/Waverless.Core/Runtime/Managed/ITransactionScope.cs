@@ -11,6 +11,9 @@ internal interface ITransactionScope : IAsyncDisposable
     /// <summary>The transaction. Null if the function has not requested it.</summary>
     ISharedTransaction? Transaction { get; }
 
+    /// <summary>Whether the run has tried to connect, and has received no working connection.</summary>
+    bool IsUnreached { get; }
+
     /// <summary>Whether <see cref="SaveAsync"/> can have work to do.</summary>
     bool NeedsSave { get; }
 

@@ -179,6 +179,12 @@ internal static class InvocationOutcome
                 + call.WaitReasonText
         );
 
+    public static InvocationResult NotConnected(Invocation call) =>
+        InvocationResult.Fail(
+            InvocationStatus.Unavailable,
+            $"The database cannot be reached: '{call.Address}' got no connection before its deadline."
+        );
+
     public static InvocationResult Cancelled(Invocation call) =>
         InvocationResult.Fail(
             InvocationStatus.Cancelled,

@@ -218,6 +218,11 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             result = InvocationOutcome.OfException(environment, context, e, ct);
         }
 
+        if (result.Status == InvocationStatus.TimedOut && context.Resources.IsDatabaseUnreached)
+        {
+            result = InvocationOutcome.NotConnected(call);
+        }
+
         watched?.End();
         LoggerCapture.End();
         await context.Gate.CloseAsync(

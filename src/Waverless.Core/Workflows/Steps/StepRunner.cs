@@ -137,7 +137,7 @@ internal sealed class StepRunner(
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            (outcome, thrown, commits) = (OutcomeOf(step, attempt, failure), failure, false);
+            (outcome, thrown, commits) = (OutcomeOf(step, scope, attempt, failure), failure, false);
         }
         finally
         {
@@ -238,7 +238,12 @@ internal sealed class StepRunner(
                 $"The result has {result.Length} bytes; expected at most {WorkflowLimits.ResultBytesMax}."
             );
 
-    private HistoryItem OutcomeOf(OpenStep step, StepAttempt attempt, Exception failure)
+    private HistoryItem OutcomeOf(
+        OpenStep step,
+        StepScope scope,
+        StepAttempt attempt,
+        Exception failure
+    )
     {
         var text = RunFailures.TextOf(failure);
         if (failure is StepFailedException)
@@ -256,6 +261,11 @@ internal sealed class StepRunner(
         var attempts = step.FailedAttempts + 1;
         var retry = turn.Call.Function.Retry;
         var isCancelled = attempt.Token.IsCancellationRequested && error != ErrorClass.TimedOut;
+        if (!isCancelled && scope.IsDatabaseUnreached)
+        {
+            return Deferral(step, Throttle.Default, text);
+        }
+
         if (!isCancelled && PermitReports.MayBeOutage(error, retry))
         {
             attempt.Permit?.Failed();

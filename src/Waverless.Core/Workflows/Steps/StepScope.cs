@@ -66,6 +66,9 @@ internal sealed class StepScope(
     /// <summary>Database transaction of the step. Null if the step has not requested one.</summary>
     public ISharedTransaction? Transaction => _database?.Transaction;
 
+    /// <inheritdoc cref="ITransactionScope.IsUnreached"/>
+    public bool IsDatabaseUnreached => _database is { IsUnreached: true };
+
     /// <exception cref="InvalidOperationException">The step or the invocation has ended.</exception>
     public IServiceProvider Services
     {
