@@ -217,7 +217,15 @@ internal sealed class WholeContract
 
         if (traits.HasFlag(ContractTraits.CanBeStale))
         {
-            StaleMemberScope.CheckWhenWritten(info);
+            // The copy of a value that is declared as object has no members to compare.
+            info.OnSerializing += value =>
+            {
+                if (StaleMemberScope.NeedsCopies)
+                {
+                    using var omissions = new WriteScope();
+                    StaleMemberScope.CheckCopy(value, info);
+                }
+            };
         }
 
         if (info.OnDeserialized is not null || ReadLogic.ExistsInSetters(info.Type))

@@ -3,7 +3,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Binary;
 
 namespace Waverless.Compatibility;
 
@@ -70,6 +69,8 @@ internal sealed class StaleMemberScope : IDisposable
     /// <summary>Whether each object that is written is also read.</summary>
     public bool ChecksWrites { get; init; }
 
+    public static bool NeedsCopies => Current is { ChecksWrites: true, Found: null };
+
     [field: ThreadStatic]
     private static StaleMemberScope? Current { get; set; }
 
@@ -135,29 +136,21 @@ internal sealed class StaleMemberScope : IDisposable
         }
     }
 
-    /// <summary>Reports an object's outdated members if the object is written within a scope.</summary>
-    /// <remarks>The copy of a value that is declared as <c>object</c> has no members to compare.</remarks>
-    public static void CheckWhenWritten(JsonTypeInfo info) =>
-        info.OnSerializing += value =>
+    /// <summary>Reports the outdated members of an object to the current scope.</summary>
+    public static void CheckCopy(object value, JsonTypeInfo info)
+    {
+        using var inner = new StaleMemberScope();
+        try
         {
-            if (Current is not { ChecksWrites: true, Found: null } outer)
-            {
-                return;
-            }
+            JsonSerializer.Deserialize(JsonSerializer.SerializeToUtf8Bytes(value, info), info);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // A type that cannot be read has no constructor's result to compare with.
+        }
 
-            using var inner = new StaleMemberScope();
-            using var omissions = new WriteScope();
-            try
-            {
-                JsonSerializer.Deserialize(JsonSerializer.SerializeToUtf8Bytes(value, info), info);
-            }
-            catch (Exception failure) when (failure is not OutOfMemoryException)
-            {
-                // A type that cannot be read has no constructor's result to compare with.
-            }
-
-            outer.Found = inner.Found;
-        };
+        inner._outer!.Found = inner.Found;
+    }
 
     public void Dispose() => Current = _outer;
 
