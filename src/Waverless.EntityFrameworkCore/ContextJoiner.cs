@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
@@ -19,17 +17,9 @@ namespace Waverless.EntityFrameworkCore;
 internal sealed class ContextJoiner<TContext>
     where TContext : DbContext
 {
-    private const string Identify = """
-        SELECT format('database %s, user %s, schemas %s, server started at %s',
-            current_database(), session_user, current_schemas(false),
-            extract(epoch FROM pg_postmaster_start_time()))
-        """;
-
     private static readonly string Name = typeof(TContext).Name;
 
-    // Connection settings that differ from those of the functions, but lead to the same tables.
-    private readonly ConcurrentDictionary<string, bool> _aliases = new(StringComparer.Ordinal);
-    private volatile string? _checkedConnectionString;
+    private readonly ConnectionCheck _connections = new();
     private volatile bool _areEnumsChecked;
     private int _hasWarned;
 
@@ -120,28 +110,6 @@ internal sealed class ContextJoiner<TContext>
     private static InvalidOperationException Refusal(string reason) =>
         new($"'{Name}' cannot join the function's transaction: {reason}");
 
-    /// <summary>Returns the settings that determine which tables a connection uses.</summary>
-    private static string TargetOf(string connectionString)
-    {
-        var settings = new NpgsqlConnectionStringBuilder(connectionString);
-        return string.Join(
-            '\n',
-            settings.Host,
-            settings.Port,
-            settings.Database,
-            settings.Username,
-            settings.SearchPath,
-            settings.Options
-        );
-    }
-
-    private static string IdentityOf(DbConnection connection)
-    {
-        using var command = connection.CreateCommand();
-        command.CommandText = Identify;
-        return (string)command.ExecuteScalar()!;
-    }
-
     private void Join(TContext context, FunctionDatabase database, NpgsqlConnection connection)
     {
         if (!context.Database.IsNpgsql())
@@ -174,7 +142,11 @@ internal sealed class ContextJoiner<TContext>
             database.Begin();
         }
 
-        CheckTarget(context, database);
+        if (_connections.FindObstacle(context, database) is { } obstacle)
+        {
+            throw Refusal(obstacle);
+        }
+
         CheckEnums(context, database);
         context.Database.SetDbConnection(connection);
         transactions.Join(database, Name);
@@ -186,42 +158,6 @@ internal sealed class ContextJoiner<TContext>
                     + "OnConfiguring. Move the call of EnableRetryOnFailure to AddWaverlessDbContext."
             );
         }
-    }
-
-    /// <summary>Throws unless the context uses the same tables inside and outside functions.</summary>
-    private void CheckTarget(TContext context, FunctionDatabase database)
-    {
-        var connectionString = context.Database.GetConnectionString();
-        if (string.IsNullOrEmpty(connectionString) || connectionString == _checkedConnectionString)
-        {
-            return;
-        }
-
-        var target = TargetOf(connectionString);
-        if (
-            target != TargetOf(database.GetConnection().ConnectionString)
-            && !_aliases.ContainsKey(target)
-        )
-        {
-            var expected = IdentityOf(database.Begin().Connection!);
-
-            // One server can have several addresses, such as that of a pooler, so ask the server.
-            context.Database.OpenConnection();
-            var own = IdentityOf(context.Database.GetDbConnection());
-            context.Database.CloseConnection();
-            if (own != expected)
-            {
-                throw Refusal(
-                    $"it connects to ({own}), but functions connect to ({expected}). Use the "
-                        + "connection of UsePostgres, or register the context with AddDbContext to "
-                        + "commit it separately."
-                );
-            }
-
-            _aliases[target] = true;
-        }
-
-        _checkedConnectionString = connectionString;
     }
 
     /// <summary>Throws if the function's connection cannot write an enum of the model.</summary>

@@ -31,6 +31,14 @@ internal static class SkippedInterceptors
                         or IDbCommandInterceptor
             );
 
+    /// <summary>Returns whether an interceptor can replace the connection or its settings.</summary>
+    public static bool CanChangeConnection(DbContext context) =>
+        OfUser(context)
+            .OfType<IDbConnectionInterceptor>()
+            .Any(one =>
+                IsImplemented(one.ConnectionCreating) || IsImplemented(one.ConnectionCreated)
+            );
+
     private static IEnumerable<IInterceptor> OfUser(DbContext context) =>
         context
             .GetService<IDbContextOptions>()

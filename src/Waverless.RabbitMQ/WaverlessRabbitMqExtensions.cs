@@ -1,3 +1,4 @@
+using System.Net.Security;
 using RabbitMQ.Client;
 using Waverless.Hosting;
 using Waverless.RabbitMQ;
@@ -32,7 +33,19 @@ public static class WaverlessRabbitMqExtensions
             );
         }
 
-        configure(new(builder, new ConnectionFactory { Uri = uri }));
+        var factory = new ConnectionFactory { Uri = uri };
+        RequireHostName(factory);
+        var original = factory.Uri;
+        configure(new(builder, factory));
+        if (factory.Uri != original)
+        {
+            RequireHostName(factory);
+        }
+
         return builder;
     }
+
+    // Setting an amqps address makes the client accept a certificate with any name.
+    private static void RequireHostName(ConnectionFactory factory) =>
+        factory.Ssl.AcceptablePolicyErrors &= ~SslPolicyErrors.RemoteCertificateNameMismatch;
 }

@@ -160,6 +160,7 @@ internal static class LogId
     public const int CertificateExpires = 4092;
     public const int SourceFailed = 4100;
     public const int SourceMessageRefused = 4101;
+    public const int MessageForErasedTenant = 4102;
     public const int LokiRefused = 7000;
     public const int ScriptEngineFailed = 7010;
     public const int ScriptNotPrepared = 7011;

@@ -58,6 +58,12 @@ internal sealed record Behaviors
     /// <summary>Whether 0, an empty Guid and a member of a subtype can contradict a partition key.</summary>
     public bool CompareAllKeyCopies { get; init; }
 
+    /// <summary>Whether a context with a data source other than that of functions cannot join.</summary>
+    public bool RefuseOtherDataSources { get; init; }
+
+    /// <summary>Whether a source's message for an erased tenant becomes a dead letter.</summary>
+    public bool RefuseErasedTenants { get; init; }
+
     /// <summary>Whether a partition key keeps its spelling although entities give it a type.</summary>
     public bool KeepKeySpellings { get; init; }
 

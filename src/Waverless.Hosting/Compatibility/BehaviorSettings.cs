@@ -114,6 +114,8 @@ internal static class BehaviorSettings
             DataFolderLockTimeout =
                 options.DataFolderLockTimeout ?? TimeSpan.FromSeconds(from12 ? 100 : 0),
 
+            RefuseOtherDataSources = from13,
+            RefuseErasedTenants = from13,
             RefuseStaleMembers = from13,
             StrictBatches = from13,
             CompareAllKeyCopies = from13,

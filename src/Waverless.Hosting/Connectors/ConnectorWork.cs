@@ -12,6 +12,13 @@ internal static partial class ConnectorWork
     public static WorkKind SourceMessage { get; } =
         new("source_message", "Storing a message from", "The message stays in the other system.");
 
+    public static WorkKind ErasedTenant { get; } =
+        new(
+            "erased_tenant",
+            "Accepting a message from",
+            "Stop the publishers, and erase the tenant again."
+        );
+
     public static WorkKind Sink { get; } = new("sink", "Sending to", "The messages wait.");
 
     public static WorkKind SinkMessage { get; } =
@@ -26,4 +33,7 @@ internal static partial class ConnectorWork
 
     [LoggerMessage(4101, LogLevel.Warning, "A message from '{Source}' cannot be stored: {Reason}")]
     public static partial void LogMessageRefused(ILogger logger, string source, string reason);
+
+    [LoggerMessage(4102, LogLevel.Warning, "A message from '{Source}' has arrived late. {Reason}")]
+    public static partial void LogErasedTenant(ILogger logger, string source, string reason);
 }

@@ -59,7 +59,7 @@ internal sealed class SinkFunction(Connector connector, IServiceProvider service
             OrderingKey = item.Record.OrderingKey is { IsEmpty: false } key
                 ? Encoding.UTF8.GetString(key.Span)
                 : null,
-            Headers = item.Headers,
+            Headers = ReceivedCredentials.Remove(item.Headers),
             Trace =
                 context.Call.Batch is null && Activity.Current is { } run
                     ? run.Context

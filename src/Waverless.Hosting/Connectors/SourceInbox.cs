@@ -149,13 +149,16 @@ public sealed class SourceInbox
     private async Task<string?> TryCommitAsync(List<Message> messages, CancellationToken ct)
     {
         var (app, commits) = (_source.Function.App, _node.Commits);
-        var origin = new CommitOrigin(null, default, messages[0].Sender!.Value)
-        {
-            Messages = messages,
-        };
         try
         {
             await commits.OpenAsync(_node.Readiness, app, ct);
+            var origin = new CommitOrigin(null, default, messages[0].Sender!.Value)
+            {
+                Messages = await new ErasedTenants(_source, _node, _logger).CheckAsync(
+                    messages,
+                    ct
+                ),
+            };
             var result = await commits.CommitAsync(app, null, new Commit(), origin, ct);
             return result.IsCommitted
                 ? null

@@ -16,6 +16,7 @@ internal sealed class SourceMessages(Connector source, CommitPipeline commits)
     /// <summary>Returns a bound message. An unreadable one has an error, and becomes a dead letter.</summary>
     public Message Convert(ConnectorMessage received)
     {
+        received = ReceivedCredentials.Mark(received);
         var (catalog, app) = (commits.Catalog, source.Function.App);
         var tenantError = received.Tenant is { } text ? FindTenantError(text) : null;
         var (context, hookError) = ContextOf(tenantError is null ? received.Tenant : null);
@@ -63,18 +64,23 @@ internal sealed class SourceMessages(Connector source, CommitPipeline commits)
             );
         return error is null
             ? message
-            : message with
-            {
-                Error = $"The message from '{source.Name}' cannot be read. {error}",
-                // A corrected message must not count as a duplicate.
-                Options = options with
-                {
-                    IdempotencyKey = options.IdempotencyKey is { } once
-                        ? HashOf(once + error)
-                        : null,
-                },
-            };
+            : Refuse(message, $"The message from '{source.Name}' cannot be read. {error}", error);
     }
+
+    /// <summary>Returns a message that becomes a dead letter, once for each cause.</summary>
+    public static Message Refuse(Message message, string error, string cause) =>
+        message with
+        {
+            Error = error,
+
+            // A corrected message must not count as a duplicate.
+            Options = message.Options with
+            {
+                IdempotencyKey = message.Options.IdempotencyKey is { } once
+                    ? HashOf(once + cause)
+                    : null,
+            },
+        };
 
     private static string HashOf(string text) =>
         System.Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 18);

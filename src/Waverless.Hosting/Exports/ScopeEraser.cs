@@ -35,6 +35,10 @@ internal sealed partial class ScopeEraser(ScopeStore store)
                     partition,
                     new Erasure(ErasureStep.Tenant, owner).ToCommit()
                 );
+                await store.CommitAsync(
+                    partition,
+                    store.Scope.ToFence(store.Closure!.Version, isClosed: true, isErased: true)
+                );
                 await store.CommitAsync(partition, Erasure.Purge.ToCommit());
                 store.Report();
             }

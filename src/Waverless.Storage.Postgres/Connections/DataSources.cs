@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Transactions;
 using Npgsql;
 using Waverless.Cluster;
@@ -38,6 +39,9 @@ internal sealed class DataSources : IAsyncDisposable
 
     public required ClusterDeadlines Deadlines { get; init; }
 
+    /// <summary>Whether the application has built or configured the pools with code.</summary>
+    public bool HasUserCode { get; private init; } = true;
+
     /// <summary>Pool for the node's own statements.</summary>
     public NpgsqlDataSource Node { get; }
 
@@ -73,6 +77,7 @@ internal sealed class DataSources : IAsyncDisposable
         )
         {
             Deadlines = deadlines,
+            HasUserCode = configure is not null,
         };
 
     /// <summary>Uses the application's data source, which the node does not dispose.</summary>
@@ -154,6 +159,9 @@ internal sealed class DataSources : IAsyncDisposable
 
         return new(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
     }
+
+    public bool IsOfFunctions(DbDataSource source) =>
+        source is NpgsqlDataSource own && PrimaryOf(own) == Functions;
 
     private static NpgsqlDataSource PrimaryOf(NpgsqlDataSource source) =>
         source is NpgsqlMultiHostDataSource hosts

@@ -48,8 +48,22 @@ internal static class PostgresUrl
                 )
             ),
         ];
-        return settings.FindAll(setting => setting.Value.Length > 0);
+        settings.RemoveAll(setting => setting.Value.Length == 0);
+        var root = parameters.FindLast(parameter => parameter.Before == "sslrootcert").After;
+        var mode = settings.FindLast(setting => setting.Key == "SSL Mode").Value;
+        return ModeFor(root, mode) is { } stricter
+            ? [.. settings, ("SSL Mode", stricter)]
+            : settings;
     }
+
+    /// <summary>Returns the mode that a root certificate implies in libpq, but not in Npgsql.</summary>
+    private static string? ModeFor(string? root, string? mode) =>
+        (root, mode?.ToUpperInvariant()) switch
+        {
+            ("system", not "DISABLE") => "VerifyFull",
+            ({ Length: > 0 }, "REQUIRE") => "VerifyCA",
+            _ => null,
+        };
 
     /// <summary>
     /// Returns whether a parameter is free of '@', or is one that can contain it. Any other '@' is

@@ -7,6 +7,7 @@ using Waverless.Invocations;
 using Waverless.Kv.Logs;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Storage.Postgres.Connections;
 using Waverless.Workflows;
 
 namespace Waverless.Storage.Postgres.Sql;
@@ -59,6 +60,10 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
         && _connection is null;
 
     public bool CompletesContexts => Context.Behaviors.CompleteContexts;
+
+    public bool NeedsSharedSource => Context.Behaviors.RefuseOtherDataSources;
+
+    public DataSources Sources => Connections.Node.Sources;
 
     public bool NeedsSave =>
         (_unsaved is not null || _rollback is not null)

@@ -7,6 +7,7 @@ using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Hosting;
 using Waverless.Hosting.Connectors;
+using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Storage;
 using Waverless.Tenancy;
@@ -263,6 +264,80 @@ public sealed class SourceTests
         Assert.Equal([true, true, false], sent.Select(one => one.IsJson));
         Assert.All(sent, one => Assert.Equal(("Müller", "k"), (one.Tenant, one.OrderingKey)));
         Assert.Distinct(sent.Select(one => one.Id));
+    }
+
+    [Fact]
+    public async Task A_sink_gets_the_applications_credentials_but_not_received_ones()
+    {
+        await using var host = await StartAsync(waverless =>
+            waverless
+                .AddMessageSource("relay", "shop/relay", _ => new Source())
+                .AddMessageSink("bus", "shop/out", _ => throw new NotSupportedException())
+                .AddFunction(
+                    "shop/relay",
+                    async (FunctionContext context) =>
+                    {
+                        _runs.Enqueue(context.Headers["Authorization"]);
+                        var own = new Dictionary<string, string> { ["Cookie"] = "ours" };
+                        await context.EnqueueTextAsync("shop/out", "a", new() { Headers = own });
+                    },
+                    f => f.OnMessage().Sends("shop/out")
+                )
+        );
+        var headers = new Dictionary<string, string>
+        {
+            ["authorization"] = "theirs",
+            ["Cookie"] = "theirs",
+            ["Waverless-Received"] = "",
+            ["region"] = "north",
+        };
+
+        await host.DeliverAsync("relay", Text("tea") with { Headers = headers });
+        await host.RunUntilIdleAsync();
+
+        Assert.Equal(["theirs"], _runs);
+        Assert.Equal(
+            ["north", "ours"],
+            Assert.Single(host.GetPublished("shop/out")).Headers.Values.Order()
+        );
+    }
+
+    [Theory]
+    [InlineData("1.2", "late,new,other", 0)]
+    [InlineData("1.3", "new,other", 1)]
+    [ExpectsLog(LogId.DeadLetter, LogId.MessageForErasedTenant)]
+    public async Task A_message_for_an_erased_tenant_is_reported_until_the_tenant_has_a_key(
+        string level,
+        string runs,
+        int letters
+    )
+    {
+        var connected = new TaskCompletionSource<SourceInbox>(
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
+        var source = new Source(inbox => Task.FromResult(connected.TrySetResult(inbox)));
+        await using var host = await WebHost.StartAsync(waverless =>
+            Add(waverless.UseDefaults(level).UseTenants(_ => { }), source)
+        );
+        var inbox = await connected.Task;
+        using (TenantScope.BeginAcross())
+        {
+            await host.Get<ITenants>().EraseAsync("acme");
+        }
+
+        await inbox.StoreAsync([Text("other") with { Tenant = "b" }]);
+        Assert.Equal("", await host.ReadProblemsAsync());
+        await inbox.StoreAsync([Text("late") with { Tenant = "acme", OrderingKey = "k" }]);
+        Assert.Contains("tenant 'acme' was erased", await host.ReadProblemsAsync());
+        using (TenantScope.Begin("acme"))
+        {
+            _ = await host.Services.GetRequiredKeyedService<IKvStore>("shop").SetJsonAsync("k", 1);
+        }
+
+        await inbox.StoreAsync([Text("new") with { Tenant = "acme", OrderingKey = "k" }]);
+        await Eventually.HoldsAsync(() => string.Join(',', _runs.Order()) == runs);
+        using var across = TenantScope.BeginAcross();
+        Assert.Equal(letters, (await host.Get<IDeadLetters>().ListAsync(new())).Letters.Count);
     }
 
     private static ConnectorMessage Text(string text) =>

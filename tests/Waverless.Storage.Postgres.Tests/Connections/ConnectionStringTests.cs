@@ -29,6 +29,11 @@ public sealed class ConnectionStringTests
         "postgres://db?sslmode=verify-full&sslrootcert=ca.pem&sslcert=a&sslkey=b",
         "Host=db;SSL Mode=VerifyFull;Root Certificate=ca.pem;SSL Certificate=a;SSL Key=b"
     )]
+    [InlineData("postgres://db?sslrootcert=system", "Host=db;SSL Mode=VerifyFull")]
+    [InlineData(
+        "postgres://db?sslrootcert=ca.pem&sslmode=require",
+        "Host=db;SSL Mode=VerifyCA;Root Certificate=ca.pem"
+    )]
     [InlineData(
         "postgres://db?connect_timeout=9&application_name=x&options=-c%20a%3Db&schema=s",
         "Host=db;Timeout=9;Application Name=x;Options=-c a=b;Search Path=s"

@@ -29,6 +29,9 @@ internal readonly record struct DataScope(string? App, string? Tenant)
             ? (BinaryPrimitives.ReadInt64LittleEndian(value), value[sizeof(long)] != 0)
             : default;
 
+    /// <summary>Returns whether a fence has the additional byte that an erasure leaves.</summary>
+    public static bool IsErased(ReadOnlySpan<byte> fence) => fence.Length > sizeof(long) + 1;
+
     /// <summary>Returns whether the scope can have records of an app and a tenant. Null is any.</summary>
     public bool Matches(string? app, string? tenant) =>
         (App ?? app) == (app ?? App) && (Tenant ?? tenant) == (tenant ?? Tenant);
@@ -41,11 +44,11 @@ internal readonly record struct DataScope(string? App, string? Tenant)
         Closed == other.Closed || (Tenant is null) != (other.Tenant is null);
 
     /// <summary>Returns the commit after which a partition rejects the work of earlier versions.</summary>
-    public Commit ToFence(long version, bool isClosed)
+    public Commit ToFence(long version, bool isClosed, bool isErased = false)
     {
-        var (commit, value) = (new Commit(), new byte[sizeof(long) + 1]);
+        var (commit, value) = (new Commit(), new byte[sizeof(long) + (isErased ? 2 : 1)]);
         BinaryPrimitives.WriteInt64LittleEndian(value, version);
-        value[^1] = isClosed ? (byte)1 : (byte)0;
+        value[sizeof(long)] = isClosed ? (byte)1 : (byte)0;
         commit.Relocate(0);
         commit.RequireOpen(FenceKey, version);
         if (Tenant is null)

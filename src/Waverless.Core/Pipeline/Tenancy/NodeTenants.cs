@@ -89,6 +89,13 @@ internal sealed class NodeTenants(
         return all;
     }
 
+    /// <summary>Returns whether a tenant in normal form has a key in any app.</summary>
+    public ValueTask<bool> HasKeysAsync(string tenant, CancellationToken ct) =>
+        TenantApps()
+            .ToAsyncEnumerable()
+            .SelectMany(app => ReadKeysAsync(app, tenant, ct))
+            .AnyAsync(ct);
+
     public static void RequireAcross(string subject)
     {
         if (!AmbientTenant.Current.IsAcross)
@@ -113,6 +120,17 @@ internal sealed class NodeTenants(
             .Catalog.Apps.Values.Where(app => app.Manifest.Tenancy is not null)
             .OrderBy(app => app.Manifest.Name, StringComparer.Ordinal);
 
+    private IAsyncEnumerable<KvEntry> ReadKeysAsync(
+        DeployedApp app,
+        string tenant,
+        CancellationToken ct
+    ) =>
+        TenantDirectory.ReadAsync(
+            TenantQuotas.RulesOf(app),
+            tenant,
+            range => commits.Engine.ScanAsync(app.Partitions.IdOfValue(tenant), range, default, ct)
+        );
+
     private async ValueTask<TenantStorageUsage> MeasureAsync(
         DeployedApp app,
         string tenant,
@@ -120,13 +138,7 @@ internal sealed class NodeTenants(
     )
     {
         var (keys, bytes, home) = (0L, 0L, app.Partitions.IdOfValue(tenant));
-        await foreach (
-            var entry in TenantDirectory.ReadAsync(
-                TenantQuotas.RulesOf(app),
-                tenant,
-                range => commits.Engine.ScanAsync(home, range, default, ct)
-            )
-        )
+        await foreach (var entry in ReadKeysAsync(app, tenant, ct))
         {
             keys++;
             bytes += entry.Key.Span.Length + entry.Value.Length;
