@@ -43,6 +43,8 @@ internal static class LogId
     public const int TimersWithoutKey = 1514;
     public const int WorkflowsWithoutTenant = 1515;
     public const int ErasureIncomplete = 1516;
+    public const int ImportPaused = 1517;
+    public const int ImportMismatches = 1518;
     public const int TimerMisspelled = 1620;
     public const int CatalogUnreachable = 1520;
     public const int DeploymentFailed = 1521;

@@ -89,6 +89,7 @@ internal static class ExportCommands
                             : "Importing"
                 );
                 Print(run, "Imported", await importing);
+                await (run.Get(dataOnly) ? Task.CompletedTask : NotePausesAsync(run, ct));
             }
         );
     }
@@ -132,6 +133,9 @@ internal static class ExportCommands
                         );
                     await ShowAsync(run, erasing, () => "Erasing");
                     Print(run, "Erased", await erasing);
+                    run.Output.Note(
+                        "note: Rows in your own SQL tables were not erased. Delete them too."
+                    );
                 }
             ),
         };
@@ -152,6 +156,7 @@ internal static class ExportCommands
             null,
             ct
         );
+        run.Output.Note("note: Your own SQL tables are not included. Export them separately.");
         await using var input = await response.Content.ReadAsStreamAsync(ct);
         if (path is null)
         {
@@ -175,6 +180,23 @@ internal static class ExportCommands
         else
         {
             run.Output.Line(new(path, Tone.Good), $": {Units.Bytes(bytes)}");
+        }
+    }
+
+    private static async Task NotePausesAsync(CommandRun run, CancellationToken ct)
+    {
+        var query = QueryText.Of(("app", run.Get(App)), ("text", run.Get(Tenant)));
+        var list = await run.Node.GetAsync<FlowRuleList>("flow/rules", query, ct);
+        foreach (
+            var rule in list.Value.Rules.Where(one =>
+                one is { Paused: true, Function: null, Timer: null } && one.Key == run.Get(Tenant)
+            )
+        )
+        {
+            run.Output.Note(
+                $"note: The {rule.Target} is paused. Check its waiting work, and run: "
+                    + $"waverless flow resume {rule.App ?? "'*'"} {rule.Key}".TrimEnd()
+            );
         }
     }
 

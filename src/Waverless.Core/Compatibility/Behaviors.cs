@@ -64,6 +64,9 @@ internal sealed record Behaviors
     /// <summary>Whether a source's message for an erased tenant becomes a dead letter.</summary>
     public bool RefuseErasedTenants { get; init; }
 
+    /// <summary>Whether imported events and timers wait until an operator resumes them.</summary>
+    public bool PauseImportedWork { get; init; }
+
     /// <summary>Whether a partition key keeps its spelling although entities give it a type.</summary>
     public bool KeepKeySpellings { get; init; }
 

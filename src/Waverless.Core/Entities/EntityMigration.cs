@@ -31,6 +31,7 @@ public static class EntityMigration
                     index.Properties.SequenceEqual(properties)
                 )?.Name,
             EarlierIndexNames = static () => TOld.Entity.AllIndexNames,
+            FindMismatch = static entry => TOld.Entity.FindMismatch(entry),
         };
     }
 }
@@ -53,6 +54,9 @@ public sealed class EntityMigration<T>
 
     /// <summary>Converts an entity of any earlier version.</summary>
     internal Func<KvEntry, T> Convert { get; }
+
+    /// <inheritdoc cref="EntityType{T}.FindMismatch"/>
+    internal Func<KvEntry, string?> FindMismatch { get; init; } = static _ => null;
 
     /// <summary>Returns the name of the earlier type's index of properties. Null if there is none.</summary>
     internal Func<ImmutableArray<string>, string?> FindEarlierIndex { get; init; } =

@@ -195,6 +195,16 @@ public sealed class EntityType<T>
 
     internal byte[] ToJson(T entity) => Codec.Write(entity, LossPolicy.Ignore);
 
+    /// <summary>Compares the members of a readable entity with the type of its version.</summary>
+    internal string? FindMismatch(KvEntry entry) =>
+        EntityVersion.Of(entry.Value.Span) < Version
+            ? T.Migration!.FindMismatch(entry)
+            : Codec.FindMismatch(
+                Version == EntityVersion.First
+                    ? entry.Value.Span
+                    : EntityVersion.Remove(entry.Value.Span)
+            );
+
     /// <summary>Reads an entity, and converts it if an earlier version of the program wrote it.</summary>
     /// <exception cref="JsonException">
     /// The value is not JSON of this type, or was written by a later version of the program.

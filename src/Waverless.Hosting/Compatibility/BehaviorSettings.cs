@@ -116,6 +116,7 @@ internal static class BehaviorSettings
 
             RefuseOtherDataSources = from13,
             RefuseErasedTenants = from13,
+            PauseImportedWork = from13,
             RefuseStaleMembers = from13,
             StrictBatches = from13,
             CompareAllKeyCopies = from13,

@@ -165,7 +165,7 @@ internal sealed class Exporter : IDisposable
         for (; _snapshots.Open.TryPeek(out var snapshot); _snapshots.Open.Dequeue().Dispose())
         {
             var app = await _store.FindAppAsync(snapshot.Id.App);
-            await foreach (var entry in snapshot.KeysAsync())
+            await foreach (var entry in snapshot.KeysAsync().Concat(snapshot.ExpiredKeysAsync()))
             {
                 await WriteKeyAsync(snapshot, app, entry);
             }
@@ -216,7 +216,12 @@ internal sealed class Exporter : IDisposable
                     stored.State == EventState.Outbox
                         ? (ulong.MaxValue, 0)
                         : (stored.Position.Revision, stored.Position.Ordinal);
-                await WriteWorkAsync(new(target, order, stored.Record, recorded));
+                await WriteWorkAsync(
+                    new(target, order, stored.Record with { Source = stored.Id }, recorded)
+                    {
+                        IsKeyCurrent = await snapshot.IsKeyCurrentAsync(stored),
+                    }
+                );
             }
 
             if (

@@ -4,6 +4,7 @@ using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
 using Waverless.Events;
 using Waverless.Exports;
+using Waverless.Flow;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -15,16 +16,16 @@ namespace Waverless.Hosting.Exports;
 
 /// <summary>Checks all lines of an import, and decides their places, before any data changes.</summary>
 internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptions options)
+    : IDisposable
 {
     private const string UseDataOnly =
         "Import only the keys and blobs, with DataOnly or --data-only.";
 
-    private readonly Dictionary<
-        (PartitionId Partition, string Tenant),
-        (long Keys, long Bytes)
-    > _usage = [];
+    private readonly ImportQuotas _quotas = new(store);
+    private readonly EntityLines _entities = new(store);
+    private readonly UniqueNames _names = new();
+    private readonly long _nowMs = store.Node.Foundation.Tasks.NowMs;
     private readonly Dictionary<PartitionId, List<IndexArea>> _unknownIndexes = [];
-    private readonly Dictionary<PartitionId, DeferredCounts> _deferred = [];
 
     // The records that decide the owner of others. The line that needs one, or 0 if the file has it.
     private readonly Dictionary<(PartitionId, KvKey), long> _deciders = [];
@@ -33,6 +34,30 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
 
     // The names without functions that had data in the source. Null if the file does not list them.
     private string[]? _stores;
+
+    public ImportOrder Order { get; } = new();
+
+    public ImportIds Ids { get; } = new(store);
+
+    public ImportPauses Pauses { get; } = new(store);
+
+    /// <summary>The lines of expired keys with triggers, and of expired idempotency records.</summary>
+    public SortedFile<(long Offset, long Number)> Expired { get; } = new();
+
+    public void Dispose()
+    {
+        _names.Dispose();
+        Order.Dispose();
+        Ids.Dispose();
+        Expired.Dispose();
+    }
+
+    public bool HasExpired(ImportedKey key) =>
+        key.Entry.DeadlineMs != 0 && key.Entry.DeadlineMs <= _nowMs;
+
+    /// <summary>Returns whether the store keeps a record only while its message waits.</summary>
+    public bool HasExpired(WorkItem item) =>
+        item is { Kind: "idempotency", Records: [{ DeadlineMs: > 0 and var ms }] } && ms <= _nowMs;
 
     /// <summary>Reads the header, which can narrow the import of a tenant to one app.</summary>
     public void ReadHeader()
@@ -99,7 +124,10 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
             );
         }
 
-        if (file.FindDuplicate(store.Token) is var (first, second))
+        if (
+            _names.FindDuplicates(store.Token).DefaultIfEmpty().Min() is
+            (> 0 and var second, var first)
+        )
         {
             var (earlier, later) = (file.ReadAgain(first), file.ReadAgain(second));
             throw later.Error(
@@ -125,6 +153,8 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
                 $"The file has {work} lines of work; expected all {expected}, or none. {UseDataOnly}"
             );
         }
+
+        _entities.Report();
     }
 
     public async ValueTask<StoredApp> AppOfAsync(ImportLine line)
@@ -162,7 +192,7 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
     public async ValueTask<WorkItem> PlaceAsync(ImportLine line)
     {
         var app = await AppOfAsync(line);
-        var item = WorkItem.Decode(app.Name, line.Value);
+        var item = WorkItem.Decode(app.Name, line.Value).WithId();
         var (layout, number) = (line.Text("layout") ?? "", item.Target.Partition.Number);
         if (layout != app.Signature)
         {
@@ -226,12 +256,29 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
         var app = await AppOfAsync(line);
         var key = ImportedKey.Of(store, app, line);
         var bytes = line.Type == "blob" ? CheckBlob(line) : 0;
-        file.AddName(line, app.Name, key.Entry.Key.Span);
+        _entities.Check(line, key, _isGenerated);
+        _names.Add(line.Number, app.Name, key.Entry.Key.Span);
+        if (HasExpired(key))
+        {
+            if (
+                _isGenerated
+                && !options.DataOnly
+                && store.FindExpiryTriggers(app.Name, key.Entry.Key) is [_, ..] functions
+            )
+            {
+                functions.ForEach(one => Pauses.Add(one, FairnessKeys.Of(store.Scope.Tenant)));
+                Expired.Add((line.Offset, line.Number));
+                _quotas.Add(line, app, key with { Kind = null, Indexes = [] }, bytes);
+            }
+
+            return;
+        }
+
         foreach (var values in key.Kind?.UniqueValuesIn(key.Indexes) ?? [])
         {
             var within = key.Kind!.Rule is null ? default : app.Layout.ValueIn(key.Entry.Key.Span);
-            file.AddName(
-                line,
+            _names.Add(
+                line.Number,
                 $"{app.Name}/{Encoding.UTF8.GetString(within)}",
                 key.Prefixed(values).Span
             );
@@ -249,31 +296,7 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
             throw UnknownType(line, app.Name, area.Pattern.Text);
         }
 
-        var (catalog, quiet) = (store.Node.Catalog.Current, store.Node.Commits.Quiet);
-        var tenant = app.Rules is null
-            ? ""
-            : Encoding.UTF8.GetString(app.Rules.ValueIn(key.Entry.Key.Span));
-        if (
-            (
-                app.Rules is not null && catalog.Apps.TryGetValue(app.Name, out var deployed)
-                    ? quiet.Tenants!.Of(deployed, tenant)
-                    : quiet.QuotaOf(catalog, app.Name)
-            ) is
-            { } quota
-        )
-        {
-            var used = _usage.GetValueOrDefault((key.Partition, tenant));
-            _usage[(key.Partition, tenant)] = used = (
-                used.Keys + 1 + key.Indexes.Length,
-                used.Bytes
-                    + bytes
-                    + key.Entries.Sum(one => (long)one.Key.Span.Length + one.Value.Length)
-            );
-            if (used.Keys > quota.Keys || used.Bytes > quota.Bytes)
-            {
-                throw line.Error(ImportRefusals.Quota(key, tenant, used, quota));
-            }
-        }
+        _quotas.Add(line, app, key, bytes);
     }
 
     /// <summary>Returns the indexes that tenants share in a partition, and whose type is missing.</summary>
@@ -344,9 +367,20 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
                 throw Foreign(line.Number);
             }
 
-            await CheckLimitsAsync(line, item);
-            file.AddName(
-                line,
+            await _quotas.AddAsync(line, item);
+            Ids.Add(line, item);
+            Pauses.Add(item);
+            if (item.IsOrdered)
+            {
+                Order.Add(line, item);
+            }
+            else if (HasExpired(item))
+            {
+                Expired.Add((line.Offset, line.Number));
+            }
+
+            _names.Add(
+                line.Number,
                 $"{item.Target.Partition}",
                 item.Event is null ? item.Records[0].Key.Span
                     : item.Order.Revision == ulong.MaxValue ? BitConverter.GetBytes(line.Number)
@@ -362,35 +396,6 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
             )
         {
             throw line.Error($"The work is damaged, or needs a later release. {UseDataOnly}");
-        }
-    }
-
-    private async ValueTask CheckLimitsAsync(ImportLine line, WorkItem item)
-    {
-        var (partition, isTimer) = (item.Target.Partition, item.Kind == "timer");
-        if (!isTimer && item.Target.State != EventState.Delayed)
-        {
-            return;
-        }
-
-        if (!_deferred.TryGetValue(partition, out var used))
-        {
-            using var snapshot = await ScopeSnapshot.OpenAsync(store, partition);
-            used = await snapshot.CountOthersAsync();
-        }
-
-        _deferred[partition] = used += isTimer ? new DeferredCounts(1, 0) : new(0, 1);
-        var max = store.Node.Parts.Settings.Deferred.For(isRoot: false);
-        if (isTimer ? used.Timers > max.Timers : used.Messages > max.Messages)
-        {
-            throw line.Error(
-                $"{partition} would have more than "
-                    + (
-                        isTimer
-                            ? $"{max.Timers} timers. Raise Waverless:TimersMax."
-                            : $"{max.Messages} delayed messages. Raise Waverless:DelayedMessagesMax."
-                    )
-            );
         }
     }
 

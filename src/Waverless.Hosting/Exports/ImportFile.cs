@@ -1,6 +1,3 @@
-using System.Buffers;
-using System.Security.Cryptography;
-using System.Text;
 using Waverless.Maintenance;
 
 namespace Waverless.Hosting.Exports;
@@ -9,23 +6,11 @@ namespace Waverless.Hosting.Exports;
 /// <param name="lineBytesMax">Maximum length of a line.</param>
 internal sealed class ImportFile(long lineBytesMax) : IDisposable
 {
-    /// <summary>Number of names that one search for duplicates holds in memory.</summary>
-    private const int NamesPerPass = 500_000;
-
-    private const int NameBytes = 16;
-
-    private readonly FileStream _lines = CreateTemporary();
-
-    // The hash and the line of each name that must be unique.
-    private readonly FileStream _names = CreateTemporary();
-    private readonly ArrayBufferWriter<byte> _line = new();
+    private readonly FileStream _lines = SystemTemp.CreateFile(64 * 1024);
+    private readonly byte[] _page = new byte[1024];
     private long _number;
 
-    public void Dispose()
-    {
-        _lines.Dispose();
-        _names.Dispose();
-    }
+    public void Dispose() => _lines.Dispose();
 
     public async Task LoadAsync(Stream source, CancellationToken ct)
     {
@@ -39,12 +24,15 @@ internal sealed class ImportFile(long lineBytesMax) : IDisposable
     /// <summary>Returns the next line that is not blank. Null at the end of the file.</summary>
     public ImportLine? TryRead()
     {
-        for (var offset = _lines.Position; ReadBytes(); offset = _lines.Position)
+        for (var offset = _lines.Position; SkipLine() is > 0 and var length; offset += length)
         {
-            var bytes = _line.WrittenSpan[(_line.WrittenSpan.StartsWith("\uFEFF"u8) ? 3 : 0)..];
-            if (bytes.ContainsAnyExcept(" \t\r\n"u8))
+            var bytes = new byte[length];
+            _lines.Position = offset;
+            _lines.ReadExactly(bytes);
+            var text = bytes.AsMemory(bytes.AsSpan().StartsWith("\uFEFF"u8) ? 3 : 0);
+            if (text.Span.ContainsAnyExcept(" \t\r\n"u8))
             {
-                return new(_number, offset, bytes);
+                return new(_number, offset, text);
             }
         }
 
@@ -64,7 +52,7 @@ internal sealed class ImportFile(long lineBytesMax) : IDisposable
         MoveTo(0, 1);
         while (_number < number - 1)
         {
-            ReadBytes();
+            SkipLine();
         }
 
         return Read();
@@ -82,61 +70,16 @@ internal sealed class ImportFile(long lineBytesMax) : IDisposable
         MoveTo(line.Offset, line.Number);
     }
 
-    /// <summary>Records a name that no other line may have within the same space.</summary>
-    public void AddName(ImportLine line, string space, ReadOnlySpan<byte> name)
+    /// <summary>Moves to the next line, and returns the length. 0 at the end of the file.</summary>
+    private long SkipLine()
     {
-        _names.Write(SHA256.HashData([.. Encoding.UTF8.GetBytes(space), 0, .. name]), 0, NameBytes);
-        _names.Write(BitConverter.GetBytes(line.Number));
-    }
-
-    /// <summary>Returns two lines with the same name, or null.</summary>
-    public (long First, long Second)? FindDuplicate(CancellationToken ct)
-    {
-        Span<byte> entry = stackalloc byte[NameBytes + sizeof(long)];
-        var (passes, seen) = (
-            (_names.Length / entry.Length / NamesPerPass) + 1,
-            new Dictionary<Guid, long>()
-        );
-        for (var pass = 0; pass < passes; pass++, seen.Clear())
-        {
-            ct.ThrowIfCancellationRequested();
-            for (
-                _names.Position = 0;
-                _names.ReadAtLeast(entry, entry.Length, throwOnEndOfStream: false) > 0;
-
-            )
-            {
-                var (name, number) = (
-                    new Guid(entry[..NameBytes]),
-                    BitConverter.ToInt64(entry[NameBytes..])
-                );
-                if (BitConverter.ToUInt32(entry) % passes == pass && !seen.TryAdd(name, number))
-                {
-                    return (seen[name], number);
-                }
-            }
-        }
-
-        return null;
-    }
-
-    private static FileStream CreateTemporary() => SystemTemp.CreateFile(64 * 1024);
-
-    private bool ReadBytes()
-    {
-        _line.ResetWrittenCount();
+        var (start, length, end) = (_lines.Position, 0L, 0);
         _number++;
-        while (_line.GetSpan(1024)[..1024] is var room && _lines.Read(room) is > 0 and var count)
+        while (end == 0 && _lines.Read(_page) is > 0 and var count)
         {
-            var end = room[..count].IndexOf((byte)'\n') + 1;
-            _line.Advance(end > 0 ? end : count);
-            if (end > 0)
-            {
-                _lines.Position -= count - end;
-                break;
-            }
-
-            if (_line.WrittenCount > lineBytesMax)
+            end = _page.AsSpan(0, count).IndexOf((byte)'\n') + 1;
+            length += end > 0 ? end : count;
+            if (length > lineBytesMax)
             {
                 throw ImportLine.Error(
                     _number,
@@ -145,6 +88,7 @@ internal sealed class ImportFile(long lineBytesMax) : IDisposable
             }
         }
 
-        return _line.WrittenCount > 0;
+        _lines.Position = start + length;
+        return length;
     }
 }

@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Runtime.InteropServices;
-using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using Waverless.Kv;
@@ -10,6 +8,11 @@ namespace Waverless.Hosting.Exports;
 /// <summary>One line of an export. Its methods throw an error that names the line.</summary>
 internal sealed class ImportLine
 {
+    /// <summary>Maximum length of a member other than a value, and of a member's name.</summary>
+    private const int TextBytesMax = 1024 * 1024;
+
+    private const int MembersMax = 32;
+
     private static readonly Dictionary<string, string[]> Members = new()
     {
         ["waverless"] = ["version", "app", "tenant", "created", "stores"],
@@ -28,26 +31,20 @@ internal sealed class ImportLine
         "yyyy-MM-ddTHH:mmzzz",
     ];
 
-    private readonly Dictionary<string, JsonElement> _members = [];
+    // Parts of the line. A JsonDocument would need several times its size.
+    private readonly Dictionary<string, ReadOnlyMemory<byte>> _members = [];
 
-    public ImportLine(long number, long offset, ReadOnlySpan<byte> bytes)
+    public ImportLine(long number, long offset, ReadOnlyMemory<byte> bytes)
     {
         (Number, Offset) = (number, offset);
-        if (!Utf8.IsValid(bytes) || bytes.Contains((byte)0))
+        if (!Utf8.IsValid(bytes.Span) || bytes.Span.Contains((byte)0))
         {
             throw Error("The line is not UTF-8. Unpack the file, or save the file as UTF-8.");
         }
 
         try
         {
-            foreach (
-                var member in JsonElement.Parse(bytes, new() { MaxDepth = 128 }).EnumerateObject()
-            )
-            {
-                _ = _members.TryAdd(member.Name, member.Value)
-                    ? 0
-                    : throw Error($"'{member.Name}' is given twice; expected once.");
-            }
+            ReadMembers(bytes);
         }
         catch (Exception invalid) when (invalid is JsonException or InvalidOperationException)
         {
@@ -88,7 +85,7 @@ internal sealed class ImportLine
 
     public KvKey Key => new(Bytes("key", "keyBase64"));
 
-    public byte[] Value => Bytes("json", "text", "base64");
+    public byte[] Value => field ??= Bytes("json", "text", "base64");
 
     /// <summary>Expiry time in Unix milliseconds. 0 if the key does not expire.</summary>
     public long DeadlineMs =>
@@ -115,18 +112,18 @@ internal sealed class ImportLine
     {
         try
         {
-            return Has(name) ? _members[name].GetString() : null;
+            return Has(name) ? Open(name).GetString() : null;
         }
         catch (InvalidOperationException)
         {
-            throw Error($"'{name}' is not valid; expected Unicode text in quotation marks.");
+            throw NotText(name);
         }
     }
 
     /// <summary>Returns null if the member is missing or null.</summary>
     public long? Integer(string name) =>
         !Has(name) ? null
-        : _members[name] is { ValueKind: JsonValueKind.Number } value
+        : Open(name) is { TokenType: JsonTokenType.Number } value
         && value.TryGetDecimal(out var number)
         && decimal.IsInteger(number)
         && number is >= 0 and <= long.MaxValue
@@ -136,23 +133,91 @@ internal sealed class ImportLine
     /// <summary>Returns null if the member is missing or null.</summary>
     public string[]? Texts(string name) =>
         !Has(name) ? null
-        : _members[name] is { ValueKind: JsonValueKind.Array } value
+        : JsonElement.Parse(_members[name].Span, new() { MaxDepth = 128 })
+            is { ValueKind: JsonValueKind.Array } value
         && value.EnumerateArray().All(item => item.ValueKind == JsonValueKind.String)
             ? [.. value.EnumerateArray().Select(item => item.GetRawText().Trim('"'))]
         : throw Error($"'{name}' is not valid; expected an array of names in quotation marks.");
 
     private bool Has(string name) =>
-        _members.TryGetValue(name, out var value) && value.ValueKind != JsonValueKind.Null;
+        _members.TryGetValue(name, out var value) && !value.Span.SequenceEqual("null"u8);
+
+    private void ReadMembers(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new Utf8JsonReader(bytes.Span, new JsonReaderOptions { MaxDepth = 128 });
+        if (!reader.Read() || reader.TokenType != JsonTokenType.StartObject)
+        {
+            throw new JsonException();
+        }
+
+        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
+        {
+            if (reader.ValueSpan.Length > TextBytesMax || _members.Count == MembersMax)
+            {
+                throw Error(
+                    "The line has unknown members. Put the members of a value into 'json'."
+                );
+            }
+
+            var name = reader.GetString()!;
+            reader.Read();
+            var start = (int)reader.TokenStartIndex;
+            reader.Skip();
+            var value = bytes[start..(int)reader.BytesConsumed];
+            if (value.Length > TextBytesMax && name is not ("json" or "text" or "base64"))
+            {
+                throw Error(
+                    $"'{name}' has more than {TextBytesMax} bytes. Shorten or remove the member."
+                );
+            }
+
+            if (!_members.TryAdd(name, value))
+            {
+                throw Error($"'{name}' is given twice; expected once.");
+            }
+        }
+
+        // Throws if anything follows the object.
+        reader.Read();
+    }
+
+    private Utf8JsonReader Open(string name)
+    {
+        var reader = new Utf8JsonReader(_members[name].Span);
+        reader.Read();
+        return reader;
+    }
+
+    private byte[] Decode(string name)
+    {
+        try
+        {
+            var reader = Open(name);
+            if (name is "key" or "text")
+            {
+                var text = new byte[reader.ValueSpan.Length];
+                Array.Resize(ref text, reader.CopyString(text));
+                return text;
+            }
+
+            return reader.TryGetBytesFromBase64(out var bytes)
+                ? bytes
+                : throw Error($"'{name}' is not valid; expected Base64 with its padding.");
+        }
+        catch (InvalidOperationException)
+        {
+            throw NotText(name);
+        }
+    }
+
+    private InvalidDataException NotText(string name) =>
+        Error($"'{name}' is not valid; expected Unicode text in quotation marks.");
 
     private byte[] Bytes(params string[] names) =>
         Array.FindAll(names, Has) switch
         {
-            ["json"] => JsonMarshal.GetRawUtf8Value(_members["json"]).ToArray(),
-            [("key" or "text") and var name] => Encoding.UTF8.GetBytes(Text(name)!),
-            [var name] => Text(name) is not null
-            && _members[name].TryGetBytesFromBase64(out var bytes)
-                ? bytes
-                : throw Error($"'{name}' is not valid; expected Base64 with its padding."),
+            ["json"] => _members["json"].ToArray(),
+            [var name] => Decode(name),
             _ => throw Error(
                 $"The line needs exactly one of {string.Join(", ", names.Intersect(Members[Type]))}."
             ),

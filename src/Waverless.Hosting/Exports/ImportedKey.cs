@@ -48,7 +48,7 @@ internal sealed record ImportedKey(
         }
 
         var kind =
-            line.Type == "blob"
+            line.Type == "blob" || entry.Value.Length > limits.ValueBytesMax
                 ? null
                 : FindKind(store.Node.Parts.Entities.Find(app.Name), entry, line);
         entry = kind?.Normalize(entry, store.Node.Commits.Losses) ?? entry;

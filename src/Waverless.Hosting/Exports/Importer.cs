@@ -16,9 +16,11 @@ namespace Waverless.Hosting.Exports;
 /// <summary>Writes the checked lines of an export to a closed and empty scope.</summary>
 internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck check)
 {
-    private readonly Dictionary<PartitionId, Commit> _commits = [];
+    /// <summary>Limits the length of a line, whose import takes several times its size.</summary>
+    private const int LinesPerHeap = 12;
+
+    private readonly ImportBuffer _buffer = new(store);
     private readonly HashSet<(PartitionId, KvKey)> _states = [];
-    private readonly List<OrderedLine> _ordered = [];
 
     public static async Task<DataProgress> RunAsync(
         ScopeStore store,
@@ -29,10 +31,16 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
         ArgumentNullException.ThrowIfNull(source);
         await store.OpenAsync();
         using var file = new ImportFile(
-            4L * Math.Max(store.Node.Commits.Limits.BatchBytesMax, BlobStore.ChunkBytes)
+            Math.Min(
+                4L * Math.Max(store.Node.Commits.Limits.BatchBytesMax, BlobStore.ChunkBytes),
+                Math.Min(
+                    GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / LinesPerHeap,
+                    Array.MaxLength
+                )
+            )
         );
         await file.LoadAsync(source, store.Token);
-        var check = new ImportCheck(store, file, options);
+        using var check = new ImportCheck(store, file, options);
         await check.RunAsync();
         return await store.ChangeAsync(async () =>
         {
@@ -40,7 +48,9 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
                 one.Scope == store.Scope && one.Kind != ClosureKind.Check
             );
             await (options.Replace || isResumed ? Task.CompletedTask : DemandEmptyAsync(store));
+            await check.Ids.ReserveAsync();
             await store.CloseAsync(ClosureKind.Import);
+            await check.Pauses.StoreAsync();
             await new ScopeEraser(store).ClearAsync();
             await new Importer(store, file, check).WriteAsync(options.DataOnly);
             await store.ReopenAsync();
@@ -103,67 +113,75 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
         {
             if (line.Type is "key" or "blob")
             {
-                await WriteKeyAsync(line);
+                await WriteKeyAsync(line, isExpired: false);
             }
-            else if (line.Type == "work" && !isDataOnly && await check.PlaceAsync(line) is var item)
+            else if (
+                line.Type == "work"
+                && !isDataOnly
+                && await check.PlaceAsync(line) is { IsOrdered: false } item
+                && !check.HasExpired(item)
+            )
             {
-                if (item.IsOrdered)
-                {
-                    _ordered.Add(
-                        new(
-                            item.Target.Partition,
-                            item.Order.Revision,
-                            item.Order.Ordinal,
-                            line.Offset,
-                            line.Number
-                        )
-                    );
-                }
-                else
-                {
-                    await WriteWorkAsync(item);
-                }
+                await WriteWorkAsync(line, item, isContinued: false);
             }
         }
 
-        await FlushAsync();
+        await _buffer.FlushAsync();
         await WriteOrderedAsync();
+
+        // The store processes a passed deadline at once, so the exported events must precede it.
+        foreach (var (offset, number) in check.Expired.Read())
+        {
+            file.MoveTo(offset, number);
+            var late = file.Read();
+            await (
+                late.Type == "work"
+                    ? WriteWorkAsync(late, await check.PlaceAsync(late), isContinued: false)
+                    : WriteKeyAsync(late, isExpired: true)
+            );
+        }
+
+        await _buffer.FlushAsync();
     }
 
     /// <summary>Gives events and records new revisions that compare like the exported ones.</summary>
     private async Task WriteOrderedAsync()
     {
         var previous = (HasEvents: false, HasRecords: false);
-        foreach (
-            var commit in _ordered
-                .GroupBy(one => one.Partition)
-                .SelectMany(all =>
-                    all.OrderBy(one => (one.Revision, one.Ordinal)).GroupBy(one => one.Revision)
-                )
-        )
+        foreach (var commit in check.Order.ReadCommits())
         {
-            var kinds = (commit.Any(one => one.Ordinal >= 0), commit.Any(one => one.Ordinal < 0));
-            await (kinds != previous || kinds == (true, true) ? FlushAsync() : Task.CompletedTask);
+            var kinds = (commit[^1].IsEvent, !commit[0].IsEvent);
+            await (
+                kinds != previous || kinds == (true, true)
+                    ? _buffer.FlushAsync()
+                    : Task.CompletedTask
+            );
             previous = kinds;
-            foreach (var line in commit)
+            foreach (var (_, offset, number) in commit)
             {
-                file.MoveTo(line.Offset, line.Number);
-                await WriteWorkAsync(await check.PlaceAsync(file.Read()));
+                file.MoveTo(offset, number);
+                var line = file.Read();
+                await WriteWorkAsync(
+                    line,
+                    await check.PlaceAsync(line),
+                    isContinued: kinds == (true, true)
+                );
             }
         }
 
-        await FlushAsync();
+        await _buffer.FlushAsync();
     }
 
-    private async ValueTask WriteKeyAsync(ImportLine line)
+    private async ValueTask WriteKeyAsync(ImportLine line, bool isExpired)
     {
         var app = await check.AppOfAsync(line);
         var key = ImportedKey.Of(store, app, line);
-        if (key.Entry.DeadlineMs != 0 && key.Entry.DeadlineMs <= store.Node.Foundation.Tasks.NowMs)
+        if (check.HasExpired(key) != isExpired)
         {
             return;
         }
 
+        key = isExpired ? key with { Kind = null, Indexes = [] } : key;
         if (line.Type == "blob")
         {
             await WriteBlobAsync(line, key);
@@ -178,7 +196,7 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
         store.CountKey(key.Entry.Value);
         foreach (var entry in key.Entries)
         {
-            LayoutStore.Put(await CommitOfAsync(key.Partition), KeyArea.Data, entry);
+            LayoutStore.Put(await _buffer.CommitOfAsync(key.Partition), KeyArea.Data, entry);
         }
     }
 
@@ -187,7 +205,7 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
     {
         var (key, commit) = (
             first.Prefixed(kind.Area + IndexKeys.State),
-            await CommitOfAsync(first.Partition)
+            await _buffer.CommitOfAsync(first.Partition)
         );
         if (store.Scope.Tenant is null || !first.Prefix.Span.IsEmpty)
         {
@@ -203,7 +221,7 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
         state.Require(batch, key);
         await kind.PrepareWriteAsync(entities, batch, state, [], []);
         commit.Append(batch.Commit);
-        await FlushAsync(first.Partition);
+        await _buffer.FlushAsync(first.Partition);
     }
 
     private async Task WriteBlobAsync(ImportLine line, ImportedKey key)
@@ -217,18 +235,18 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
 
         var (blob, commit) = (
             (await writer.CompleteAsync(store.Token)).Descriptor,
-            await CommitOfAsync(key.Partition)
+            await _buffer.CommitOfAsync(key.Partition)
         );
         commit.RequirePresent(BlobKeys.Owner(blob.Id.Span), KeyArea.System);
         LayoutStore.Put(commit, KeyArea.Data, key.Entry with { Value = blob.Encode() });
         store.CountKey(blob.Encode());
-        await FlushAsync(key.Partition);
+        await _buffer.FlushAsync(key.Partition);
     }
 
-    private async ValueTask WriteWorkAsync(WorkItem item)
+    private async ValueTask WriteWorkAsync(ImportLine line, WorkItem item, bool isContinued)
     {
         var (partition, function, _, _, _) = item.Target;
-        var commit = await CommitOfAsync(partition);
+        var commit = await _buffer.CommitOfAsync(partition, isContinued);
         store.CountRecord();
         if (item.Event is not { } record)
         {
@@ -248,28 +266,19 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
             );
         }
 
-        // The ids and revisions of the source can be those of other events here.
-        AddEvent(
-            commit,
-            item.Target,
-            record with
-            {
-                Source = null,
-                KeyRevision = 0,
-                Cascade = new(0, 0, 0, record.Cascade.Depth),
-            }
-        );
+        record = await check.Ids.AdoptAsync(line, item);
+        AddEvent(commit, item.Target, record);
         if (item.Records.Count > 0)
         {
             var ordinal = commit.EventCount - 1;
             var prefix = ScopeEvent.CallsOf(
                 function,
-                new(partition, await FlushAsync(partition), ordinal)
+                record.Source ?? new(partition, await _buffer.FlushAsync(partition), ordinal)
             );
             foreach (var call in item.Records)
             {
                 LayoutStore.Put(
-                    await CommitOfAsync(partition),
+                    await _buffer.CommitOfAsync(partition, isContinued),
                     KeyArea.System,
                     call with
                     {
@@ -341,45 +350,4 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
             );
         }
     }
-
-    private async ValueTask<Commit> CommitOfAsync(PartitionId partition)
-    {
-        if (_commits.TryGetValue(partition, out var commit) && !store.IsFull(commit))
-        {
-            return commit;
-        }
-
-        await (
-            commit is not null ? FlushAsync(partition)
-            : _commits.Count >= PartitionId.CountMax ? FlushAsync()
-            : Task.CompletedTask
-        );
-        return _commits[partition] = store.Closure!.NewCommit();
-    }
-
-    private async Task FlushAsync()
-    {
-        foreach (var partition in _commits.Keys.ToList())
-        {
-            await FlushAsync(partition);
-        }
-    }
-
-    private async Task<ulong> FlushAsync(PartitionId partition)
-    {
-        _commits.Remove(partition, out var commit);
-        commit!.FollowsEvent = true;
-        var revision = await store.CommitAsync(partition, commit);
-        store.Report();
-        return revision;
-    }
-
-    /// <summary>A line whose item <see cref="WorkItem.IsOrdered"/>. A record has the ordinal -1.</summary>
-    private readonly record struct OrderedLine(
-        PartitionId Partition,
-        ulong Revision,
-        int Ordinal,
-        long Offset,
-        long Number
-    );
 }

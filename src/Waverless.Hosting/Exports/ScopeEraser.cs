@@ -123,7 +123,11 @@ internal sealed partial class ScopeEraser(ScopeStore store)
         {
             await rules.ChangeAsync(
                 RulePage.NumberOf(scope),
-                page => page.Rules.Remove(scope),
+                page =>
+                {
+                    page.Rules.Remove(scope);
+                    page.Resumes.Remove(RulePage.ImportOf(scope));
+                },
                 store.Token
             );
         }

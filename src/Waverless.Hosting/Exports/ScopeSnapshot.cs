@@ -54,6 +54,42 @@ internal sealed class ScopeSnapshot(ScopeStore store, PartitionId id, IReadSnaps
         }
     }
 
+    /// <summary>Returns the expired keys that have yet to trigger their functions.</summary>
+    public async IAsyncEnumerable<KvEntry> ExpiredKeysAsync()
+    {
+        var owner = await store.OwnerInAsync(id.App);
+        await foreach (
+            var entry in ScanAsync(KvRange.Prefix(new(ExpiredKeys.Prefix.ToArray())))
+                .Select(ExpiredKeys.Read)
+        )
+        {
+            if (
+                owner.OwnsKey(entry.Key.Span)
+                && store.FindExpiryTriggers(id.App, entry.Key).Count > 0
+            )
+            {
+                yield return entry;
+            }
+        }
+    }
+
+    /// <inheritdoc cref="WorkItem.IsKeyCurrent" path="/summary"/>
+    public async ValueTask<bool?> IsKeyCurrentAsync(PendingEvent stored)
+    {
+        var record = stored.Record;
+        return
+            record.Kind.IsKeyChange()
+            && await snapshot.GetAsync(
+                new(record.Key),
+                KeyArea.Data,
+                new ArrayBufferWriter<byte>(),
+                store.Token
+            )
+                is { Found: true } read
+            ? read.Number <= (record.KeyRevision == 0 ? stored.Id.Revision : record.KeyRevision)
+            : null;
+    }
+
     /// <summary>Returns the system records in the order of their keys.</summary>
     public async IAsyncEnumerable<KvEntry> RecordsAsync()
     {

@@ -114,6 +114,22 @@ internal sealed class ScopeStore(
             );
     }
 
+    /// <summary>Returns the functions that the expiry of a stored key starts.</summary>
+    public List<FunctionAddress> FindExpiryTriggers(string app, KvKey key)
+    {
+        var functions = new List<FunctionAddress>();
+
+        foreach (var target in Node.Catalog.Current.TriggersOn(app).Find(key.Span))
+        {
+            if (target.Trigger.Kind == KeyTriggerKind.Delete)
+            {
+                functions.Add(target.Function);
+            }
+        }
+
+        return functions;
+    }
+
     /// <summary>Throws if records may have moved since the operation began.</summary>
     public async Task CheckLayoutsAsync()
     {

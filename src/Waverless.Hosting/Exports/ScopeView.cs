@@ -83,7 +83,7 @@ internal sealed class ScopeView(IServiceProvider services) : INodeView
     private static async Task DeleteEventsAsync(ScopeStore store, PartitionId partition)
     {
         using var snapshot = await ScopeSnapshot.OpenAsync(store, partition);
-        await foreach (var page in snapshot.EventsAsync().Chunk(128))
+        await foreach (var page in ReadPagesAsync(snapshot))
         {
             var commit = store.Closure!.NewCommit();
             foreach (var (stored, target) in page)
@@ -111,7 +111,29 @@ internal sealed class ScopeView(IServiceProvider services) : INodeView
             // A new owner of the partition would keep the events in its lanes.
             commit.Ownership = store.Node.Events.Find(partition)?.Partition.Ownership;
             await store.CommitAsync(partition, commit);
-            Array.ForEach(page, one => Remove(store.Node.Events, partition, one));
+            page.ForEach(one => Remove(store.Node.Events, partition, one));
+        }
+    }
+
+    private static async IAsyncEnumerable<List<ScopeEvent>> ReadPagesAsync(ScopeSnapshot snapshot)
+    {
+        const int EventsMax = 128,
+            BytesMax = 4 * 1024 * 1024;
+        var (page, bytes) = (new List<ScopeEvent>(), 0L);
+        await foreach (var found in snapshot.EventsAsync())
+        {
+            page.Add(found);
+            bytes += found.Stored.Bytes;
+            if (page.Count == EventsMax || bytes >= BytesMax)
+            {
+                yield return page;
+                (page, bytes) = ([], 0);
+            }
+        }
+
+        if (page.Count > 0)
+        {
+            yield return page;
         }
     }
 

@@ -39,6 +39,10 @@ internal sealed record WorkItem(
         "workflow-started",
     ];
 
+    /// <summary>Whether a key event is about its key's exported value. Null if that is unknown.</summary>
+    /// <remarks>An optional last byte, which release 1.2.0 ignores.</remarks>
+    public bool? IsKeyCurrent { get; init; }
+
     public string Kind => Event is null ? RecordOwner.KindOf(Records[0].Key.Span) : "event";
 
     /// <summary>Whether runs compare the item's revision with those of other items.</summary>
@@ -50,7 +54,7 @@ internal sealed record WorkItem(
     public static WorkItem Decode(string app, byte[] bytes) =>
         bytes is [Version, .., _, _, _, _] && bytes.EndsWith(ChecksumOf(bytes.AsSpan(..^4)))
             ? BinaryFields.Read(
-                bytes.AsMemory(1),
+                bytes.AsMemory(1..^4),
                 reader => new WorkItem(
                     new(
                         new(app, reader.ReadByte()),
@@ -72,8 +76,24 @@ internal sealed record WorkItem(
                         new KvEntry(new(Read(reader)), Read(reader), 0, reader.ReadInt64())
                     )
                 )
+                {
+                    IsKeyCurrent =
+                        reader.BaseStream.Position < reader.BaseStream.Length
+                            ? reader.ReadBoolean()
+                            : null,
+                }
             )
             : throw new FormatException();
+
+    /// <summary>Adds the id that an event has by its position. Must precede a change of partition.</summary>
+    public WorkItem WithId() =>
+        Event is { Source: null }
+        && Order is (< ulong.MaxValue and var revision, >= 0 and var ordinal)
+            ? this with
+            {
+                Event = Event with { Source = new(Target.Partition, revision, ordinal) },
+            }
+            : this;
 
     public byte[] Encode()
     {
@@ -105,6 +125,10 @@ internal sealed record WorkItem(
                     writer.Write(entry.DeadlineMs);
                 }
             );
+            if (IsKeyCurrent is { } isCurrent)
+            {
+                writer.Write(isCurrent);
+            }
         });
         return [.. bytes, .. ChecksumOf(bytes)];
     }

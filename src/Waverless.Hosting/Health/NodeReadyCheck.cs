@@ -47,6 +47,11 @@ internal sealed class NodeReadyCheck(
                     "Triggers are paused. Calls are served, but events wait until the triggers "
                         + "are resumed."
                 )
+            : node.Foundation.Rules.PausedImports.Take(NamedMax).ToList() is [_, ..] imported
+                ? HealthCheckResult.Degraded(
+                    $"Paused after an import: {string.Join(", ", imported)}. Check the waiting work, "
+                        + "and run 'waverless flow resume'."
+                )
             : node.Events.Keeper.Suspended.Functions is { Count: > 0 } suspended
                 ? HealthCheckResult.Degraded(
                     $"Suspended functions: {string.Join(", ", suspended.Take(NamedMax))}. The "

@@ -22,6 +22,9 @@ internal sealed class CommitFootprint
     public CommitFootprint(Commit commit)
     {
         CanStage = !commit.CommandId.IsPresent;
+
+        // A skip empties the change log, which decides the conditions on ranges.
+        SetsFence = commit.IsRevisionSkip;
         var reader = commit.Read();
         while (reader.TryRead(out var operation))
         {

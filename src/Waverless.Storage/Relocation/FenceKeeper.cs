@@ -172,7 +172,8 @@ internal sealed class FenceKeeper(PartitionKeys keys, OldValues old, RecordBatch
             }
         }
 
-        if (_current == before || _current is not { Phase: FencePhase.Cleaning })
+        var isSwitch = _current != before && _current is { Phase: FencePhase.Cleaning };
+        if (!isSwitch && !(commit.IsRevisionSkip && highest > revision))
         {
             return revision;
         }

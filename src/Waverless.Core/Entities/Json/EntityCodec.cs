@@ -42,6 +42,9 @@ internal sealed class EntityCodec<T>(JsonTypeInfo<T> json)
 
     public T? Read(ReadOnlySpan<byte> bytes) => Codec.Read<T>(ScriptMarks.Round(bytes, json));
 
+    public string? FindMismatch(ReadOnlySpan<byte> bytes) =>
+        MemberCheck.Find(bytes, Read(bytes), Codec.ContractFor(bytes));
+
     private bool KeepsSubtype(Type type) =>
         json.Kind != JsonTypeInfoKind.Object
         || (

@@ -54,6 +54,12 @@ internal abstract class EntityKind
     /// <param name="error">Reason why the value is invalid. Null if it is valid.</param>
     public abstract KvKey[]? FindIndexKeys(KvEntry entry, out string? error);
 
+    /// <summary>Describes a member of a valid entity that is unknown, missing or null. Else null.</summary>
+    public abstract string? FindMismatch(KvEntry entry);
+
+    /// <summary>Returns the key of a value that has exactly the type's members. Otherwise null.</summary>
+    public abstract KvKey? FindOwnKey(KvEntry entry);
+
     /// <summary>The stored state in which all indexes are complete.</summary>
     public abstract byte[] CompleteState { get; }
 
@@ -168,6 +174,33 @@ internal sealed class EntityKind<T> : EntityKind
                 invalid is JsonException
                     ? invalid.Message
                     : $"Reading the value threw {invalid.GetType().Name}.";
+            return null;
+        }
+    }
+
+    public override string? FindMismatch(KvEntry entry)
+    {
+        try
+        {
+            return T.Entity.FindMismatch(entry);
+        }
+        catch (Exception invalid) when (invalid is not OutOfMemoryException)
+        {
+            return $"Reading the members threw {invalid.GetType().Name}.";
+        }
+    }
+
+    public override KvKey? FindOwnKey(KvEntry entry)
+    {
+        try
+        {
+            return entry.Value.Span is [(byte)'{', ..] && T.Entity.FindMismatch(entry) is null
+                ? T.Entity.KeyOf(T.Entity.Decode(entry))
+                : default(KvKey?);
+        }
+        catch (Exception invalid) when (invalid is not OutOfMemoryException)
+        {
+            // The value has another type.
             return null;
         }
     }

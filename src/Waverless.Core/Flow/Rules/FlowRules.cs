@@ -68,6 +68,12 @@ internal sealed class FlowRules(
 
     public IEnumerable<KeyValuePair<RuleScope, Rule>> All => _rules ?? [];
 
+    /// <summary>The targets that imports have paused.</summary>
+    public IEnumerable<FlowTarget> PausedImports =>
+        from one in _pauses > 0 ? All : []
+        where one.Value.IsPaused && Resumes.ContainsKey(RulePage.ImportOf(one.Key))
+        select one.Key.ToTarget();
+
     /// <summary>Returns whether a function or its app is paused.</summary>
     public bool IsPaused(FunctionAddress function) =>
         CanBePaused(function)

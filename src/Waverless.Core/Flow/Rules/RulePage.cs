@@ -53,6 +53,10 @@ internal sealed class RulePage(int number)
     /// <summary>Returns the name in <see cref="Resumes"/> of the time at which a pause took effect.</summary>
     public static string PauseOf(string app, string? function) => $"{NameOf(app, function)}/paused";
 
+    /// <summary>Returns the name in <see cref="Resumes"/> that marks the pause of an import.</summary>
+    public static string ImportOf(RuleScope scope) =>
+        $"{NameOf(scope.App ?? "", scope.Name)}/{scope.Key}/{(scope.IsTimer ? "timer" : "")}/imported";
+
     public static int NumberOf(string limit) => (int)(FrozenHash.Of(limit) % Count);
 
     public static int NumberOf(RuleScope scope) =>

@@ -101,6 +101,18 @@ internal sealed partial class RuleStore(
         return silent;
     }
 
+    /// <summary>Pauses imported work. Health shows the pause until it ends.</summary>
+    public Task<uint[]> PauseImportAsync(RuleScope scope, CancellationToken ct) =>
+        ChangeAsync(
+            RulePage.NumberOf(scope),
+            page =>
+            {
+                Set(page, scope, rule => rule with { IsPaused = true });
+                page.Resumes[RulePage.ImportOf(scope)] = page.Version;
+            },
+            ct
+        );
+
     /// <summary>Changes the values of a limit. Null stands for the declared values.</summary>
     public Task<uint[]> ChangeLimitAsync(
         string name,
@@ -179,6 +191,11 @@ internal sealed partial class RuleStore(
         {
             page.Resumes[RulePage.NameOf(app, scope.Name)] = page.Version;
             page.Resumes.Remove(RulePage.PauseOf(app, scope.Name));
+        }
+
+        if (!after.IsPaused)
+        {
+            page.Resumes.Remove(RulePage.ImportOf(scope));
         }
 
         if (after == default)

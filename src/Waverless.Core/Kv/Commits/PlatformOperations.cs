@@ -85,6 +85,9 @@ internal static class PlatformOperations
         public bool IsRelocation =>
             commit.Encoded[Commit.HeaderBytes..].StartsWith((byte)CommitTag.Relocate);
 
+        /// <summary>Whether the commit only raises the partition's revision.</summary>
+        public bool IsRevisionSkip => commit is { OperationCount: 1, IsRelocation: true };
+
         /// <inheritdoc cref="CommitTag.Relocate"/>
         public void Relocate(ulong revision) =>
             commit.Buffer.Begin(CommitTag.Relocate).Number(revision);

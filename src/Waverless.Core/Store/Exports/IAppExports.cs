@@ -8,6 +8,7 @@ namespace Waverless.Exports;
 public interface IAppExports
 {
     /// <summary>Writes one snapshot of each partition of an app, while the app runs.</summary>
+    /// <remarks>Your own SQL tables are not included.</remarks>
     /// <param name="app">Name of the app.</param>
     /// <param name="destination">Receives the lines.</param>
     /// <param name="progress">Receives the counts so far.</param>
@@ -22,7 +23,10 @@ public interface IAppExports
     );
 
     /// <summary>Checks all lines of an export, and then writes them while the app is closed.</summary>
-    /// <remarks>After an interruption, the app stays closed until you repeat the call.</remarks>
+    /// <remarks>
+    /// After an interruption, the app stays closed until you repeat the call. With the defaults of 1.3,
+    /// imported work is paused until you resume the app with <c>IFlowControl</c>.
+    /// </remarks>
     /// <param name="app">Name of the app.</param>
     /// <param name="source">The lines.</param>
     /// <param name="options">Null for the defaults.</param>

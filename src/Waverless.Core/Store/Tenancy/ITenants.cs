@@ -25,6 +25,7 @@ public interface ITenants
     );
 
     /// <summary>Writes a tenant's data and work in all apps as JSON Lines, while the tenant works.</summary>
+    /// <remarks>Your own SQL tables are not included.</remarks>
     /// <param name="tenant">Id of the tenant.</param>
     /// <param name="destination">Receives the lines, and stays open.</param>
     /// <param name="progress">Receives the counts so far.</param>
@@ -41,7 +42,10 @@ public interface ITenants
     );
 
     /// <summary>Checks all lines of an export, and then writes them while the tenant is closed.</summary>
-    /// <remarks>After an interruption, the tenant stays closed until you repeat the call.</remarks>
+    /// <remarks>
+    /// After an interruption, the tenant stays closed until you repeat the call. With the defaults of 1.3,
+    /// imported work is paused until you resume the tenant with <c>IFlowControl</c>.
+    /// </remarks>
     /// <param name="tenant">Id of the tenant.</param>
     /// <param name="source">The lines. The stream stays open.</param>
     /// <param name="options">Null for the defaults.</param>
@@ -61,7 +65,10 @@ public interface ITenants
     );
 
     /// <summary>Deletes a tenant's data, earlier values, work and history in all apps.</summary>
-    /// <remarks>After an interruption, the tenant stays closed until you repeat the call.</remarks>
+    /// <remarks>
+    /// Your own SQL tables are not included. After an interruption, the tenant stays closed until you
+    /// repeat the call.
+    /// </remarks>
     /// <param name="tenant">Id of the tenant.</param>
     /// <param name="progress">Receives the counts so far.</param>
     /// <param name="ct">Interrupts the operation.</param>

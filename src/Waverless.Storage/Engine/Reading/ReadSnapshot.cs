@@ -47,6 +47,8 @@ internal sealed class ReadSnapshot(
                 ? SnapshotEvents.Scan(view, keys, range, limits)
             : area == KeyArea.System && range.From.Span.StartsWith(AcceptedEvents.Prefix)
                 ? AcceptedEvents.ScanLast(view, keys)
+            : area == KeyArea.System && range.From.Span.StartsWith(ExpiredKeys.Prefix)
+                ? ExpiredKeys.Scan(view, keys, range, time, limits)
             : RangeReader.Scan(view, keys, area, range, time, limits, Hidden)
         );
 
