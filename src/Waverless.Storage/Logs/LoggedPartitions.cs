@@ -190,6 +190,7 @@ internal sealed class LoggedPartitions(
                 );
             }
 
+            once.OnRecovered(commit);
             return (batch.Count == 0 || batch.Bytes < context.Limits.GroupBytesMax)
                 && applier.Apply(state, commit, new(), ApplyMode.Staged).Outcome
                     != ApplyOutcome.WriteGroupFirst;

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Cluster.Placement;
+using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Transfer;
@@ -45,11 +46,11 @@ internal sealed class StagingRig : ISharedLog, IStagingLog, IAsyncDisposable
     }
 
     /// <summary>Loads the partition into a new engine. The previous engine keeps running.</summary>
-    public async Task TakeOverAsync()
+    public async Task TakeOverAsync(ICommitListener? listener = null)
     {
         _engines.Add(new MemoryStorageEngine(new StorageLimits { PendingCommitsMax = 32 }));
         ((ILoggedEngine)Engine).UseLog(new LogSource { Log = this, CheckpointEntries = 5 });
-        await Engine.OpenAsync(new RecordingListener(), TimeProvider.System, Ct);
+        await Engine.OpenAsync(listener ?? new RecordingListener(), TimeProvider.System, Ct);
         foreach (var head in await FindAsync([PartitionOwners.ShardOf(P)], Ct))
         {
             await ((ILoggedEngine)Engine).LoadAsync(head, Ct);

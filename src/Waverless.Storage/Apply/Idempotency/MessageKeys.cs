@@ -28,8 +28,24 @@ internal sealed class MessageKeys(
     Func<ulong> written
 )
 {
+    private HashSet<CommitOrder>? _completed;
+
     private WaitingMessages Messages =>
         LazyInitializer.EnsureInitialized(ref field, () => new(keyspace, keys, id, written));
+
+    /// <summary>Notes the messages that a staged commit of an earlier owner completes.</summary>
+    /// <remarks>They are still stored, and this node does not know their runs. Not thread-safe.</remarks>
+    public void OnRecovered(Commit commit)
+    {
+        var reader = commit.Read();
+        while (reader.TryRead(out var operation))
+        {
+            if (operation.Tag == CommitTag.Complete)
+            {
+                (_completed ??= []).Add(CommitOrder.Of(operation.Position));
+            }
+        }
+    }
 
     /// <summary>Returns whether a record whose deadline has passed still counts as present.</summary>
     public bool IsHeld(KeyArea area, ReadOnlySpan<byte> key) =>
@@ -105,7 +121,9 @@ internal sealed class MessageKeys(
         : FindMessage(IdempotencyScope.FunctionOf(key), record);
 
     private Func<PendingEvent, bool>? FindMessage(string function, byte[] record) =>
-        Messages.Find(function, record) is { } order ? pending => pending.Order == order : null;
+        Messages.Find(function, record) is { } order && _completed?.Contains(order) != true
+            ? pending => pending.Order == order
+            : null;
 
     private Func<PendingEvent, bool>? FindJob(byte[]? name)
     {
