@@ -110,9 +110,9 @@ public sealed class BatchOracleTests
         A_batch_leaves_the_keys_rows_messages_and_dead_letters_of_single_runs(level, hasMiddleware);
 
     [FullRunFact]
-    public async Task Events_with_their_own_scopes_and_saves_share_one_transaction()
+    public async Task Below_1_3_events_with_their_own_scopes_and_saves_share_one_transaction()
     {
-        await using var host = await StartAsync("1.3", hasMiddleware: false);
+        await using var host = await StartAsync("1.2", hasMiddleware: false);
 
         await SendAsync(
             host,

@@ -75,6 +75,23 @@ public sealed class BatchInputTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.TrapMet)]
+    public async Task Without_the_defaults_a_function_that_reads_no_input_is_reported()
+    {
+        await RunAsync(
+            (FunctionContext _) => _seen.Add("run"),
+            new KvBatch().Set("k_1", "a"u8).Set("k_2", "b"u8),
+            hasDefaults: false
+        );
+
+        Assert.Equal(["run"], _seen);
+        Assert.Contains(
+            NodeLog.Current.Recent,
+            line => line.Contains("none of its events", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
     public async Task In_a_loop_the_context_describes_the_current_event()
     {
         await RunAsync(

@@ -5,7 +5,9 @@ internal sealed class BatchReads(int count)
 {
     private readonly bool[] _isRead = new bool[count];
     private bool _hasReadTrigger;
-    private bool _hasListed;
+
+    /// <summary>Whether the function has requested the list of events.</summary>
+    public bool HasListed { get; private set; }
 
     /// <summary>Whether middleware runs, whose reads are not those of the function.</summary>
     public bool IsInMiddleware { get; set; }
@@ -14,7 +16,7 @@ internal sealed class BatchReads(int count)
     public bool HasSeenOthers { get; set; }
 
     /// <summary>Whether the function has used its context like that of a single event.</summary>
-    public bool IsSingle => !_hasListed && (_hasReadTrigger || _isRead[0]);
+    public bool IsSingle => !HasListed && (_hasReadTrigger || _isRead[0]);
 
     public bool Contains(int index) => _isRead[index] || (index == 0 && IsSingle);
 
@@ -22,5 +24,5 @@ internal sealed class BatchReads(int count)
 
     public void AddTrigger() => _hasReadTrigger |= !IsInMiddleware;
 
-    public void AddList() => (_hasListed, HasSeenOthers) = (_hasListed || !IsInMiddleware, true);
+    public void AddList() => (HasListed, HasSeenOthers) = (HasListed || !IsInMiddleware, true);
 }

@@ -1,3 +1,4 @@
+using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
@@ -26,6 +27,9 @@ internal sealed class ManagedBatch(
             one.Record.PartitionKey == _batch.Pending[0].Record.PartitionKey
             && one.Position.Priority == _batch.Pending[0].Position.Priority
         );
+
+    // Settings, roles and deferred constraints end only with their SQL transaction.
+    private bool MustCommitSql => run.Behaviors.StrictBatches && host.Joined is not null;
 
     public async ValueTask<InvocationResult> RunAsync(ManagedFunction function)
     {
@@ -62,6 +66,14 @@ internal sealed class ManagedBatch(
     {
         var all = Enumerable.Range(0, _batch.Events.Count).ToArray();
         var last = Array.FindLastIndex(all, reads.Contains);
+        if (last < 0 && all.Length > 1 && !reads.HasListed)
+        {
+            run.Behaviors.Traps.Report(
+                nameof(Behaviors.StrictBatches),
+                $"'{run.Call.Address}' has read none of its events, so one call completes its whole batch."
+            );
+        }
+
         if (last < 0 || Array.TrueForAll(all, at => reads.Contains(at) || !_batch.Succeeded(at)))
         {
             return result;
@@ -92,6 +104,11 @@ internal sealed class ManagedBatch(
     /// <summary>Continues after the first event. A failed result rolls all events back.</summary>
     private async ValueTask<InvocationResult> RunRestAsync(InvocationResult result)
     {
+        if (MustCommitSql)
+        {
+            _batch.KeepFirst();
+        }
+
         List<InvocationMiddleware>? earlier = null;
         for (var index = 0; _batch.Events.Count > 1; )
         {
@@ -112,6 +129,11 @@ internal sealed class ManagedBatch(
             }
 
             if (!result.IsCompleted || _batch.IsSplit || FindNext(index) is not { } next)
+            {
+                break;
+            }
+
+            if (MustCommitSql && _batch.TrySplit())
             {
                 break;
             }
