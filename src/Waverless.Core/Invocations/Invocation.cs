@@ -232,6 +232,9 @@ public sealed class Invocation
     /// </summary>
     internal bool CanRunAgain { get; set; } = true;
 
+    /// <summary>Whether further runs test their database connection with a round trip.</summary>
+    internal bool TestsConnections { get; set; }
+
     /// <summary>Number of consecutive conflicts that have ended long runs.</summary>
     internal byte LongConflicts { get; set; }
 

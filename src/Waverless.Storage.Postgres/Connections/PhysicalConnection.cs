@@ -10,6 +10,10 @@ namespace Waverless.Storage.Postgres.Connections;
 /// Saves the round trips that would test a pooled connection and mark its transaction. Npgsql has no public
 /// way to do so. If its version lacks the members, the callers make these round trips.
 /// </summary>
+/// <remarks>
+/// The members only postpone the test. If they show a fault, the node discards any run that has started,
+/// and the result comes from a run on a tested connection.
+/// </remarks>
 internal readonly struct PhysicalConnection(object connector)
 {
     private const string Connector = "Npgsql.Internal.NpgsqlConnector, Npgsql";

@@ -39,12 +39,18 @@ internal sealed class ConnectionSlot(ShareKey key, InvocationRun? run = null)
     /// <summary>Whether the connection is being opened, or the database was unavailable for that.</summary>
     public bool IsConnecting { get; set; }
 
+    /// <summary>Whether a round trip must test the connection, because no further run would.</summary>
+    public bool NeedsTest { get; } =
+        run?.Call is not { CanRunAgain: true, TestsConnections: false };
+
     /// <summary>The number of responses with which the server begins the transaction.</summary>
     public (PhysicalConnection On, int Responses)? Beginning { get; set; }
 
-    /// <summary>Whether the connection has broken before the server confirmed <c>BEGIN</c>.</summary>
+    /// <summary>Whether an untested connection has broken before the server confirmed <c>BEGIN</c>.</summary>
     public bool WasDead =>
         Connection?.FullState == ConnectionState.Broken
+        && !NeedsTest
+        && run!.Call.CanRunAgain
         && Beginning is var (physical, responses)
         && physical.PendingResponses >= responses;
 
@@ -56,4 +62,14 @@ internal sealed class ConnectionSlot(ShareKey key, InvocationRun? run = null)
 
     /// <summary>Why the node has cancelled a statement. Null if it has not.</summary>
     public TransactionFailure? Cancellation { get; set; }
+
+    /// <summary>Returns the failure that repeats the run on a tested connection.</summary>
+    public TransactionFailure DemandTest()
+    {
+        run!.Call.TestsConnections = true;
+        return new(
+            InvocationStatus.Conflict,
+            "The connection to the database was lost before the function's transaction began."
+        );
+    }
 }

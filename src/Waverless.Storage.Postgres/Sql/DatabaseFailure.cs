@@ -9,12 +9,6 @@ namespace Waverless.Storage.Postgres.Sql;
 /// <summary>Converts errors of the database to failures of a function.</summary>
 internal static class DatabaseFailure
 {
-    /// <summary>Makes the function run again. See <see cref="ConnectionSlot.WasDead"/>.</summary>
-    public static readonly TransactionFailure DeadConnection = new(
-        InvocationStatus.Conflict,
-        "The connection to the database was lost before the function's transaction began."
-    );
-
     /// <summary>
     /// Returns the database error that caused an exception. Null if the exception has another cause.
     /// </summary>
@@ -22,13 +16,13 @@ internal static class DatabaseFailure
     /// <param name="slot">The function's connection. Null if it has requested none.</param>
     public static TransactionFailure? Of(Exception exception, ConnectionSlot? slot)
     {
+        if (slot is { WasDead: true })
+        {
+            return slot.DemandTest();
+        }
+
         for (var cause = exception; cause is not null; cause = cause.InnerException)
         {
-            if (cause is NpgsqlException && slot is { WasDead: true })
-            {
-                return DeadConnection;
-            }
-
             if (cause is PostgresException error)
             {
                 return Of(error, slot);

@@ -105,7 +105,7 @@ internal sealed class FunctionConnections : IDisposable
         {
             await slot.Task.WaitAsync(ct).ConfigureAwait(false);
             slot.IsConnecting = !ct.IsCancellationRequested;
-            while (!await TryOpenAsync(connection, ct).ConfigureAwait(false))
+            while (!await TryOpenAsync(slot, connection, ct).ConfigureAwait(false))
             {
                 await Task.Delay(RetryDelay, ct).ConfigureAwait(false);
             }
@@ -179,12 +179,17 @@ internal sealed class FunctionConnections : IDisposable
     public void Dispose() => Monitor.Dispose();
 
     /// <summary>Returns false if the server has no free connection.</summary>
-    private async ValueTask<bool> TryOpenAsync(NpgsqlConnection connection, CancellationToken ct)
+    private async ValueTask<bool> TryOpenAsync(
+        ConnectionSlot slot,
+        NpgsqlConnection connection,
+        CancellationToken ct
+    )
     {
         try
         {
             await DataSources.OpenAsync(connection, ct).ConfigureAwait(false);
-            if (PhysicalConnection.Of(connection)?.HasInput ?? !Node.Sources.Settings.Multiplexing)
+            var physical = slot.NeedsTest ? null : Marks.PhysicalOf(connection);
+            if (physical?.HasInput ?? !Node.Sources.Settings.Multiplexing)
             {
                 await ReplaceIfDeadAsync(connection, ct).ConfigureAwait(false);
             }

@@ -68,7 +68,7 @@ internal sealed class FunctionTransaction(
     {
         if (slot.WasDead)
         {
-            Fail(DatabaseFailure.DeadConnection);
+            Fail(slot.DemandTest());
             return false;
         }
 

@@ -31,6 +31,13 @@ internal sealed partial class TransactionMarks(string? name, long cluster, uint 
     /// <summary>Precedes the node's id in each label of the cluster.</summary>
     public string Prefix { get; } = $" wv:{cluster:x}.";
 
+    /// <summary>False in the tests that use only the public members of Npgsql.</summary>
+    public bool SavesRoundTrips { get; set; } = true;
+
+    /// <inheritdoc cref="PhysicalConnection.Of"/>
+    public PhysicalConnection? PhysicalOf(NpgsqlConnection connection) =>
+        SavesRoundTrips ? PhysicalConnection.Of(connection) : null;
+
     /// <summary>Marks a transaction that has not sent a statement.</summary>
     public void Apply(ConnectionSlot slot)
     {
@@ -44,7 +51,7 @@ internal sealed partial class TransactionMarks(string? name, long cluster, uint 
         }
 
         if (
-            PhysicalConnection.Of(slot.Connection!) is { } physical
+            PhysicalOf(slot.Connection!) is { } physical
             && physical.TryPrepend(sql, statements: slot.Label is null ? 1 : 2)
         )
         {

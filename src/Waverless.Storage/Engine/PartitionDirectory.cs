@@ -28,6 +28,9 @@ internal sealed class PartitionDirectory(EngineContext context)
     private uint _lastNumber = NodeNumber;
     private bool _closed;
 
+    // Numbers of the copies that an earlier process has left. They can have values that were erased since.
+    private List<uint> _inherited = [];
+
     // The highest PartitionId.Number that any app has had.
     private volatile int _highestId;
 
@@ -42,7 +45,13 @@ internal sealed class PartitionDirectory(EngineContext context)
     public void Load(IReadOnlySet<uint> kept)
     {
         _fences = ShardFences.Load(context);
+        _inherited = context.SharedLog is null ? [] : UnfinishedImports.Read(context.Keyspace);
         _lastNumber = Math.Max(context.Issued.Last, UnfinishedImports.Delete(context, kept));
+        foreach (var number in _inherited.Except(kept))
+        {
+            MovedKeys.Purge(context.Keyspace, number);
+        }
+
         foreach (var (id, number, offset) in ReadEntries(context.Keyspace))
         {
             Add(id, number, offset);
@@ -253,6 +262,11 @@ internal sealed class PartitionDirectory(EngineContext context)
             DeleteAll(batch, number);
             UnfinishedImports.Finish(batch, number);
             context.WriteOrThrow(batch, sync: false);
+        }
+
+        if (_inherited.BinarySearch(number) >= 0)
+        {
+            MovedKeys.Purge(context.Keyspace, number);
         }
     }
 

@@ -33,6 +33,9 @@ internal interface IKeyspace : IKeyspaceView
     /// </param>
     void Drop(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool wasVisible) { }
 
+    /// <summary>Starts to rewrite the files that have deleted records in [from, to].</summary>
+    void Purge(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) { }
+
     /// <summary>Returns the approximate size in bytes of the records in [from, to).</summary>
     long ApproximateBytes(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to);
 

@@ -105,6 +105,13 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
     }
 
     /// <inheritdoc />
+    public void Purge(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    {
+        Reclaimer.Add(from, to);
+        Reclaimer.Start();
+    }
+
+    /// <inheritdoc />
     public long ApproximateBytes(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
     {
         try

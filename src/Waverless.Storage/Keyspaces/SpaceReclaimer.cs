@@ -4,7 +4,7 @@ using Waverless.Storage.Native;
 
 namespace Waverless.Storage.Keyspaces;
 
-/// <summary>Returns the space of deleted records to a full disk. Thread-safe.</summary>
+/// <summary>Removes deleted records from the files, as on a full disk. Thread-safe.</summary>
 /// <remarks>
 /// RocksDB frees the space during compactions, which only new writes start. A full disk rejects these
 /// writes, so this class compacts the range of the deleted keys.
@@ -93,7 +93,8 @@ internal sealed class SpaceReclaimer(RocksDatabase database)
             ? KeySpace.Meta
             : (KeySpace)key[PartitionKeys.PrefixBytes - 1];
 
-    private void Add(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    /// <summary>Adds a range to the next compaction.</summary>
+    public void Add(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
     {
         lock (_lock)
         {

@@ -47,4 +47,8 @@ internal static class MovedKeys
     /// <param name="wasVisible">Whether open snapshots may still read the records.</param>
     public static void Drop(IKeyspace keyspace, uint number, bool wasVisible) =>
         keyspace.Drop(AddPrefix(number, default), AddPrefix(number + 1, default), wasVisible);
+
+    /// <summary>Starts to remove a deleted partition from the files that it shares with others.</summary>
+    public static void Purge(IKeyspace keyspace, uint number) =>
+        keyspace.Purge(AddPrefix(number, default), AddPrefix(number + 1, default));
 }

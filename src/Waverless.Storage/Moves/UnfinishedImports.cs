@@ -62,7 +62,7 @@ internal static class UnfinishedImports
         return highest;
     }
 
-    /// <summary>Returns the partition numbers of the unfinished imports.</summary>
+    /// <summary>Returns the sorted partition numbers of the unfinished imports.</summary>
     public static List<uint> Read(IKeyspaceView keyspace)
     {
         var numbers = new List<uint>();

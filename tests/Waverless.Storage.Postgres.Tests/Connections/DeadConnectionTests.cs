@@ -3,6 +3,7 @@ using Npgsql;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
+using Waverless.Storage.Postgres.Sql;
 using Waverless.Workflows;
 
 namespace Waverless.Storage.Postgres.Connections;
@@ -13,9 +14,14 @@ public sealed class DeadConnectionTests
 
     [FullRunTheory]
     [ExpectsLog(LogId.StepRetried)]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_connection_that_has_died_in_the_pool_costs_no_request(bool isClosed)
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    public async Task A_connection_that_has_died_in_the_pool_costs_no_request(
+        bool isClosed,
+        bool savesRoundTrips
+    )
     {
         Requires.Unix("the socket of the server");
         var (database, name, runs) = (SharedServer.NewSchema(), SharedServer.NewName(), 0);
@@ -39,11 +45,12 @@ public sealed class DeadConnectionTests
                         f => f.Retry(attempts: 1)
                     )
         );
+        MarksOf(host).SavesRoundTrips = savesRoundTrips;
         await host.TextOfAsync("shop/add");
 
         await BreakAsync();
         await host.TextOfAsync("shop/add");
-        Assert.Equal(isClosed ? 2 : 3, runs);
+        Assert.Equal(isClosed || !savesRoundTrips ? 2 : 3, runs);
 
         await BreakAsync();
         await host.TextOfAsync("shop/idle");
@@ -59,10 +66,17 @@ public sealed class DeadConnectionTests
         Assert.Null((await workflows.WaitAsync("shop/flow", id, Ct))!.Error);
         Assert.Equal(3, await SqlDatabase.CountAsync(database, "seen"));
 
-        Task<string> InsertAsync(NpgsqlTransaction sql)
+        async Task<string> InsertAsync(NpgsqlTransaction sql)
         {
             runs++;
-            return SqlDatabase.RunAsync(sql, "INSERT INTO seen VALUES (1)");
+            try
+            {
+                return await SqlDatabase.RunAsync(sql, "INSERT INTO seen VALUES (1)");
+            }
+            catch (NpgsqlException)
+            {
+                throw new InvalidOperationException("An error without its cause.");
+            }
         }
 
         async Task BreakAsync()
@@ -78,8 +92,58 @@ public sealed class DeadConnectionTests
         }
     }
 
+    [FullRunTheory]
+    [ExpectsLog(LogId.FunctionThrew, LogId.StepRetried, LogId.WorkflowFailed)]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_first_statement_that_always_breaks_its_connection_fails(
+        bool savesRoundTrips
+    )
+    {
+        Requires.Unix("the socket of the server");
+        var (pools, runs, database) = (0, 0, SharedServer.NewSchema());
+        using var relay = new CountingRelay(database);
+        await using var host = await PostgresHost.StartAsync(w =>
+            w.UsePostgres(
+                    database,
+                    o =>
+                        o.ConfigureDataSource(builder =>
+                        {
+                            if (++pools == 2)
+                            {
+                                builder.ConnectionStringBuilder.ConnectionString =
+                                    relay.ConnectionString;
+                            }
+                        })
+                )
+                .AddFunction("shop/break", (NpgsqlTransaction sql) => BreakAsync(sql))
+                .AddWorkflow(
+                    "shop/flow",
+                    async (WorkflowContext flow, string _) =>
+                        await flow.Step(
+                            "break",
+                            () => BreakAsync(flow.Services.GetRequiredService<NpgsqlTransaction>())
+                        ),
+                    f => f.Retry(attempts: 1)
+                )
+        );
+        MarksOf(host).SavesRoundTrips = savesRoundTrips;
+
+        Assert.Equal(InvocationStatus.Unavailable, (await host.CallAsync("shop/break")).Status);
+        var workflows = host.Services.GetRequiredService<IWorkflows>();
+        var id = await workflows.StartAsync("shop/flow", ct: Ct);
+        Assert.NotNull((await workflows.WaitAsync("shop/flow", id, Ct))!.Error);
+        Assert.Equal(savesRoundTrips ? 4 : 2, runs);
+
+        Task<string> BreakAsync(NpgsqlTransaction sql)
+        {
+            runs++;
+            relay.Expire();
+            return SqlDatabase.RunAsync(sql, "SELECT 1");
+        }
+    }
+
     [FullRunFact]
-    [ExpectsLog(LogId.FunctionThrew)]
     public async Task A_timeout_while_connecting_is_an_outage()
     {
         var pools = 0;
@@ -146,4 +210,7 @@ public sealed class DeadConnectionTests
 
         Assert.Equal(InvocationStatus.Unavailable, (await host.CallAsync("shop/idle")).Status);
     }
+
+    private static TransactionMarks MarksOf(PostgresHost host) =>
+        host.Services.GetRequiredService<ApplicationDatabase>().Connections.Marks;
 }

@@ -151,6 +151,27 @@ public sealed class LostCommitTests : IAsyncDisposable
         Assert.True((await mail.SetTextAsync("note", "new", ct: Ct)).IsCommitted);
     }
 
+    [FullRunFact]
+    public async Task A_discarded_copy_leaves_no_file()
+    {
+        var (first, _) = await OpenAsync(keeps: true, checkpointEntries: 100);
+        var commit = new Commit();
+        commit.Put("k"u8.ToArray(), "erased"u8.ToArray());
+        Assert.True((await first.CommitAsync(Shop, commit, Ct)).IsCommitted);
+        await first.DisposeAsync();
+        var files = new DirectoryInfo(Path.Combine(_folder, "kept")).GetFiles("*.sst");
+        Assert.NotEmpty(files);
+        await SqlAsync("DELETE FROM wv_record WHERE key LIKE 'epoch/%'");
+
+        var (opened, heads) = await OpenAsync(keeps: true, checkpointEntries: 100);
+        await using var second = opened;
+        await ((ILoggedEngine)second).LoadAsync(heads[0], Ct);
+
+        await Eventually.HoldsAsync(() =>
+            !files.Any(file => File.Exists(Path.Combine(_folder, "own", file.Name)))
+        );
+    }
+
     [Fact]
     public async Task A_checkpoint_does_not_build_on_lost_writes()
     {

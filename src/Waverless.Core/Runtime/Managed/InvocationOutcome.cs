@@ -146,6 +146,13 @@ internal static class InvocationOutcome
         if (context.Resources.FailureOf(exception) is { } failure)
         {
             if (
+                failure.Status == InvocationStatus.Unavailable
+                && context.Resources.IsDatabaseUnreached
+            )
+            {
+                environment.Log.CallFailed(call.Address, call.Id, failure.Status, failure.Reason);
+            }
+            else if (
                 !isHandled
                 && failure.Status is not (InvocationStatus.Conflict or InvocationStatus.Deadlock)
             )

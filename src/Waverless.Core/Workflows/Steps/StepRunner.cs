@@ -94,6 +94,11 @@ internal sealed class StepRunner(
 
             using var held = HeldLimits.Enter(step.Limits);
             scope.Enter();
+            if (step.Deferrals > 0)
+            {
+                turn.Call.TestsConnections = true;
+            }
+
             if (usesSql)
             {
                 await scope.ConnectAsync(attempt.Token);
