@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Waverless.Concurrency;
@@ -17,6 +18,9 @@ internal sealed class HostStop(IServiceProvider services) : IHostedLifecycleServ
 
     // Stays false without a host, if the program calls only IHostedService.StopAsync.
     private volatile bool _isStopping;
+
+    // Null unless the host stops its services concurrently.
+    private IHostApplicationLifetime? _concurrent;
 
     public static void AddTo(IServiceCollection services)
     {
@@ -43,7 +47,14 @@ internal sealed class HostStop(IServiceProvider services) : IHostedLifecycleServ
         return _isStopping ? Task.CompletedTask : close(ct);
     }
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    // A host can be stopped again after it has disposed its services, so they are read now.
+    public Task StartingAsync(CancellationToken cancellationToken)
+    {
+        _concurrent = HostSettings.StopsConcurrently(services)
+            ? services.GetService<IHostApplicationLifetime>()
+            : null;
+        return Task.CompletedTask;
+    }
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -57,12 +68,10 @@ internal sealed class HostStop(IServiceProvider services) : IHostedLifecycleServ
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
+    [SuppressMessage("Usage", "VSTHRD002", Justification = "The host's callback is synchronous.")]
     public Task StoppedAsync(CancellationToken cancellationToken)
     {
-        if (
-            !HostSettings.StopsConcurrently(services)
-            || services.GetService<IHostApplicationLifetime>() is not { } lifetime
-        )
+        if (_concurrent is not { } lifetime)
         {
             return FinishAsync(cancellationToken);
         }
