@@ -108,6 +108,9 @@ public sealed class ServiceOrderTests
         {
             Assert.True(running.IsCancellationRequested);
             await WriteAsync(services, "late");
+            var store = services.GetRequiredKeyedService<IKvStore>("b");
+            await store.EraseAsync("late");
+            Assert.Null(await store.GetTextAsync("late"));
             var refused = await Assert.ThrowsAsync<StorageException>(() =>
                 services.GetRequiredService<IJobs>().WaitAsync(job).AsTask()
             );

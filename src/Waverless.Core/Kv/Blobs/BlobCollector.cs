@@ -142,7 +142,7 @@ internal sealed class BlobCollector : IDisposable
     /// <exception cref="StorageException">The partition is unavailable.</exception>
     public async Task EraseAsync(PartitionId partition, KvKey key, ulong until)
     {
-        await foreach (var owner in EntriesAsync(partition, BlobKeys.Owners()))
+        await foreach (var owner in EntriesAsync(partition, BlobKeys.Owners(), endsAtStop: false))
         {
             var isDone = owner.Number > until || !owner.Value.Span.SequenceEqual(key.Span);
             while (!isDone)
@@ -215,7 +215,9 @@ internal sealed class BlobCollector : IDisposable
         var arrived = _arrived.TryRemove(partition, out _);
         try
         {
-            await foreach (var owner in EntriesAsync(partition, BlobKeys.Owners()))
+            await foreach (
+                var owner in EntriesAsync(partition, BlobKeys.Owners(), endsAtStop: true)
+            )
             {
                 var id = BlobKeys.IdOf(owner.Key.Span);
                 if (!_writing.ContainsKey(id) && Leases?.HasLease(id) != true)
@@ -231,15 +233,16 @@ internal sealed class BlobCollector : IDisposable
             throw;
         }
 
-        await DeleteMarkedAsync(partition);
+        await DeleteMarkedAsync(partition, endsAtStop: true);
     }
 
     /// <summary>Deletes the chunks of the blobs that are marked for deletion.</summary>
-    public async Task DeleteMarkedAsync(PartitionId partition)
+    /// <remarks>Host code can still erase data after the background work has stopped.</remarks>
+    public async Task DeleteMarkedAsync(PartitionId partition, bool endsAtStop = false)
     {
-        await foreach (var doomed in EntriesAsync(partition, BlobKeys.DeletionMarks()))
+        await foreach (var doomed in EntriesAsync(partition, BlobKeys.DeletionMarks(), endsAtStop))
         {
-            await DeleteAsync(partition, BlobKeys.IdOf(doomed.Key.Span));
+            await DeleteAsync(partition, BlobKeys.IdOf(doomed.Key.Span), endsAtStop);
         }
     }
 
@@ -301,11 +304,11 @@ internal sealed class BlobCollector : IDisposable
         return true;
     }
 
-    private async Task DeleteAsync(PartitionId partition, KvKey id)
+    private async Task DeleteAsync(PartitionId partition, KvKey id, bool endsAtStop)
     {
         var commit = new Commit();
         var count = 0;
-        await foreach (var chunk in EntriesAsync(partition, BlobKeys.Chunks(id.Span)))
+        await foreach (var chunk in EntriesAsync(partition, BlobKeys.Chunks(id.Span), endsAtStop))
         {
             commit.Delete(chunk.Key.Span, KeyArea.System);
             if (++count % ChunksPerCommit == 0)
@@ -331,12 +334,16 @@ internal sealed class BlobCollector : IDisposable
         }
     }
 
-    private async IAsyncEnumerable<KvEntry> EntriesAsync(PartitionId partition, KvRange range)
+    private async IAsyncEnumerable<KvEntry> EntriesAsync(
+        PartitionId partition,
+        KvRange range,
+        bool endsAtStop
+    )
     {
         KvRange? rest = range;
         while (rest is { } page)
         {
-            if (_tasks.IsStopping)
+            if (endsAtStop && _tasks.IsStopping)
             {
                 // A list that ends early would make the caller delete a mark before its chunks.
                 throw new StorageException(StorageError.Closed, "The node is stopping.");
