@@ -56,7 +56,9 @@ public sealed class LokiTests
         await using var node = await StartAsync(loki.Address);
 
         await node.Client.GetStringAsync("/app/say");
-        await Eventually.HoldsAsync(() => !loki.Requests.IsEmpty);
+        await Eventually.HoldsAsync(() =>
+            LinesOf(loki).Any(item => $"{item.Line}".Contains("hello Loki"))
+        );
 
         Assert.True(refusals > 2);
         Assert.Single(

@@ -79,7 +79,7 @@ public sealed class JoinedServiceTests
         {
             await using var held = locks ? await use.Store.LockAsync("key_n") : null;
             var text = await use.Store.GetTextAsync("key_n") + "x";
-            await Task.Delay(1);
+            await Task.Yield();
             await use.Store.GetTextAsync("key_other");
             await use.Store.SetTextAsync("key_n", text);
             await use.Store.CommitAsync(held is null ? new() : new KvBatch().RequireLock(held));
