@@ -32,7 +32,9 @@ internal sealed class ConnectionCheck
 
     private const string Fix =
         "Register one NpgsqlDataSource with these settings, and use it for both UsePostgres and UseNpgsql. "
-        + "To commit the context separately, register it with AddDbContext.";
+        + "The node commits there, so its role needs all rights on the wv_ tables. Set a role with "
+        + "'Options=-c role=NAME', because a pool resets what an initializer sets. Register a read-only "
+        + "context, or one that commits separately, with AddDbContext.";
 
     // For each data source and session, the parameter that functions lack, or null.
     private readonly ConditionalWeakTable<object, Verdicts> _compared = [];
