@@ -37,6 +37,7 @@ internal static class JoinableOptions
             FirstUseInterceptor.Instance,
             TransactionGuard.Instance,
             SeparateWrites.Instance,
+            StaleEntities.Instance,
             sends
         );
         if (

@@ -24,29 +24,29 @@ public sealed class FunctionEvent
     {
         get
         {
-            _batch?.Reads?.Add(Index);
+            _batch?.Reads?.Inspect(Index);
             return field;
         }
     }
 
     /// <summary>Kind of the event.</summary>
-    public EventKind Kind => Record.Kind;
+    public EventKind Kind => Inspected.Kind;
 
     /// <summary>Headers that the sender has set or inherited. Names ignore case.</summary>
-    public IReadOnlyDictionary<string, string> Headers => Record.Context.Baggage.Headers;
+    public IReadOnlyDictionary<string, string> Headers => Inspected.Context.Baggage.Headers;
 
     /// <summary>Id of the signed-in user whose request has led to the event. Null if unknown.</summary>
-    public string? CallerId => Record.Context.Baggage[BaggageTag.Caller];
+    public string? CallerId => Inspected.Context.Baggage[BaggageTag.Caller];
 
     /// <summary>
     /// Number of the current attempt, starting at 1. Increases with each failed attempt.
     /// </summary>
-    public int Attempt => Record.Attempt + 1;
+    public int Attempt => Inspected.Attempt + 1;
 
     /// <summary>
     /// Key that was written or deleted, or that expired. Null if this is not a key event.
     /// </summary>
-    public KvKey? Key => Kind.IsKeyChange() ? new KvKey(_record.LocalKey) : default(KvKey?);
+    public KvKey? Key => Record.Kind.IsKeyChange() ? new KvKey(_record.LocalKey) : default(KvKey?);
 
     /// <summary>
     /// Revision number of the commit that changed the key. 0 if this is not a key event.
@@ -72,7 +72,7 @@ public sealed class FunctionEvent
             : default(ReadOnlyMemory<byte>?);
 
     /// <summary>Payload of a message or timer. Empty for key events.</summary>
-    public ReadOnlyMemory<byte> Payload => Kind.IsKeyChange() ? default : _record.Body;
+    public ReadOnlyMemory<byte> Payload => Record.Kind.IsKeyChange() ? default : _record.Body;
 
     /// <summary>Reason passed to <see cref="Fail"/>. Null if the event has not failed.</summary>
     public string? Failure => _batch?.FailureOf(this);
@@ -116,6 +116,15 @@ public sealed class FunctionEvent
 
     /// <summary>Index of the event in its batch.</summary>
     internal int Index { get; }
+
+    private EventRecord Inspected
+    {
+        get
+        {
+            _batch?.Reads?.Inspect(Index);
+            return _record;
+        }
+    }
 
     /// <summary>Keeps the descriptors of blobs out of <see cref="Value"/>.</summary>
     internal static IReadOnlyList<FunctionEvent> HideBlobs(IReadOnlyList<FunctionEvent> events)

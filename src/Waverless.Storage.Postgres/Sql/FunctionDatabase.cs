@@ -2,6 +2,7 @@ using System.Data;
 using System.Diagnostics.CodeAnalysis;
 using Npgsql;
 using Waverless.Compatibility;
+using Waverless.Events;
 using Waverless.Hosting.Threads;
 using Waverless.Invocations;
 using Waverless.Kv.Logs;
@@ -62,6 +63,8 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
     public bool CompletesContexts => Context.Behaviors.CompleteContexts;
 
     public bool NeedsSharedSource => Context.Behaviors.RefuseOtherDataSources;
+
+    public EventBatch? Batch => Context.Call.Batch;
 
     public DataSources Sources => Connections.Node.Sources;
 

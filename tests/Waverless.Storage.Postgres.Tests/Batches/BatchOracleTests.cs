@@ -150,7 +150,7 @@ public sealed class BatchOracleTests
             (_, "1.1") => [.. Excluded(shape, "1.2"), .. Excluded("immediate", "1.2")],
             ("immediate", _) => [Act.Insert, Act.Add, Act.UpdateAndRead, Act.BreakSql],
             ("loop", "1.3") => [Act.Wait],
-            ("list", "1.3") => [Act.Wait, Act.Skip, Act.UseService, Act.UpdateAndRead],
+            ("list", "1.3") => [Act.Wait, Act.Skip, Act.UseService],
             ("list" or "loop", _) => [.. Excluded("list", "1.3"), Act.Call, Act.Trigger],
             ("context" or "first", not "1.3") => [Act.Wait, Act.Call],
             _ => [],

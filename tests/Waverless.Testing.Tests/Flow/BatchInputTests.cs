@@ -92,6 +92,21 @@ public sealed class BatchInputTests
     }
 
     [Fact]
+    public async Task Listing_the_ids_of_a_batch_does_not_complete_its_other_events()
+    {
+        await RunAsync(
+            async (FunctionContext context) =>
+            {
+                Assert.Distinct(context.Events.Select(one => (one.Id, one.Attempt)));
+                _seen.Add(await context.ReadTextAsync());
+            },
+            new KvBatch().Enqueue("f", "a"u8).Enqueue("f", "b"u8)
+        );
+
+        Assert.Equal(["a", "b"], _seen.Distinct().Order());
+    }
+
+    [Fact]
     public async Task In_a_loop_the_context_describes_the_current_event()
     {
         await RunAsync(

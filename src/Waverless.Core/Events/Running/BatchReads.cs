@@ -4,7 +4,9 @@ namespace Waverless.Events;
 internal sealed class BatchReads(int count)
 {
     private readonly bool[] _isRead = new bool[count];
+    private readonly bool[] _isInspected = new bool[count];
     private bool _hasReadTrigger;
+    private bool _hasReadContext;
 
     /// <summary>Whether the function has requested the list of events.</summary>
     public bool HasListed { get; private set; }
@@ -18,9 +20,21 @@ internal sealed class BatchReads(int count)
     /// <summary>Whether the function has used its context like that of a single event.</summary>
     public bool IsSingle => !HasListed && (_hasReadTrigger || _isRead[0]);
 
-    public bool Contains(int index) => _isRead[index] || (index == 0 && IsSingle);
+    /// <remarks>Inspecting does not count if the function takes its input from the context.</remarks>
+    public bool Contains(int index) =>
+        _isRead[index] || (_isInspected[index] && !_hasReadContext) || (index == 0 && IsSingle);
 
     public void Add(int index) => _isRead[index] |= !IsInMiddleware;
+
+    /// <summary>Records a read of an event's id, kind, headers, caller or attempt.</summary>
+    public void Inspect(int index) => _isInspected[index] |= !IsInMiddleware;
+
+    /// <summary>Records a read of the context's input. Outside of a loop, the index is null.</summary>
+    public void AddContext(int? index)
+    {
+        _hasReadContext |= index is null && !IsInMiddleware;
+        Add(index ?? 0);
+    }
 
     public void AddTrigger() => _hasReadTrigger |= !IsInMiddleware;
 

@@ -12,7 +12,7 @@ internal static class BatchInput
     /// <summary>Like <see cref="Of"/>, for a read by the function.</summary>
     public static Invocation Read(Invocation call)
     {
-        call.Batch?.Reads?.Add(call.Batch.Visited?.Index ?? 0);
+        call.Batch?.Reads?.AddContext(call.Batch.Visited?.Index);
         return Of(call);
     }
 
