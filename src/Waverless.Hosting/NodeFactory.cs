@@ -88,6 +88,7 @@ internal static class NodeFactory
                 Random = probe?.Random ?? new Random(),
                 DelayClock = probe?.DelayClock,
                 Activity = probe?.Activity,
+                Plugins = [.. services.GetServices<IPlugin>()],
                 Observer = probe?.Observer,
                 AnswerCall = DesignTime.IsOn(services) ? DesignTime.Begin(services) : null,
                 Meters = services.GetRequiredService<IMeterFactory>(),

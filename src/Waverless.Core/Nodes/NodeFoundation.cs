@@ -18,6 +18,7 @@ internal sealed class NodeFoundation
         var (settings, delays) = (local.Settings, local.Delays);
         (LocalEngine, Stopping) = (local.Engine, stopping);
         Catalog = new() { HidesInheritedKeys = settings.Behaviors.PropagateContext };
+        Catalog.Plugins.Add([.. local.Plugins]);
         Rules = new FlowRules(Catalog, settings.Weights) { IsLoaded = false };
         Readiness = new NodeReadiness { Open = local.OpenOnDemand };
         var bootId = BootId = (ulong)local.Random.NextInt64(1, long.MaxValue);

@@ -61,6 +61,9 @@ internal sealed record NodeParts
     /// <summary>Tracks the node's work in progress. Used by tests. Null if the work is not tracked.</summary>
     public NodeActivity? Activity { get; init; }
 
+    /// <summary>Parts of features that are not in Core.</summary>
+    public IReadOnlyList<IPlugin> Plugins { get; init; } = [];
+
     /// <summary>Observes the node's invocations. Used by tests. Null if there is no observer.</summary>
     public IInvocationObserver? Observer { get; init; }
 

@@ -29,7 +29,8 @@ internal sealed class DraftRun(Node node, AppVersion version, ILoadedApp loaded)
             node.Deployer.Tenants?.Apply(version) ?? version,
             loaded,
             node.Deployer.Loader.FindManifest,
-            node.Parts.Time
+            node.Parts.Time,
+            node.Catalog.Plugins
         );
         if (node.Catalog.Current.Apps.TryGetValue(version.App, out var active))
         {

@@ -29,7 +29,7 @@ public sealed class CatalogSnapshotTests
 
     private static void Check(Step[] steps)
     {
-        var snapshot = CatalogSnapshot.Empty;
+        var snapshot = new CatalogSnapshot(new());
         foreach (var step in steps)
         {
             snapshot = step.Removes

@@ -13,7 +13,7 @@ internal sealed class AppCatalog
     private readonly ConcurrentDictionary<string, AppRemoval> _removals = new(
         StringComparer.Ordinal
     );
-    private CatalogSnapshot _current = CatalogSnapshot.Empty;
+    private CatalogSnapshot _current = new(new Plugins());
     private volatile bool _hasRemovals;
     private int _changing;
 
@@ -22,6 +22,9 @@ internal sealed class AppCatalog
 
     /// <summary>Whether one app with sensitive partition keys hides the fairness keys of all apps.</summary>
     public bool HidesInheritedKeys { get; init; }
+
+    /// <inheritdoc cref="CatalogSnapshot.Plugins"/>
+    public Plugins Plugins => _current.Plugins;
 
     public CatalogSnapshot Current => Volatile.Read(ref _current);
 

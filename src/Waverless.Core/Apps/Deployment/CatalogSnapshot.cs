@@ -15,7 +15,9 @@ internal sealed class CatalogSnapshot
     private readonly int _keySets;
     private readonly int _scripts;
 
-    private CatalogSnapshot() => Apps = AppTable<DeployedApp>.Empty;
+    /// <summary>Creates a snapshot without apps.</summary>
+    public CatalogSnapshot(Plugins plugins) =>
+        (Apps, Plugins) = (AppTable<DeployedApp>.Empty, plugins);
 
     /// <summary>
     /// Creates the next snapshot after one app has changed. Rebuilds the index of the triggers on that app's
@@ -24,7 +26,7 @@ internal sealed class CatalogSnapshot
     private CatalogSnapshot(CatalogSnapshot last, string name, DeployedApp? after)
     {
         var before = last.Apps.GetValueOrDefault(name);
-        Version = last.Version + 1;
+        (Version, Plugins) = (last.Version + 1, last.Plugins);
         Apps = after is null ? last.Apps.Without(name) : last.Apps.With(name, after);
         RenamedWorkflows = last.RenamedWorkflows - CountRenamed(before) + CountRenamed(after);
         _keySets = last._keySets - (before?.KeySets.Length ?? 0) + (after?.KeySets.Length ?? 0);
@@ -53,7 +55,8 @@ internal sealed class CatalogSnapshot
         }
     }
 
-    public static CatalogSnapshot Empty { get; } = new();
+    /// <summary>All plugins of the node.</summary>
+    public Plugins Plugins { get; }
 
     /// <summary>Number of changes made to the catalog so far.</summary>
     public ulong Version { get; }

@@ -32,13 +32,15 @@ internal sealed class DeployedApp
         AppVersion version,
         ILoadedApp loaded,
         Func<string, AppManifest?> findManifest,
-        TimeProvider time
+        TimeProvider time,
+        Plugins? plugins = null
     )
     {
         Version = version;
         FindManifest = findManifest;
         Loaded = loaded;
         Time = time;
+        Plugins = plugins ?? new();
         var limits = Manifest.Limits;
         Gate = new Gate(limits.Concurrency, limits.Queue, time);
         Functions = new(Manifest.Functions.Length, StringComparer.Ordinal);
@@ -62,7 +64,14 @@ internal sealed class DeployedApp
         Partitions = Declared = new KeyPartitioner(Manifest);
         KeyClasses = KeyClasses.Of(Manifest);
         QuotaPerPartition = Manifest.Quota?.PerPartition(Manifest.Partitions);
+        foreach (var function in Functions.Values)
+        {
+            function.Plan = Plugins.PlanOf(function);
+        }
     }
+
+    /// <inheritdoc cref="CatalogSnapshot.Plugins"/>
+    public Plugins Plugins { get; }
 
     public AppVersion Version { get; }
 

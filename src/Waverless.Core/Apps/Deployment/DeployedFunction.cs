@@ -55,6 +55,9 @@ internal sealed class DeployedFunction
         }
     }
 
+    /// <summary>The plugins that apply to the function. Set by the constructor of its app.</summary>
+    public Plugins Plan { get; set; } = null!;
+
     /// <summary>Names that the partition key can have. An inherited key can be any key of the app.</summary>
     public string[] KeyNames =>
         field ??= Manifest.PartitionBy is { } own
