@@ -123,7 +123,7 @@ internal sealed class NodeAccess(IServiceProvider services)
 
     public CommitPipeline Commits => services.GetRequiredService<Node>().Commits;
 
-    public long NowMs => Commits.Jobs.NowMs;
+    public long NowMs => Commits.NowMs;
 
     /// <summary>Returns the timers of an app.</summary>
     public AppTimers Timers(string app) => services.GetRequiredService<Node>().Timers(app);

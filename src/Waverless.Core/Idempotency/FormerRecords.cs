@@ -150,7 +150,7 @@ internal static class FormerRecords
         var target = message.Resolve(app);
         commits.Catalog.TryFind(target.App, target.Function, out var function);
         var isOwn = IsKeyIn(function, message.Payload.Span, message.PartitionKey);
-        if (!isOwn && !commits.Jobs.Behaviors.StrictJobs)
+        if (!isOwn && !commits.Behaviors.StrictJobs)
         {
             return null;
         }
@@ -267,7 +267,7 @@ internal static class FormerRecords
         && MessageAppender.HasFingerprint(message, record[..SHA256.HashSizeInBytes]);
 
     private static bool IsRetained(CommitPipeline commits, FormerLayout former) =>
-        commits.Jobs.NowMs - former.EndedMs < commits.Retention.TotalMilliseconds;
+        commits.NowMs - former.EndedMs < commits.Retention.TotalMilliseconds;
 
     // A function keeps its key if it uses partitioned data, and all of that data keeps its rules.
     private static bool HadOtherKey(

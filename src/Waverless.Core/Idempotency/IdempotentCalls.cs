@@ -158,7 +158,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
             return
                 match is null
                 && request.IsHttp
-                && commits.Jobs.Behaviors.StrictJobs
+                && commits.Behaviors.StrictJobs
                 && await SearchAsync(scope =>
                     IdempotencyScope.OfMessage(principal, function.Address, request.Key, scope)
                 )
@@ -344,7 +344,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
 
     private InvocationResult ResponseTooLarge(DeployedFunction function) =>
         InvocationResult.Fail(
-            commits.Jobs.Behaviors.KeepLargeResults
+            commits.Behaviors.KeepLargeResults
                 ? InvocationStatus.TooLarge
                 : InvocationStatus.IdempotencyKeyBusy,
             $"A call to '{function.Address}' with the same idempotency key has taken effect, but its "

@@ -52,7 +52,7 @@ internal sealed class NodeWrites
             Jobs = events.Jobs,
             Quotas = events.Quotas,
             Contexts = parts.Contexts,
-            Losses = settings.Behaviors.Losses,
+            Behaviors = settings.Behaviors,
             FindWorkflow = async (function, id, ct) =>
                 node.Catalog.Current.Apps.TryGetValue(function.App, out var app)
                 && await new WorkflowLocation(parts.Engine, app.Partitions, function, id).ReadAsync(

@@ -256,7 +256,7 @@ internal sealed class AppTimers(
             return null;
         }
 
-        var (commit, nowMs) = (new Commit(), commits.Jobs.NowMs);
+        var (commit, nowMs) = (new Commit(), commits.NowMs);
         FiringCommit.AddEvent(commit, commits, home, key, timer, nowMs, missed: 0, nowMs);
         return await commits.CommitAsync(app, home, commit, default, ct);
     }

@@ -47,7 +47,7 @@ internal sealed class JoinedTimers(Func<string> app, CommitPipeline commits, Nod
     ) =>
         Joins(out var run, isSend: false)
             ? ChangeAsync(run, new KvBatch().SetTimer(timer), partition)
-            : Timers.SetAsync(timer, partition, ct).Under(Commits.Jobs.Behaviors);
+            : Timers.SetAsync(timer, partition, ct).Under(Commits.Behaviors);
 
     public ValueTask<CommitResult> DeleteAsync(
         string name,
@@ -56,7 +56,7 @@ internal sealed class JoinedTimers(Func<string> app, CommitPipeline commits, Nod
     ) =>
         Joins(out var run, isSend: false)
             ? ChangeAsync(run, new KvBatch().DeleteTimer(name), partition)
-            : Timers.DeleteAsync(name, partition, ct).Under(Commits.Jobs.Behaviors);
+            : Timers.DeleteAsync(name, partition, ct).Under(Commits.Behaviors);
 
     public async ValueTask<TimerState?> GetAsync(
         string name,

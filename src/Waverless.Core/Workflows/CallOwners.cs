@@ -13,7 +13,7 @@ internal sealed class CallOwners(CommitPipeline commits) : IEventOwner
     public static string NameOf(string app, string id) => $"workflow/{app}/{id}";
 
     public string? NameOf(PendingEvent pending) =>
-        pending.Job?.Caller is { } caller && commits.Jobs.Behaviors.StrictCancellation
+        pending.Job?.Caller is { } caller && commits.Behaviors.StrictCancellation
             ? NameOf(caller.Workflow.App, caller.Id)
             : null;
 
@@ -64,7 +64,7 @@ internal sealed class CallOwners(CommitPipeline commits) : IEventOwner
             null,
             Encoding.UTF8.GetBytes(StoppedText),
             pending.Record,
-            commits.Jobs.NowMs
+            commits.NowMs
         );
         return commit;
     }

@@ -22,7 +22,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
 
     private readonly OldMarkers _markers = new(commits);
 
-    public LossPolicy Losses => commits.Losses;
+    public LossPolicy Losses => commits.Behaviors.Losses;
 
     /// <summary>Limits each wait for the end of a workflow. Null outside of tests.</summary>
     public Func<
@@ -339,7 +339,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
                 WaitsFor = ["retry"],
                 Error = null,
                 Result = null,
-                ChangedAt = commits.Jobs.Now,
+                ChangedAt = commits.Now,
                 EndedAt = null,
             };
             if (
@@ -381,7 +381,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         return await TryCommitAsync(
             LocationOf(message.Target, workflow.StoredId).Directory,
             new Commit(),
-            [To(workflow, message, commits.Jobs.Behaviors)],
+            [To(workflow, message, commits.Behaviors)],
             ct
         );
     }

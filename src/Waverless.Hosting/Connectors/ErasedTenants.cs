@@ -36,7 +36,7 @@ internal sealed class ErasedTenants(Connector source, Node node, ILogger logger)
 
         if (!await node.Tenants.HasKeysAsync(tenant, ct))
         {
-            var refuses = commits.Jobs.Behaviors.RefuseErasedTenants;
+            var refuses = commits.Behaviors.RefuseErasedTenants;
             var reason =
                 $"The {scope} was erased, and its messages "
                 + (refuses ? "become dead letters." : "create new data.");

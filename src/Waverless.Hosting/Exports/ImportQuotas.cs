@@ -17,7 +17,7 @@ internal sealed class ImportQuotas(ScopeStore store)
 
     public void Add(ImportLine line, StoredApp app, ImportedKey key, long blobBytes)
     {
-        var (catalog, quiet) = (store.Node.Catalog.Current, store.Node.Commits.Quiet);
+        var (catalog, quiet) = (store.Node.Catalog.Current, store.Node.Commits.SystemCommits);
         var tenant = app.Rules is null
             ? ""
             : Encoding.UTF8.GetString(app.Rules.ValueIn(key.Entry.Key.Span));

@@ -99,7 +99,7 @@ public sealed class LateKeyTests
     {
         var (node, commit) = (_sim.Nodes[id], LayoutStore.NewCommit());
         commit.Put("order_7"u8, "late"u8);
-        commit.Stamp(default, node.Node.Commits.Jobs.NowMs, 0);
+        commit.Stamp(default, node.Node.Commits.NowMs, 0);
         return node.On(() =>
             node.Node.Commits.Engine.CommitAsync(new("shop", 0), commit, default).AsTask()
         );

@@ -143,7 +143,7 @@ public sealed class UnreadableRecordTests
     {
         var (node, commit) = (_sim.Nodes[1], new Commit());
         write(commit);
-        commit.Stamp(default, node.Node.Commits.Jobs.NowMs, 0);
+        commit.Stamp(default, node.Node.Commits.NowMs, 0);
         var result = await node.On(() =>
             node.Node.Commits.Engine.CommitAsync(new(app, 0), commit, default).AsTask()
         );

@@ -18,7 +18,7 @@ internal sealed class CallRecorder(
     CallLog log
 )
 {
-    private bool KeepsLarge => commits.Jobs.Behaviors.KeepLargeResults;
+    private bool KeepsLarge => commits.Behaviors.KeepLargeResults;
 
     /// <summary>
     /// Returns the recorded result of a call. If there is none, makes the call and records its

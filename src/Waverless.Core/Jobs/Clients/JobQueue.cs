@@ -171,7 +171,7 @@ internal sealed class JobQueue(CommitPipeline commits)
     }
 
     private async ValueTask<bool> MayHaveRunAsCallAsync(Message message, CancellationToken ct) =>
-        commits.Jobs.Behaviors.StrictJobs
+        commits.Behaviors.StrictJobs
         && message is { Principal: { } principal, Target: var target }
         && commits.Catalog.TryFind(target.App, target.Function, out var function)
         && await FormerRecords.SearchAsync(

@@ -24,7 +24,7 @@ internal sealed class NodeJobs(
     /// <summary>Maximum delay before this node detects that a job on another node has ended.</summary>
     private static readonly TimeSpan MaxPollDelay = TimeSpan.FromMilliseconds(250);
 
-    public LossPolicy Losses => commits.Losses;
+    public LossPolicy Losses => commits.Behaviors.Losses;
 
     public JobQueue Queue { get; } = new(commits);
 
@@ -176,7 +176,7 @@ internal sealed class NodeJobs(
                 {
                     State = JobState.Cancelled,
                     StartedAt = null,
-                    EndedAt = commits.Jobs.Now,
+                    EndedAt = commits.Now,
                 };
             var result = await runs.ChangeAsync(parsed, number, changed, ct);
             if (result.IsCommitted)
@@ -242,7 +242,7 @@ internal sealed class NodeJobs(
         for (var polls = 0; ; polls++)
         {
             var isLast =
-                !MayBeInTransit(commits.Jobs.NowMs - id.CreatedMs)
+                !MayBeInTransit(commits.NowMs - id.CreatedMs)
                 || polls * JobRuns.FirstPollDelay >= JobLimits.ArrivalTimeout;
             StorageException? unavailable = null;
             foreach (var home in PlacesOf(likely, searches: isLast || int.IsPow2(polls + 1)))
@@ -303,7 +303,7 @@ internal sealed class NodeJobs(
     private bool MayBeInTransit(long ageMs) =>
         ageMs is >= 0 and < InTransitMsMin
         || (
-            commits.Jobs.Behaviors.StrictJobs
+            commits.Behaviors.StrictJobs
             && Math.Abs(ageMs) < commits.Jobs.Retention.TotalMilliseconds
         );
 

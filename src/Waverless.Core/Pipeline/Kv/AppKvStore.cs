@@ -24,9 +24,9 @@ internal sealed class AppKvStore(
     NodeReadiness ready
 ) : WorkSender, IIndexingStore, IHasLossPolicy
 {
-    public LossPolicy Losses => commits.Losses;
+    public LossPolicy Losses => commits.Behaviors.Losses;
 
-    public Behaviors Behaviors => commits.Jobs.Behaviors;
+    public Behaviors Behaviors => commits.Behaviors;
 
     public string App => app;
 
@@ -46,7 +46,7 @@ internal sealed class AppKvStore(
             : this;
 
     private bool ReadsBlobs { get; init; } =
-        commits.Jobs.Behaviors.CompleteReads && app != PartitionId.MetadataApp;
+        commits.Behaviors.CompleteReads && app != PartitionId.MetadataApp;
 
     string IKvStore.App => DecoratedStore.Report(this, app);
 

@@ -39,7 +39,7 @@ internal sealed class CommitPipeline(
 
     public EventQueues Queues => completions;
 
-    public SystemCommits Quiet => system;
+    public SystemCommits SystemCommits => system;
 
     public Closures Closures => system.Closures;
 
@@ -59,7 +59,12 @@ internal sealed class CommitPipeline(
         Task<(bool HasEnded, string? Key)?>
     > FindWorkflow { get; init; }
 
-    public required LossPolicy Losses { get; init; }
+    public required Behaviors Behaviors { get; init; }
+
+    /// <summary>The time with which a commit would be stamped now.</summary>
+    public DateTimeOffset Now => time.GetUtcNow();
+
+    public long NowMs => Now.ToUnixTimeMilliseconds();
 
     public required ContextRule Contexts { get; init; }
 
@@ -185,7 +190,7 @@ internal sealed class CommitPipeline(
             return new ValueTask<CommitResult>(refused);
         }
 
-        var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        var nowMs = NowMs;
         var (delayed, mark) = (0, commit.Mark());
         var refusal =
             AddEvents(app, partition, commit, origin, nowMs, ref delayed)
@@ -202,7 +207,7 @@ internal sealed class CommitPipeline(
                 commit,
                 nowMs
             )
-            ?? Contexts.Formats.Check(commit, Jobs.Behaviors.PropagateContext);
+            ?? Contexts.Formats.Check(commit, Behaviors.PropagateContext);
         var built = new BuiltCommit(commit, mark, app, home, partition, snapshot, nowMs, delayed);
         return refusal is { } rejected ? this.OrMergeAsync(new(rejected), built, origin, ct)
             : origin.OnlyMerges ? this.ApplyIfMergedAsync(built, origin, ct)
@@ -247,7 +252,7 @@ internal sealed class CommitPipeline(
             : default(PartitionId?);
         var committing =
             commit.SystemCount > 0
-            && Jobs.Behaviors.StrictTimers
+            && Behaviors.StrictTimers
             && origin is { IsRoot: false } or { Timers: not null }
                 ? TimerReplacement.CommitAsync(engine, Queues, snapshot, partition, commit, ct)
                 : engine.CommitAsync(partition, commit, ct);
@@ -259,11 +264,7 @@ internal sealed class CommitPipeline(
         var result = commit.HasTransfers
             ? Queues.Order.AfterDeliveryAsync(partition, settling)
             : settling;
-        return
-            delayed > 0
-            && Jobs.Behaviors.MergeAtQuota
-            && origin.IsRoot
-            && commit.Transaction is null
+        return delayed > 0 && Behaviors.MergeAtQuota && origin.IsRoot && commit.Transaction is null
             ? this.OrMergeAsync(result, built, origin, ct)
             : result;
     }
@@ -294,7 +295,7 @@ internal sealed class CommitPipeline(
             return new ValueTask<CommitResult>(overloaded);
         }
 
-        commit.Restamp(time.GetUtcNow().ToUnixTimeMilliseconds());
+        commit.Restamp(NowMs);
         if (SetMatcher.AddMissing(Catalog, partition.App, commit, limits) is { } invalid)
         {
             return new ValueTask<CommitResult>(invalid);
@@ -393,8 +394,8 @@ internal sealed class CommitPipeline(
 
         // A commit without a condition would wake the message's lane.
         trial.RequireAbsent("trial"u8, KeyArea.System);
-        return AddMessages(snapshot, app, home, trial, origin, Jobs.NowMs, ref delayed)
-            ?? Contexts.Formats.Check(trial, Jobs.Behaviors.PropagateContext);
+        return AddMessages(snapshot, app, home, trial, origin, NowMs, ref delayed)
+            ?? Contexts.Formats.Check(trial, Behaviors.PropagateContext);
     }
 
     private CommitResult? AddMessages(

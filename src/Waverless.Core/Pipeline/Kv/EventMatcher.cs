@@ -212,8 +212,8 @@ internal readonly ref struct EventMatcher(
         pipeline.Catalog.TryFind(target.Function.App, target.Function.Function, out var function)
         && (
             function.Manifest.TakesEntity
-                ? pipeline.Jobs.Behaviors.StrictEntities
-                : pipeline.Jobs.Behaviors.CompleteReads
+                ? pipeline.Behaviors.StrictEntities
+                : pipeline.Behaviors.CompleteReads
         );
 
     /// <summary>

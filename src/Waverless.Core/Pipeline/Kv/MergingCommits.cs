@@ -31,7 +31,7 @@ internal static class MergingCommits
         var result = await attempt;
         if (
             result.Rejection != CommitRejection.Overloaded
-            || !commits.Jobs.Behaviors.MergeAtQuota
+            || !commits.Behaviors.MergeAtQuota
             || origin is { OnlyMerges: true } or { Timers.Count: > 0 }
         )
         {

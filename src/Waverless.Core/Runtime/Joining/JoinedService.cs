@@ -31,7 +31,7 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
         : IsTurn(running) ? StepScope.Of(running)?.Context
         : running;
 
-    public LossPolicy Losses => commits.Losses;
+    public LossPolicy Losses => commits.Behaviors.Losses;
 
     protected CommitPipeline Commits => commits;
 
@@ -40,7 +40,7 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
     /// <summary>The run in which reads take place. Null to read the committed state.</summary>
     protected FunctionContext? Reader => IsEnabled && Caller is not null ? Current : null;
 
-    private bool IsEnabled => commits.Jobs.Behaviors.JoinServices;
+    private bool IsEnabled => commits.Behaviors.JoinServices;
 
     /// <summary>The invocation, if the calling code belongs to a transaction that may have ended.</summary>
     private FunctionContext? Caller =>

@@ -22,7 +22,7 @@ internal sealed class JoinedStore(
 
     string IKvStore.App => DecoratedStore.Report(this, App);
 
-    public Behaviors Behaviors => Commits.Jobs.Behaviors;
+    public Behaviors Behaviors => Commits.Behaviors;
 
     public AppEntities? Entities => store().Entities;
 

@@ -62,7 +62,8 @@ internal static class ClosureChecks
                 && (
                     import.Scope.Tenant is not { } tenant
                     || (
-                        commits.Quiet.Tenants?.RulesOf(commits.Catalog, partition.App) is { } rules
+                        commits.SystemCommits.Tenants?.RulesOf(commits.Catalog, partition.App)
+                            is { } rules
                         && AppLayouts
                             .Of(commits.Catalog, partition.App)
                             .Stored.IdOfValue(tenant)
@@ -119,7 +120,7 @@ internal static class ClosureChecks
     ) => commits.Closures.Active.Count > 0 ? CheckAsync(commits, app, reading) : reading;
 
     private static string TenantOf(CommitPipeline commits, string app, ReadOnlySpan<byte> key) =>
-        commits.Quiet.Tenants?.RulesOf(commits.Catalog, app) is { } rules
+        commits.SystemCommits.Tenants?.RulesOf(commits.Catalog, app) is { } rules
             ? Encoding.UTF8.GetString(rules.ValueIn(key))
             : "";
 

@@ -64,7 +64,7 @@ internal sealed record DeadlineParts
     /// </summary>
     public required Func<PartitionId, bool> IsServed { get; init; }
 
-    public bool IsStrict => Commits.Jobs.Behaviors.StrictTimers;
+    public bool IsStrict => Commits.Behaviors.StrictTimers;
 
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 }

@@ -58,7 +58,7 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
                 Payload = timer.Payload,
                 OrderingKey =
                     !timer.When.MayOverlap ? key
-                    : commits.Jobs.Behaviors.StrictTimers
+                    : commits.Behaviors.StrictTimers
                         ? (byte[])[.. Encoding.UTF8.GetBytes($"{momentMs}"), .. key]
                     : [],
                 Cascade = new CascadeRef(0, 0, 0, 1),

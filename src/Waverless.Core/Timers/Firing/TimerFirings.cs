@@ -122,7 +122,7 @@ internal sealed class TimerFirings(
     {
         if (!parts.IsStrict)
         {
-            var traps = parts.Commits.Jobs.Behaviors.Traps;
+            var traps = parts.Commits.Behaviors.Traps;
             if (
                 timer.When.At is null
                 && traps.IsWatched(nameof(Behaviors.StrictTimers))

@@ -6,7 +6,7 @@ namespace Waverless.Workflows;
 /// <summary>Removes the <see cref="StartMarkers"/> of starts that ran during a rollback.</summary>
 internal sealed class OldMarkers(CommitPipeline commits)
 {
-    private readonly long _sinceMs = commits.Jobs.NowMs;
+    private readonly long _sinceMs = commits.NowMs;
 
     /// <summary>Returns whether a status comes from a marker that is older than this node.</summary>
     public bool IsInDoubt(WorkflowLocation location, Workflow? status) =>

@@ -79,7 +79,7 @@ internal sealed class WorkflowStarter(
 
         // Most ids are new, so the first attempt reads nothing.
         var location = workflows.LocationOf(address, id);
-        var run = WorkflowRecords.Starting(address, id, commits.Jobs.Now);
+        var run = WorkflowRecords.Starting(address, id, commits.Now);
         var commit = location.IfUnchanged();
         commit.RequireAbsent(StartMarkers.KeyOf(address.Function, id, false), KeyArea.System);
         commit.RequireAbsent(StartMarkers.KeyOf(address.Function, id, true), KeyArea.System);
@@ -113,7 +113,7 @@ internal sealed class WorkflowStarter(
                     message.PartitionKey
                 )
                     is { } conflict
-                && KeyConflicts.IsRefused(commits.Jobs.Behaviors, conflict)
+                && KeyConflicts.IsRefused(commits.Behaviors, conflict)
             )
             {
                 // The sender of an outbox has already committed, so its start becomes a dead letter.
@@ -130,7 +130,7 @@ internal sealed class WorkflowStarter(
                 && await location.IsTerminatingAsync(existing, ct)
             )
             {
-                var untilMs = commits.Jobs.NowMs + TerminationWaitMsMax;
+                var untilMs = commits.NowMs + TerminationWaitMsMax;
                 await workflows.WaitAsync(address, id, () => FindTerminatingAsync(untilMs), ct);
                 return await BeginAsync(original, sender, within, mayQueue, ct);
             }
@@ -144,7 +144,7 @@ internal sealed class WorkflowStarter(
                     markers.IsInDoubt(location, existing) && message.Options.Delay <= TimeSpan.Zero;
                 var queued = isInDoubt
                     ? original
-                    : WorkflowMessage.AfterStop(message, commits.Jobs.NowMs);
+                    : WorkflowMessage.AfterStop(message, commits.NowMs);
                 return (restarts || isInDoubt)
                     && mayQueue
                     && commits.Contexts.Formats.Oldest is null
@@ -152,9 +152,7 @@ internal sealed class WorkflowStarter(
             }
 
             commit = location.IfUnchanged();
-            run = location.Status is null
-                ? run
-                : await location.RestartedAsync(commits.Jobs.Now, ct);
+            run = location.Status is null ? run : await location.RestartedAsync(commits.Now, ct);
         }
 
         return true;
@@ -171,7 +169,7 @@ internal sealed class WorkflowStarter(
         async ValueTask<Workflow?> FindTerminatingAsync(long untilMs) =>
             await workflows.FindStoredAsync(address, id, ct) is { } found
             && await location.IsTerminatingAsync(found, ct)
-                ? found.HasEnded || commits.Jobs.NowMs < untilMs
+                ? found.HasEnded || commits.NowMs < untilMs
                     ? found
                     : throw new TimeoutException(
                         $"The workflow '{found.Id}' of '{address}' was not restarted, because its "

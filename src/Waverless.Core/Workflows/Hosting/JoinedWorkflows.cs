@@ -168,7 +168,7 @@ internal sealed class JoinedWorkflows(
         var workflow = await workflows.FindStoredAsync(function, id, ct);
         if (workflow is { HasEnded: false })
         {
-            message = WorkflowMessage.To(workflow, message, Commits.Jobs.Behaviors);
+            message = WorkflowMessage.To(workflow, message, Commits.Behaviors);
         }
         else if (!await HasPendingAsync(function, id, orInputs: false))
         {

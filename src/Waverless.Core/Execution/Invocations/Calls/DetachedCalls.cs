@@ -24,7 +24,7 @@ internal sealed class DetachedCalls(
     NodeReadiness ready
 )
 {
-    public Behaviors Behaviors => commits.Jobs.Behaviors;
+    public Behaviors Behaviors => commits.Behaviors;
 
     /// <summary>Enqueues a call as a message.</summary>
     /// <param name="request">The call. Its timeout and its cascade option are ignored.</param>

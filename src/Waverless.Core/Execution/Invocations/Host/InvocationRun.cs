@@ -88,7 +88,7 @@ internal sealed class InvocationRun : IDisposable
 
     public CommitPipeline Commits { get; }
 
-    public Behaviors Behaviors => Commits.Jobs.Behaviors;
+    public Behaviors Behaviors => Commits.Behaviors;
 
     /// <summary>Time before a step began, and time spent waiting for locks and exclusive turns.</summary>
     public TimeSpan IdleTime { get; set; }
@@ -310,7 +310,7 @@ internal sealed class InvocationRun : IDisposable
 
         if (
             Call is { PartitionKey: { } key, Event: { } record }
-            && Commits.Jobs.Behaviors.StrictEntities
+            && Commits.Behaviors.StrictEntities
             && FormerKeys.IsKeptBy(Function, record)
         )
         {
@@ -444,7 +444,7 @@ internal sealed class InvocationRun : IDisposable
     public void RequireOpen(Commit commit)
     {
         if (
-            Commits.Quiet.Guard(
+            Commits.SystemCommits.Guard(
                 commit,
                 Catalog,
                 Call.Address.App,

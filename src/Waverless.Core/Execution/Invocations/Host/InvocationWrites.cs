@@ -277,7 +277,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
                     run.Call.PartitionKey,
                     run.Commits.Contexts.Narrow(context, "A timer"),
                     writes,
-                    run.Commits.Jobs.NowMs
+                    run.Commits.NowMs
                 )
                     is { } refused
             )
