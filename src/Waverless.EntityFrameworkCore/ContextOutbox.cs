@@ -18,7 +18,7 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
         IEnlistmentNotification
 {
     private readonly List<OutboxEntry> _buffered = [];
-    private readonly Gate _turn = new(concurrency: 1, queueMax: int.MaxValue);
+    private readonly Gate _mutex = new(concurrency: 1, queueMax: int.MaxValue);
     private IWorkOutbox? _outbox;
 
     // Number of saves whose interceptors are running. An interceptor can save again.
@@ -275,7 +275,7 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
             return;
         }
 
-        await _turn.EnterAsync(ct);
+        await _mutex.EnterAsync(ct);
         try
         {
             Open();
@@ -290,7 +290,7 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
         }
         finally
         {
-            _turn.Exit();
+            _mutex.Exit();
         }
     }
 

@@ -147,7 +147,7 @@ internal sealed class ShardFollower(LeaseParts parts, Action changed)
     /// <summary>Starts work on a shard, unless other work is running.</summary>
     private void Run(Followed followed, Func<Task> work)
     {
-        if (followed.Turn.TryEnter())
+        if (followed.Mutex.TryEnter())
         {
             parts.Start(async () =>
             {
@@ -157,7 +157,7 @@ internal sealed class ShardFollower(LeaseParts parts, Action changed)
                 }
                 finally
                 {
-                    followed.Turn.Exit();
+                    followed.Mutex.Exit();
                 }
             });
         }
@@ -300,7 +300,7 @@ internal sealed class ShardFollower(LeaseParts parts, Action changed)
         /// <summary>The first round loads the shard. The second reads what was written meanwhile.</summary>
         public const int RoundsMin = 2;
 
-        public Gate Turn { get; } = new(concurrency: 1, queueMax: 0);
+        public Gate Mutex { get; } = new(concurrency: 1, queueMax: 0);
 
         public CancellationTokenSource Ended { get; } = new();
 
@@ -320,6 +320,6 @@ internal sealed class ShardFollower(LeaseParts parts, Action changed)
             !Ended.IsCancellationRequested && (Rounds >= RoundsMin || Failures >= AttemptsMax);
 
         public bool IsDue(TimeSpan now) =>
-            IsOffered && Turn.Active == 0 && now >= RetryAt && !Ended.IsCancellationRequested;
+            IsOffered && Mutex.Active == 0 && now >= RetryAt && !Ended.IsCancellationRequested;
     }
 }

@@ -16,7 +16,7 @@ internal sealed class ProbeOrder(MemberTable table, Random random)
     private readonly Queue<NodeId> _urgent = new();
     private readonly List<NodeId> _round = [];
     private int _next;
-    private int _turn;
+    private int _rotation;
 
     /// <summary>
     /// Inserts a new node at a random position among the nodes that are still to be probed.
@@ -42,8 +42,12 @@ internal sealed class ProbeOrder(MemberTable table, Random random)
             }
         }
 
-        _turn = (_turn + 1) % (2 * SuccessorCount);
-        if (_turn % 2 == 0 && table.Successor(_turn / 2) is { } successor && fits(successor))
+        _rotation = (_rotation + 1) % (2 * SuccessorCount);
+        if (
+            _rotation % 2 == 0
+            && table.Successor(_rotation / 2) is { } successor
+            && fits(successor)
+        )
         {
             return successor;
         }

@@ -11,7 +11,7 @@ internal sealed class RemoteFunctions(ClusterApps apps, EventPlacer placer) : IR
     /// <summary>Assumed timeout of a function on a node that does not publish its functions.</summary>
     private static readonly TimeSpan UnknownTimeout = TimeSpan.FromMinutes(10);
 
-    private int _turn;
+    private int _rotation;
 
     public bool Exists(FunctionAddress function) => HostsOf(function).Any();
 
@@ -33,7 +33,7 @@ internal sealed class RemoteFunctions(ClusterApps apps, EventPlacer placer) : IR
         var newest = apps.Roster!.NewestOf(function.App, nodes);
         nodes = Roster.Prefer(nodes, node => node.Registration.IsReady);
         nodes = Roster.Prefer(nodes, node => node.Find(function.App)?.Version == newest);
-        var chosen = nodes[(int)((uint)Interlocked.Increment(ref _turn) % nodes.Count)];
+        var chosen = nodes[(int)((uint)Interlocked.Increment(ref _rotation) % nodes.Count)];
         var timeout = chosen.Find(function.App)?.Timeouts[function.Function] ?? UnknownTimeout;
         var request = EventCodec.Encode(home, function.Function, pending);
         pending.MayHaveDuplicate = true;

@@ -37,7 +37,7 @@ internal interface IGuestThreads
     /// <summary>Number of queued work items.</summary>
     int Queued => 0;
 
-    /// <summary>Whether several computing guests per processor are waiting for their next turn.</summary>
+    /// <summary>Whether several computing guests per processor are waiting for their next slice.</summary>
     bool IsCrowded => false;
 
     /// <summary>Whether the current thread is a guest thread.</summary>

@@ -12,7 +12,7 @@ namespace Waverless.Events;
 /// <remarks>
 /// Senders only append events, and one loop makes all other changes, so no commits conflict. The loop avoids
 /// reads that find nothing, because such reads scan the tombstones of the absorbed events.
-/// The loops of a renamed function's names take turns, and merge under the name that has a key's slot.
+/// The loops of a renamed function's names alternate, and merge under the name that has a key's slot.
 /// </remarks>
 internal sealed class Debouncer(
     OwnedPartition partition,
@@ -52,7 +52,7 @@ internal sealed class Debouncer(
     // Only the loop uses these fields.
     private EventPosition _mergedThrough = FirstArrival;
     private bool _isRecovered;
-    private bool _awaitsTurn;
+    private bool _awaitsOtherName;
     private string? _keyName;
     private PartitionKeySource? _keySource;
     private bool _hasWarned;
@@ -186,7 +186,10 @@ internal sealed class Debouncer(
         List<EventPosition> ended;
         lock (_lock)
         {
-            (arrivals, _arrivals) = (_isRecovered && !_awaitsTurn ? _arrivals : long.MaxValue, 0);
+            (arrivals, _arrivals) = (
+                _isRecovered && !_awaitsOtherName ? _arrivals : long.MaxValue,
+                0
+            );
             (ended, _ended) = (_ended, []);
             if (!_isRecovered || _nextDueMs <= nowMs)
             {
@@ -227,7 +230,7 @@ internal sealed class Debouncer(
         var others = OtherNames
             .Select(name => new DebounceStore(parts.Engine, partition.Id, name))
             .ToList();
-        _awaitsTurn = false;
+        _awaitsOtherName = false;
         while (arrivals > 0)
         {
             var read = await _store.ReadAsync(
@@ -242,7 +245,7 @@ internal sealed class Debouncer(
                     is [{ Position: { DueMs: HeldEvent.ArrivalMs } first }]
                 )
                 {
-                    _awaitsTurn |=
+                    _awaitsOtherName |=
                         page.RemoveAll(one => CommitOrder.Of(first) < CommitOrder.Of(one.Position))
                         > 0;
                 }

@@ -31,9 +31,9 @@ internal sealed class NodeExecution
         Budget = new PayloadBudget(parts.Settings.BufferedBytesMax, parts.Meters);
         Contention = new Contention(writes.Locks, Ids, metrics, time, parts.Delays)
         {
-            LimitsTurns = parts.Settings.Behaviors.LongTransactions,
+            LimitsCommitRight = parts.Settings.Behaviors.LongTransactions,
         };
-        metrics.Observe(writes.Locks, Contention.Turns, Contention.Hot);
+        metrics.Observe(writes.Locks, Contention.CommitRights, Contention.Hot);
         Hosts = CreateHosts(node, events, writes);
         var limiter = new CallLimiter(node.Limiter, deadlocks, node.Catalog, time);
         Runner = new FunctionRunner(Hosts, Listeners, Contention, limiter, threads, time);

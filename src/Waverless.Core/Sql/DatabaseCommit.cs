@@ -58,8 +58,8 @@ internal sealed class DatabaseCommit(
             // instead, and run the function again after the other invocation.
             mustWait =
                 result.IsCompleted
-                && final.MustWaitForTurn
-                && run.Contention.Turns.IsTaken(run.Call.Home);
+                && final.MustWaitForCommitRight
+                && run.Contention.CommitRights.IsTaken(run.Call.Home);
             if (mustWait)
             {
                 return final.Rejected(
@@ -119,7 +119,7 @@ internal sealed class DatabaseCommit(
 
             if (mustWait)
             {
-                await final.WaitForTurnsAsync();
+                await final.WaitForCommitRightAsync();
             }
         }
     }

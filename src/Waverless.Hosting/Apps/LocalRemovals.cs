@@ -28,7 +28,7 @@ internal sealed class LocalRemovals(Node node, AppInstaller installer, AppProble
         {
             if (node.Member is null && removal.Phase == RemovalPhase.Deleting)
             {
-                var deleting = InTurnAsync(app, () => DeleteAsync(app, removal));
+                var deleting = RunExclusiveAsync(app, () => DeleteAsync(app, removal));
                 Remover.Tasks.Start(() => deleting);
             }
         }
@@ -36,10 +36,10 @@ internal sealed class LocalRemovals(Node node, AppInstaller installer, AppProble
 
     /// <summary>Runs a change of an app while no other change of the app is running.</summary>
     /// <exception cref="AppOperationException">A removal has not ended in time.</exception>
-    public async Task<T> InTurnAsync<T>(string app, Func<Task<T>> change)
+    public async Task<T> RunExclusiveAsync<T>(string app, Func<Task<T>> change)
     {
-        var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        while (_changes.GetOrAdd(app, turn.Task) is var other && other != turn.Task)
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        while (_changes.GetOrAdd(app, done.Task) is var other && other != done.Task)
         {
             await WaitAsync(app, other);
         }
@@ -51,14 +51,14 @@ internal sealed class LocalRemovals(Node node, AppInstaller installer, AppProble
         finally
         {
             _changes.TryRemove(app, out _);
-            turn.SetResult();
+            done.SetResult();
         }
     }
 
     /// <inheritdoc cref="IApps.RemoveAsync"/>
     public async Task<bool> RemoveAsync(string app, AppDataPolicy data)
     {
-        var removing = InTurnAsync(app, () => RemoveInTurnAsync(app, data));
+        var removing = RunExclusiveAsync(app, () => RemoveExclusiveAsync(app, data));
         await WaitAsync(app, removing);
         return await removing;
     }
@@ -77,7 +77,7 @@ internal sealed class LocalRemovals(Node node, AppInstaller installer, AppProble
         }
     }
 
-    private async Task<bool> RemoveInTurnAsync(string app, AppDataPolicy data)
+    private async Task<bool> RemoveExclusiveAsync(string app, AppDataPolicy data)
     {
         var known = Remover.Find(app);
         if (

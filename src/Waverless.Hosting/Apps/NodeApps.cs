@@ -198,7 +198,10 @@ internal sealed class NodeApps(
     private Task<T> ChangeAsync<T>(string app, Func<Task<T>> change, CancellationToken ct) =>
         RunAsync(
             () =>
-                UntilStoppedAsync(app, Shared is null ? local.InTurnAsync(app, change) : change()),
+                UntilStoppedAsync(
+                    app,
+                    Shared is null ? local.RunExclusiveAsync(app, change) : change()
+                ),
             ct
         );
 

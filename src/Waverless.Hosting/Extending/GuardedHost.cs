@@ -29,24 +29,24 @@ internal sealed class GuardedHost(
     public ValueTask CloseAsync(bool isCancelled) => _gate.CloseAsync(isCancelled);
 
     public ValueTask<KvRead> GetAsync(KvKey key, IBufferWriter<byte> into, CancellationToken ct) =>
-        InTurnAsync(() => inner.GetAsync(key, into, ct));
+        RunExclusiveAsync(() => inner.GetAsync(key, into, ct));
 
     public ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(
         IReadOnlyCollection<KvKey> keys,
         CancellationToken ct
-    ) => InTurnAsync(() => inner.GetManyAsync(keys, ct));
+    ) => RunExclusiveAsync(() => inner.GetManyAsync(keys, ct));
 
     public ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct) =>
-        InTurnAsync(() => inner.ScanAsync(range, ct));
+        RunExclusiveAsync(() => inner.ScanAsync(range, ct));
 
     public ValueTask<KvBlobReader?> OpenBlobReadAsync(KvKey key, CancellationToken ct) =>
-        InTurnAsync(() => inner.OpenBlobReadAsync(key, ct));
+        RunExclusiveAsync(() => inner.OpenBlobReadAsync(key, ct));
 
     public ValueTask<KvBlobWriter> OpenBlobWriteAsync(KvKey key, CancellationToken ct) =>
-        InTurnAsync(() => inner.OpenBlobWriteAsync(key, ct));
+        RunExclusiveAsync(() => inner.OpenBlobWriteAsync(key, ct));
 
     public ValueTask<CommitResult> CommitAsync(KvBatch batch, CancellationToken ct) =>
-        InTurnAsync(() => inner.CommitAsync(batch, ct));
+        RunExclusiveAsync(() => inner.CommitAsync(batch, ct));
 
     public ValueTask<LockGrant> LockAsync(KvKey key, LockMode mode, CancellationToken ct) =>
         ConcurrentlyAsync(token => inner.LockAsync(key, mode, token), ct);
@@ -121,7 +121,7 @@ internal sealed class GuardedHost(
         }
     }
 
-    private async ValueTask<T> InTurnAsync<T>(Func<ValueTask<T>> request)
+    private async ValueTask<T> RunExclusiveAsync<T>(Func<ValueTask<T>> request)
     {
         await _gate.WaitAsync(address);
         try
@@ -134,7 +134,7 @@ internal sealed class GuardedHost(
         }
     }
 
-    /// <summary>Starts a request in its turn, and lets later requests run while it waits.</summary>
+    /// <summary>Starts a request in order, and lets later requests run while it waits.</summary>
     private async ValueTask<T> ConcurrentlyAsync<T>(
         Func<CancellationToken, ValueTask<T>> request,
         CancellationToken ct

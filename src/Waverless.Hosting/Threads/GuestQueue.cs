@@ -89,7 +89,7 @@ internal sealed class GuestQueue(int regularMax, int spareMax)
         {
             Admit(next, deferred.Dequeue());
 
-            // Functions with the same number of threads take turns.
+            // Functions with the same number of threads alternate.
             _deferring.Remove(next);
             if (deferred.Count > 0)
             {

@@ -14,7 +14,7 @@ namespace Waverless.Hosting.Threads;
 /// <item>Active: holds a permit.</item>
 /// <item>Waiting: has released its permit during a host call.</item>
 /// <item>Resuming: needs a permit after a host call.</item>
-/// <item>Yielding: has released its permit after a long run, and waits for its next turn.</item>
+/// <item>Yielding: has released its permit after a long run, and waits for its next slice.</item>
 /// <item>Parked: idle.</item>
 /// <item>Lookout: active, and spins for up to <see cref="SpinDuration"/> to take new work.</item>
 /// </list>
@@ -231,7 +231,7 @@ internal sealed class GuestThreads(
 
     /// <summary>
     /// Assigns a free permit to the next thread. Threads that have returned from a host call have
-    /// priority. Queued work and yielding threads take turns.
+    /// priority. Queued work and yielding threads alternate.
     /// </summary>
     /// <returns>
     /// The thread to wake, or null. If a new thread is needed, <paramref name="start"/> is true.
@@ -292,7 +292,7 @@ internal sealed class GuestThreads(
     }
 
     /// <summary>
-    /// Returns true if work is queued and it is not a yielding thread's turn. Has no side effects.
+    /// Returns true if work is queued and no yielding thread is next. Has no side effects.
     /// </summary>
     private bool IsNewWorkNext(int waiting) =>
         waiting > 0 && (_yielding.Count == 0 || !_wasWorkLast);

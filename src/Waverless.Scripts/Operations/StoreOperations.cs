@@ -160,13 +160,13 @@ internal static class StoreOperations
         }
 
         // The merge reads partitions concurrently, but a host allows one operation at a time.
-        using var turn = new SemaphoreSlim(1);
+        using var mutex = new SemaphoreSlim(1);
         var partitions = layout.PartitionsOf(range.From.Span, range.To.Span);
         return await MergedScan.ReadPageAsync(layout, partitions, range, new KvLimits(), ReadAsync);
 
         async ValueTask<KvPage> ReadAsync(int number, KvRange part)
         {
-            await turn.WaitAsync(context.Ending);
+            await mutex.WaitAsync(context.Ending);
             try
             {
                 context.ThrowIfInterrupted();
@@ -179,7 +179,7 @@ internal static class StoreOperations
             }
             finally
             {
-                turn.Release();
+                mutex.Release();
             }
         }
     }

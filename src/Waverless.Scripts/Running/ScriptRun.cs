@@ -19,7 +19,7 @@ internal sealed class ScriptRun(
 )
 {
     /// <summary>Steps after which other work gets the thread, because replies can come at once.</summary>
-    private const int StepsPerTurn = 32;
+    private const int StepsPerSlice = 32;
 
     // A conflict can end a batch at any event, so only the events themselves show what is already counted.
     private static readonly ConditionalWeakTable<FunctionEvent, StrongBox<bool>> HasFailed = [];
@@ -56,7 +56,7 @@ internal sealed class ScriptRun(
                 return last;
             }
 
-            if (++_steps % StepsPerTurn == 0)
+            if (++_steps % StepsPerSlice == 0)
             {
                 await Task.Yield();
             }
@@ -191,7 +191,7 @@ internal sealed class ScriptRun(
                 );
             }
 
-            if (++_steps % StepsPerTurn == 0)
+            if (++_steps % StepsPerSlice == 0)
             {
                 await Task.Yield();
             }

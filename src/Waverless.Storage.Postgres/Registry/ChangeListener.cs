@@ -17,7 +17,7 @@ internal sealed class ChangeListener(PostgresConnections connections) : IAsyncDi
     private readonly CancellationTokenSource _disposed = new();
 
     // Npgsql cannot close a connection while it waits.
-    private readonly Gate _turn = new(concurrency: 1, queueMax: int.MaxValue);
+    private readonly Gate _mutex = new(concurrency: 1, queueMax: int.MaxValue);
     private NpgsqlConnection? _listening;
 
     /// <summary>
@@ -33,7 +33,7 @@ internal sealed class ChangeListener(PostgresConnections connections) : IAsyncDi
             await Task.Delay(Timeout.Infinite, stop.Token);
         }
 
-        await _turn.EnterAsync(CancellationToken.None);
+        await _mutex.EnterAsync(CancellationToken.None);
         try
         {
             stop.Token.ThrowIfCancellationRequested();
@@ -46,7 +46,7 @@ internal sealed class ChangeListener(PostgresConnections connections) : IAsyncDi
         }
         finally
         {
-            _turn.Exit();
+            _mutex.Exit();
         }
     }
 
@@ -54,14 +54,14 @@ internal sealed class ChangeListener(PostgresConnections connections) : IAsyncDi
     public async ValueTask DisposeAsync()
     {
         await _disposed.CancelAsync();
-        await _turn.EnterAsync(CancellationToken.None);
+        await _mutex.EnterAsync(CancellationToken.None);
         try
         {
             await CloseAsync();
         }
         finally
         {
-            _turn.Exit();
+            _mutex.Exit();
         }
     }
 

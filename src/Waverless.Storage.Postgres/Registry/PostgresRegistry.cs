@@ -26,7 +26,7 @@ internal sealed class PostgresRegistry(
         "CA2213:Disposable fields should be disposed",
         Justification = "It has no wait handle, and a renewal may still release it."
     )]
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _mutex = new(1);
     private bool _hasLeft;
 
     // The result of the last renewal. A renewal that has timed out does not change it.
@@ -38,7 +38,7 @@ internal sealed class PostgresRegistry(
         CancellationToken ct
     )
     {
-        await _turn.WaitAsync(ct);
+        await _mutex.WaitAsync(ct);
         try
         {
             var known = _hasLeft
@@ -62,7 +62,7 @@ internal sealed class PostgresRegistry(
         }
         finally
         {
-            _turn.Release();
+            _mutex.Release();
         }
     }
 
@@ -106,9 +106,9 @@ internal sealed class PostgresRegistry(
 
     public async Task LeaveAsync(CancellationToken ct)
     {
-        await _turn.WaitAsync(ct);
+        await _mutex.WaitAsync(ct);
         _hasLeft = true;
-        _turn.Release();
+        _mutex.Release();
         await connections.ExecuteAsync(ct, own.IfOwn(RegistryStatements.Leave));
     }
 

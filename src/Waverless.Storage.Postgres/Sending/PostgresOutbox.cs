@@ -18,7 +18,7 @@ internal sealed class PostgresOutbox(
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
 
     // The services allow concurrent calls, but a connection runs one command at a time.
-    private static readonly ConditionalWeakTable<DbConnection, SemaphoreSlim> Turns = [];
+    private static readonly ConditionalWeakTable<DbConnection, SemaphoreSlim> Mutexes = [];
 
     public bool HasSends => relay.HasSends;
 
@@ -58,7 +58,7 @@ internal sealed class PostgresOutbox(
         }
 
         relay.Watch(
-            await InTurnAsync(connection, own => table.AddAsync(own, entries, ct)),
+            await RunExclusiveAsync(connection, own => table.AddAsync(own, entries, ct)),
             entries
                 .SelectMany(one => new[] { one.Message.Job?.Key, OutboxEntry.OrderOf(one.Message) })
                 .OfType<string>()
@@ -67,7 +67,7 @@ internal sealed class PostgresOutbox(
 
     public Task<List<OutboxEntry>> ReadAsync(DbConnection connection, string subject) =>
         IsSending(subject)
-            ? InTurnAsync(connection, own => table.ReadOwnAsync(own, subject))
+            ? RunExclusiveAsync(connection, own => table.ReadOwnAsync(own, subject))
             : Task.FromResult<List<OutboxEntry>>([]);
 
     public Task FlushAsync(bool retries, CancellationToken ct) => relay.FlushAsync(retries, ct);
@@ -131,13 +131,13 @@ internal sealed class PostgresOutbox(
         return null;
     }
 
-    private static async Task<T> InTurnAsync<T>(
+    private static async Task<T> RunExclusiveAsync<T>(
         DbConnection connection,
         Func<NpgsqlConnection, Task<T>> use
     )
     {
-        var turn = Turns.GetValue(connection, static _ => new(1));
-        await turn.WaitAsync();
+        var mutex = Mutexes.GetValue(connection, static _ => new(1));
+        await mutex.WaitAsync();
         try
         {
             return await use(
@@ -146,7 +146,7 @@ internal sealed class PostgresOutbox(
         }
         finally
         {
-            turn.Release();
+            mutex.Release();
         }
     }
 

@@ -174,8 +174,8 @@ internal readonly record struct ShareKey(
         var isAwaited =
             run
             is { Locks.IsEmpty: false }
-                or { Turns.Turns.Count: > 0 }
-                or { Attempt.Rerun.Turn.IsHeld: true };
+                or { Holds.Holds.Count: > 0 }
+                or { Attempt.Rerun.CommitRight.IsHeld: true };
         return new(
             call.Address.App,
             call.FairnessKey ?? call.Address.Function,

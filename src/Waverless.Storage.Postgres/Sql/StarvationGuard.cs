@@ -3,7 +3,7 @@ using Waverless.Storage.Postgres.Connections;
 namespace Waverless.Storage.Postgres.Sql;
 
 /// <summary>
-/// Rolls back a function's transaction that waits for its turn to commit while none of the node's own
+/// Rolls back a function's transaction that waits to commit while none of the node's own
 /// statements gets through. Thread-safe.
 /// </summary>
 /// <remarks>

@@ -42,7 +42,7 @@ internal sealed class PartitionReplicas(
     {
         foreach (var replica in _replicas.Values)
         {
-            if (replica.Turn.TryEnter() && replica is { Import: { } import, Head: { } head })
+            if (replica.Mutex.TryEnter() && replica is { Import: { } import, Head: { } head })
             {
                 yield return new(head, import.Number);
             }
@@ -59,7 +59,7 @@ internal sealed class PartitionReplicas(
     public void Demote(PartitionId partition)
     {
         var replica = _replicas.GetOrAdd(partition, static _ => new());
-        if (!replica.Turn.TryEnter())
+        if (!replica.Mutex.TryEnter())
         {
             return;
         }
@@ -76,14 +76,14 @@ internal sealed class PartitionReplicas(
         }
         finally
         {
-            replica.Turn.Exit();
+            replica.Mutex.Exit();
         }
     }
 
     public async Task<bool> FollowAsync(LogHead head, CancellationToken ct)
     {
         var replica = _replicas.GetOrAdd(head.Partition, static _ => new());
-        await replica.Turn.EnterAsync(CancellationToken.None);
+        await replica.Mutex.EnterAsync(CancellationToken.None);
         try
         {
             if (directory.Find(head.Partition) is not null)
@@ -112,7 +112,7 @@ internal sealed class PartitionReplicas(
         }
         finally
         {
-            replica.Turn.Exit();
+            replica.Mutex.Exit();
         }
     }
 
@@ -128,7 +128,7 @@ internal sealed class PartitionReplicas(
         }
 
         // A running load ends sooner than a new one would.
-        await replica.Turn.EnterAsync(CancellationToken.None);
+        await replica.Mutex.EnterAsync(CancellationToken.None);
         try
         {
             if (
@@ -146,7 +146,7 @@ internal sealed class PartitionReplicas(
         }
         finally
         {
-            replica.Turn.Exit();
+            replica.Mutex.Exit();
         }
     }
 
@@ -157,7 +157,7 @@ internal sealed class PartitionReplicas(
             return;
         }
 
-        await replica.Turn.EnterAsync(CancellationToken.None);
+        await replica.Mutex.EnterAsync(CancellationToken.None);
         try
         {
             replica.Discard();
@@ -166,7 +166,7 @@ internal sealed class PartitionReplicas(
         }
         finally
         {
-            replica.Turn.Exit();
+            replica.Mutex.Exit();
         }
     }
 
@@ -240,7 +240,7 @@ internal sealed class PartitionReplicas(
 
     private sealed class Replica
     {
-        public Gate Turn { get; } = new(concurrency: 1, queueMax: int.MaxValue);
+        public Gate Mutex { get; } = new(concurrency: 1, queueMax: int.MaxValue);
 
         /// <summary>The replica's state. Null if the log keeps no entries for it.</summary>
         public LogHead? Head { get; set; }

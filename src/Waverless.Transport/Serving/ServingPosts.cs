@@ -10,7 +10,7 @@ namespace Waverless.Transport.Serving;
 /// <summary>Receives one-way messages on a channel.</summary>
 internal sealed class ServingPosts(
     Session session,
-    PeerPosts turn,
+    PeerPosts mutex,
     WireChannel channel,
     ulong generation
 ) : IFrameSink
@@ -40,10 +40,10 @@ internal sealed class ServingPosts(
             );
         }
 
-        await turn.WaitAsync(session.Stopping);
+        await mutex.WaitAsync(session.Stopping);
         try
         {
-            if (!turn.TryAdvance(session.BootId, generation))
+            if (!mutex.TryAdvance(session.BootId, generation))
             {
                 session.Node.Metrics.ReceiveRejected(TransportErrorCode.ConnectionLost);
                 return;
@@ -64,7 +64,7 @@ internal sealed class ServingPosts(
         }
         finally
         {
-            turn.Release();
+            mutex.Release();
         }
     }
 

@@ -14,7 +14,7 @@ internal sealed class CompileQueue(TimeProvider time, ILogger logger)
 
     private static readonly TimeSpan MeasurableDuration = TimeSpan.FromSeconds(1);
 
-    private readonly Gate _turn = new(concurrency: 1, queueMax: int.MaxValue);
+    private readonly Gate _mutex = new(concurrency: 1, queueMax: int.MaxValue);
     private readonly Lock _lock = new();
     private readonly List<Entry> _entries = [];
     private double _bytesPerSecond = 300_000.0 * Environment.ProcessorCount;
@@ -85,7 +85,7 @@ internal sealed class CompileQueue(TimeProvider time, ILogger logger)
 
         try
         {
-            await _turn.EnterAsync(ct);
+            await _mutex.EnterAsync(ct);
             var began = time.GetTimestamp();
             lock (_lock)
             {
@@ -110,7 +110,7 @@ internal sealed class CompileQueue(TimeProvider time, ILogger logger)
 
             if (entry.Began is not null)
             {
-                _turn.Exit();
+                _mutex.Exit();
             }
         }
     }

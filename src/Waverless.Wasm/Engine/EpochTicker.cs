@@ -35,28 +35,28 @@ internal sealed class EpochTicker : IDisposable
 
     internal bool IsParked => _parked;
 
-    internal void Add(GuestActivity turn)
+    internal void Add(GuestActivity activity)
     {
         lock (_gate)
         {
-            _activities.Add(turn);
+            _activities.Add(activity);
         }
     }
 
-    internal void Remove(GuestActivity turn)
+    internal void Remove(GuestActivity activity)
     {
         lock (_gate)
         {
-            _activities.Remove(turn);
+            _activities.Remove(activity);
         }
     }
 
     /// <summary>
-    /// Marks a guest as running. <paramref name="turn"/> must have been registered with <see cref="Add"/>.
+    /// Marks a guest as running. <paramref name="activity"/> must have been registered with <see cref="Add"/>.
     /// </summary>
-    internal void Enter(GuestActivity turn)
+    internal void Enter(GuestActivity activity)
     {
-        turn.Begin();
+        activity.Begin();
         if (_parked)
         {
             _wake.Set();
@@ -109,10 +109,10 @@ internal sealed class EpochTicker : IDisposable
         {
             long sum = 0;
             var running = false;
-            foreach (var turn in _activities)
+            foreach (var activity in _activities)
             {
-                sum += turn.Counter;
-                running |= turn.IsRunning;
+                sum += activity.Counter;
+                running |= activity.IsRunning;
             }
 
             var moved = sum != _lastSum;

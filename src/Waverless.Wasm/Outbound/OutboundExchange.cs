@@ -174,7 +174,7 @@ internal sealed class OutboundExchange : IDisposable
         var (senders, token) = (_session.Client.Senders, RandomNumberGenerator.GetHexString(32));
         message.Headers.Remove(HttpSenders.Header);
         message.Headers.Add(HttpSenders.Header, token);
-        senders?.Add(token, new(_session.Call, _session.Turn));
+        senders?.Add(token, new(_session.Call, _session.CommitRight));
         try
         {
             return await client.SendAsync(

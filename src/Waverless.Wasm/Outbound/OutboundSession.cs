@@ -43,8 +43,8 @@ internal sealed class OutboundSession : IDisposable
 
     internal TimeProvider Time { get; }
 
-    /// <inheritdoc cref="HttpSender.Turn"/>
-    internal IDisposable? Turn => Host?.ExclusiveTurn;
+    /// <inheritdoc cref="HttpSender.CommitRight"/>
+    internal IDisposable? CommitRight => Host?.CommitRight;
 
     /// <summary>Counts the buffers of the requests. Null outside a node.</summary>
     internal INodeHost? Host { get; init; }

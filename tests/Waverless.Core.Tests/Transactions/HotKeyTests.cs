@@ -360,7 +360,7 @@ public sealed class HotKeyTests
             var (hot, other) = (_node.Node.Execution.Contention.Hot, new PartitionId("other", 0));
             for (var i = 0; i <= TransactionLimits.HotKeysMax; i++)
             {
-                hot.RecordConflict(other, new KeyScope($"{i}"), "f", TurnMode.Update, default);
+                hot.RecordConflict(other, new KeyScope($"{i}"), "f", HoldMode.Update, default);
             }
 
             for (var i = 0; i <= TransactionLimits.HotRangesMax; i++)

@@ -55,7 +55,7 @@ public sealed class RealThreadsTransactionTests
         );
 
         Assert.Equal($"{Calls}", await node.Node.Store("app").GetTextAsync("sum"));
-        Assert.True(node.Node.Execution.Contention.Turns.IsEmpty);
+        Assert.True(node.Node.Execution.Contention.CommitRights.IsEmpty);
         Assert.True(runs >= Calls);
     }
 

@@ -24,7 +24,7 @@ public sealed class RerunTests
 
             Assert.Equal("50", await node.Store("app").GetTextAsync("sum"));
             Assert.True(_attempts.Count > 50, "there were no conflicts");
-            Assert.True(node.Node.Execution.Contention.Turns.IsEmpty);
+            Assert.True(node.Node.Execution.Contention.CommitRights.IsEmpty);
         });
     }
 
@@ -117,7 +117,7 @@ public sealed class RerunTests
             Assert.Equal(InvocationStatus.Conflict, (await running).Status);
             Assert.Contains("app/add", (await running).Error, StringComparison.Ordinal);
             Assert.True(_attempts.Count > TransactionLimits.ConflictsMax + 2);
-            Assert.True(node.Node.Execution.Contention.Turns.IsEmpty);
+            Assert.True(node.Node.Execution.Contention.CommitRights.IsEmpty);
 
             var after = await node.CallAsync("app/add");
             Assert.True(after.IsCompleted, after.Error);
@@ -213,7 +213,7 @@ public sealed class RerunTests
 
             Assert.Equal(status, result.Status);
             Assert.Equal(0, node.Engine.Commits);
-            Assert.True(node.Node.Execution.Contention.Turns.IsEmpty);
+            Assert.True(node.Node.Execution.Contention.CommitRights.IsEmpty);
         });
     }
 

@@ -80,35 +80,35 @@ public sealed class StepSchedulerTests
     }
 
     [Fact]
-    public void A_script_with_one_long_step_gets_as_many_turns_as_a_script_with_fifty()
+    public void A_script_with_one_long_step_gets_as_many_slices_as_a_script_with_fifty()
     {
-        var turns = new ProcessorTurns(processors: 1);
+        var slices = new ProcessorSlices(processors: 1);
         var (greedy, modest) = (new StepPace(), new StepPace());
-        List<(ManualResetEventSlim Turn, StepPace Script)> steps = [];
+        List<(ManualResetEventSlim Slice, StepPace Script)> steps = [];
         Add(greedy, 50);
-        CountModestTurns(100);
+        CountModestSlices(100);
         Add(modest, 1);
-        Assert.Equal(ProcessorTurns.HeadStart, CountModestTurns(1 + ProcessorTurns.HeadStart));
-        Assert.InRange(CountModestTurns(100), 49, 51);
-        turns.Leave(steps[^1].Turn);
-        Assert.Equal(0, CountModestTurns(10));
+        Assert.Equal(ProcessorSlices.HeadStart, CountModestSlices(1 + ProcessorSlices.HeadStart));
+        Assert.InRange(CountModestSlices(100), 49, 51);
+        slices.Leave(steps[^1].Slice);
+        Assert.Equal(0, CountModestSlices(10));
 
         void Add(StepPace script, int count)
         {
             for (; count > 0; count--)
             {
                 steps.Add((new(), script));
-                turns.Request(steps[^1].Turn, script);
+                slices.Request(steps[^1].Slice, script);
             }
         }
 
-        int CountModestTurns(int count) =>
+        int CountModestSlices(int count) =>
             Enumerable
                 .Range(0, count)
                 .Count(_ =>
                 {
-                    var (turn, script) = Assert.Single(steps, step => step.Turn.IsSet);
-                    turns.Request(turn, script);
+                    var (slice, script) = Assert.Single(steps, step => step.Slice.IsSet);
+                    slices.Request(slice, script);
                     return script == modest;
                 });
     }

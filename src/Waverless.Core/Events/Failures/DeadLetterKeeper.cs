@@ -77,7 +77,7 @@ internal sealed class DeadLetterKeeper : IDisposable
     /// <summary>Adds the stored dead letters of the given partitions to the index.</summary>
     public async Task LoadAsync(IReadOnlyCollection<PartitionId> partitions)
     {
-        using var turn = await LockAsync(CancellationToken.None);
+        using var locked = await LockAsync(CancellationToken.None);
         foreach (var partition in partitions)
         {
             while (
@@ -284,8 +284,8 @@ internal sealed class DeadLetterKeeper : IDisposable
         }
     }
 
-    private sealed class LockReleaser(Gate turn) : IDisposable
+    private sealed class LockReleaser(Gate gate) : IDisposable
     {
-        public void Dispose() => turn.Exit();
+        public void Dispose() => gate.Exit();
     }
 }

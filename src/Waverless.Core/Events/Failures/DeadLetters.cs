@@ -59,7 +59,7 @@ internal sealed class DeadLetters(
     {
         CallerContext.Leave();
         await ready.EnsureOpen().OrCancelledAsync(ct);
-        using var turn = await keeper.LockAsync(ct);
+        using var locked = await keeper.LockAsync(ct);
         if (await ReplayLockedAsync([id], ct) == 1)
         {
             return true;
@@ -84,7 +84,7 @@ internal sealed class DeadLetters(
     {
         CallerContext.Leave();
         var ids = await GetIdsAsync(query, ct);
-        using var turn = await keeper.LockAsync(ct);
+        using var locked = await keeper.LockAsync(ct);
         var replayed = 0;
         foreach (var ofPartition in ids.GroupBy(id => id.Partition))
         {
@@ -128,7 +128,7 @@ internal sealed class DeadLetters(
     {
         CallerContext.Leave();
         var ids = await GetIdsAsync(query, ct);
-        using var turn = await keeper.LockAsync(ct);
+        using var locked = await keeper.LockAsync(ct);
         return await DropLockedAsync(ids, ct);
     }
 

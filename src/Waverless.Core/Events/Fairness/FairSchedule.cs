@@ -15,14 +15,14 @@ namespace Waverless.Events;
 /// <param name="wake">Called without a lock when a named limit offers a permit to a key.</param>
 internal sealed class FairSchedule(Action<KeyAccount> wake)
 {
-    // Keys take turns by count if the clock does not advance.
+    // Keys alternate by count if the clock does not advance.
     private const double RunTimeMin = 1e-6;
 
     private readonly Dictionary<string, KeyAccount> _accounts = new(StringComparer.Ordinal);
     private readonly RankedHeap _ready = new();
     private double _time;
     private double _runTime = RunTimeMin;
-    private long _turns;
+    private long _tickets;
 
     /// <summary>The share that starts the next event. Null if none can.</summary>
     public LaneShare? First => (LaneShare?)((KeyAccount?)_ready.First)?.Shares.First;
@@ -81,7 +81,7 @@ internal sealed class FairSchedule(Action<KeyAccount> wake)
     {
         if (share.Index < 0 && share.ReadyCount > 0)
         {
-            share.Turn = ++_turns;
+            share.Ticket = ++_tickets;
             share.Account.Shares.Place(share);
             Place(share.Account);
         }
@@ -121,7 +121,7 @@ internal sealed class FairSchedule(Action<KeyAccount> wake)
         // A key that waited behind a higher priority has no credit for that time.
         _time = Math.Max(_time, account.UsedTime);
         account.UsedTime = _time + charge;
-        account.Turn = share.Turn = ++_turns;
+        account.Ticket = share.Ticket = ++_tickets;
         if (share.Index >= 0)
         {
             account.Shares.Place(share);
@@ -162,8 +162,8 @@ internal sealed class FairSchedule(Action<KeyAccount> wake)
 
         if (account.Index < 0 && account.UsedTime <= _time)
         {
-            // The key goes before the keys with the same time that have already had a turn.
-            (account.UsedTime, account.Turn) = (_time, long.MinValue + ++_turns);
+            // The key goes before the keys with the same time that have already run.
+            (account.UsedTime, account.Ticket) = (_time, long.MinValue + ++_tickets);
         }
 
         account.Priority = first.Priority;

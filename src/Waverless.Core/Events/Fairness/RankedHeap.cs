@@ -1,6 +1,6 @@
 namespace Waverless.Events;
 
-/// <summary>An item of a <see cref="RankedHeap"/>, ordered by priority, then used time, then turn.</summary>
+/// <summary>An item of a <see cref="RankedHeap"/>, ordered by priority, then used time, then ticket.</summary>
 internal abstract class Ranked
 {
     public byte Priority { get; set; }
@@ -9,7 +9,7 @@ internal abstract class Ranked
     public double UsedTime { get; set; }
 
     /// <summary>Number that increases whenever the item goes behind its equals.</summary>
-    public long Turn { get; set; }
+    public long Ticket { get; set; }
 
     /// <summary>Place in the heap. -1 if the item is in no heap.</summary>
     public int Index { get; set; } = -1;
@@ -17,7 +17,7 @@ internal abstract class Ranked
     public bool IsBefore(Ranked other) =>
         Priority != other.Priority ? Priority < other.Priority
         : UsedTime != other.UsedTime ? UsedTime < other.UsedTime
-        : Turn < other.Turn;
+        : Ticket < other.Ticket;
 }
 
 /// <summary>A binary heap that, unlike <c>PriorityQueue</c>, moves any item in logarithmic time.</summary>

@@ -76,14 +76,14 @@ internal sealed class DrainGroup(FunctionQueue queue)
     public int Reserved { get; set; }
 }
 
-/// <summary>Drains that wait for a thread. Their functions take turns. Not thread-safe.</summary>
+/// <summary>Drains that wait for a thread. Their functions alternate. Not thread-safe.</summary>
 internal sealed class WaitingDrains
 {
     private readonly LinkedList<DrainGroup> _groups = new();
 
     public int Count { get; private set; }
 
-    /// <summary>The group whose turn is next. Null if no drain is waiting.</summary>
+    /// <summary>The group whose slice is next. Null if no drain is waiting.</summary>
     public DrainGroup? Next => _groups.First?.Value;
 
     public void Add(DrainGroup group)

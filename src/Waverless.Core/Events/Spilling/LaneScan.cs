@@ -10,7 +10,7 @@ namespace Waverless.Events;
 internal sealed class LaneScan(LaneIndex index, LaneQueue queue, LaneSpill spill)
 {
     // A range whose events are far apart gives way to the other ranges after this many pages.
-    private const int PagesPerTurn = 32;
+    private const int PagesPerSlice = 32;
 
     private readonly Queue<SpilledRange> _round = new();
     private SpilledRange? _current;
@@ -118,7 +118,7 @@ internal sealed class LaneScan(LaneIndex index, LaneQueue queue, LaneSpill spill
 
             if (range.PassedIn == _number && _scan.Band is not null)
             {
-                // The range has had its turn in this round.
+                // The range has had its slice in this round.
                 index.Request(range);
                 continue;
             }
@@ -170,7 +170,7 @@ internal sealed class LaneScan(LaneIndex index, LaneQueue queue, LaneSpill spill
             spill.CloseIfEmpty(current);
         }
 
-        if (current.IsEmpty || !IsInScan(current) || ++_pages == PagesPerTurn)
+        if (current.IsEmpty || !IsInScan(current) || ++_pages == PagesPerSlice)
         {
             _current = null;
             index.Request(current);

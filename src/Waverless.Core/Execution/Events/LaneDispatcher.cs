@@ -15,13 +15,13 @@ internal sealed class LaneDispatcher(
 )
 {
     /// <summary>Number of events that a drain runs before it yields its thread to other work.</summary>
-    private const int EventsPerTurn = 64;
+    private const int EventsPerSlice = 64;
 
     /// <summary>Time on the scheduler's threads after which a drain yields to other work.</summary>
-    private static readonly TimeSpan TurnDuration = TimeSpan.FromMilliseconds(0.5);
+    private static readonly TimeSpan SliceDuration = TimeSpan.FromMilliseconds(0.5);
 
     /// <summary>The same for guest threads, which requests and commits do not need.</summary>
-    private static readonly TimeSpan GuestTurnDuration = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan GuestSliceDuration = TimeSpan.FromMilliseconds(5);
 
     private static readonly TimeSpan QueueFullDelay = TimeSpan.FromMilliseconds(50);
 
@@ -35,7 +35,7 @@ internal sealed class LaneDispatcher(
     /// <summary>Limits the number of guest threads that events hold.</summary>
     public LongDrains LongDrains { get; } = new(parts.Bounds.LongDrainsMax);
 
-    private Func<Task> NextTurn => field ??= RunNextTurnAsync;
+    private Func<Task> NextSlice => field ??= RunNextSliceAsync;
 
     /// <summary>Starts a drain, which runs the waiting events of a function.</summary>
     public void Start(FunctionQueue queue)
@@ -57,15 +57,15 @@ internal sealed class LaneDispatcher(
         }
     }
 
-    /// <summary>Runs one turn of a drain on the current guest thread.</summary>
-    public void RunGuestTurn(FunctionQueue queue)
+    /// <summary>Runs one slice of a drain on the current guest thread.</summary>
+    public void RunGuestSlice(FunctionQueue queue)
     {
         // More computing events would only slow each other down until they time out.
         var isHeld = threads.IsCrowded && queue.Running >= threads.Slots && !parts.Tasks.IsStopping;
         bool hasMore;
         try
         {
-            hasMore = !isHeld && _waiter.Wait(DrainTurnAsync(queue, _waiter));
+            hasMore = !isHeld && _waiter.Wait(DrainSliceAsync(queue, _waiter));
         }
         finally
         {
@@ -128,10 +128,10 @@ internal sealed class LaneDispatcher(
             _scheduled++;
         }
 
-        parts.Tasks.Start(NextTurn, TaskCreationOptions.PreferFairness);
+        parts.Tasks.Start(NextSlice, TaskCreationOptions.PreferFairness);
     }
 
-    private async Task RunNextTurnAsync()
+    private async Task RunNextSliceAsync()
     {
         DrainGroup group;
         bool hasUnscheduled;
@@ -145,25 +145,25 @@ internal sealed class LaneDispatcher(
 
         if (hasUnscheduled)
         {
-            parts.Tasks.Start(NextTurn, TaskCreationOptions.PreferFairness);
+            parts.Tasks.Start(NextSlice, TaskCreationOptions.PreferFairness);
         }
 
-        if (await DrainTurnAsync(group.Queue, waiter: null))
+        if (await DrainSliceAsync(group.Queue, waiter: null))
         {
             Start(group.Queue);
         }
     }
 
     /// <summary>
-    /// Runs up to <see cref="EventsPerTurn"/> events of a lane. Returns whether there are more events
+    /// Runs up to <see cref="EventsPerSlice"/> events of a lane. Returns whether there are more events
     /// to run. If <paramref name="waiter"/> is not null, all work happens on the calling guest
     /// thread.
     /// </summary>
-    private async ValueTask<bool> DrainTurnAsync(FunctionQueue queue, ThreadWaiter? waiter)
+    private async ValueTask<bool> DrainSliceAsync(FunctionQueue queue, ThreadWaiter? waiter)
     {
-        var left = waiter is null ? TurnDuration : GuestTurnDuration;
+        var left = waiter is null ? SliceDuration : GuestSliceDuration;
         var occupied = waiter is null ? Find(queue)?.Threads : null;
-        for (var i = 0; i < EventsPerTurn && left > TimeSpan.Zero; i++)
+        for (var i = 0; i < EventsPerSlice && left > TimeSpan.Zero; i++)
         {
             if (occupied is not null && !parts.Tasks.IsStopping)
             {
@@ -246,5 +246,5 @@ internal sealed class GuestDrain(FunctionQueue queue, LaneDispatcher dispatcher)
 {
     public ThreadShare Share => new(queue.Address.App, queue.Address.Function, IsEvents: true);
 
-    public void Run() => dispatcher.RunGuestTurn(queue);
+    public void Run() => dispatcher.RunGuestSlice(queue);
 }

@@ -75,12 +75,12 @@ internal sealed class CallRecorder(
 
         // Let other atomic functions commit to the partition during the call. Otherwise a called
         // function that is atomic could not commit.
-        run.Attempt.Rerun?.Turn?.Dispose();
+        run.Attempt.Rerun?.CommitRight?.Dispose();
         run.Locks?.ReleaseClaims();
         await (run.Transaction?.ConfirmAsync() ?? default);
         var slot = log.IsDurable ? SlotOf(ordinal, hash, run.Time) : null;
-        var turns = run.Turns;
-        turns?.CountCall(1);
+        var holds = run.Holds;
+        holds?.CountCall(1);
         InvocationResult result;
         try
         {
@@ -99,7 +99,7 @@ internal sealed class CallRecorder(
         }
         finally
         {
-            turns?.CountCall(-1);
+            holds?.CountCall(-1);
         }
 
         if (result.IsCompleted)

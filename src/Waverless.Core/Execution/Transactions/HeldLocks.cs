@@ -287,7 +287,7 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
     {
         // Let other atomic functions commit to the partition during the wait. The lock's holder may
         // need to commit before it releases the lock.
-        run.ReleaseTurns();
+        run.ReleaseRevocable();
         var waiter = run.Call;
         using var bound = WaitCancellation.Of(claimEnd ?? waiter.Deadline, time, ct);
         var blocked = new BlockedByLock(waiter, bound, holder, locks);

@@ -12,10 +12,10 @@ internal sealed class Rerun : IDisposable
     /// The invocation's exclusive right to commit to the partition, acquired after too many conflicts.
     /// Null if the invocation has not needed it.
     /// </summary>
-    public Turn? Turn { get; set; }
+    public CommitRight? CommitRight { get; set; }
 
     /// <summary>
-    /// Key or range on which a rerun had a conflict, so that the next run takes its turn before any read.
+    /// Key or range on which a rerun had a conflict, so that the next run takes its hold before any read.
     /// Null if there is none.
     /// </summary>
     public KeyScope? Contested { get; set; }
@@ -23,7 +23,7 @@ internal sealed class Rerun : IDisposable
     /// <summary>Recorded calls to other functions in earlier runs.</summary>
     public CallLog? Calls { get; set; }
 
-    public void Dispose() => Turn?.Dispose();
+    public void Dispose() => CommitRight?.Dispose();
 
     public TimeSpan GetRetryDelay()
     {

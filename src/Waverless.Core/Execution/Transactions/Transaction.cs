@@ -51,7 +51,7 @@ internal sealed class Transaction(
 
     /// <summary>Describes the run's conflict.</summary>
     public string ConflictReason =>
-        run.Turns?.Missed is null
+        run.Holds?.Missed is null
             ? $"Another commit changed data that '{call.Invocation.Address}' had read."
             : $"'{call.Invocation.Address}' did not get its turn on a contended key in time. Try "
                 + "again later, or spread the writes over more keys.";
@@ -201,10 +201,10 @@ internal sealed class Transaction(
             _reads.AppendTo(commit, _snapshot?.Number ?? 0);
         }
 
-        if (run.Turns is { } turns)
+        if (run.Holds is { } holds)
         {
             commit.Basis = _unconfirmed;
-            commit.OnApplied = turns.Release;
+            commit.OnApplied = holds.Release;
         }
 
         return commit;
@@ -241,12 +241,12 @@ internal sealed class Transaction(
     }
 
     /// <summary>
-    /// Waits until the state that the run has read in its turn is durable. Returns false if it was lost.
+    /// Waits until the state that the run has read under a key hold is durable. Returns false if it was lost.
     /// </summary>
     public ValueTask<bool> IsDurableAsync() =>
         _unconfirmed is { } state ? new(state.Task) : new(true);
 
-    /// <summary>Waits until the state that the run has read in its turn is durable.</summary>
+    /// <summary>Waits until the state that the run has read under a key hold is durable.</summary>
     /// <exception cref="InvocationRefusedException">The state was lost.</exception>
     public async ValueTask ConfirmAsync()
     {
@@ -320,13 +320,13 @@ internal sealed class Transaction(
         return holds;
     }
 
-    /// <summary>Waits for the run's turn before it reads a hot key or range.</summary>
+    /// <summary>Waits for the run's hold before it reads a hot key or range.</summary>
     public ValueTask QueueAsync(KeyScope scope, CancellationToken ct) =>
         _hasClaims ? ClaimAndQueueAsync(scope, ct)
-        : run.Contention.Find(run, scope) is { } hot ? TakeTurnAsync(hot, ct)
+        : run.Contention.Find(run, scope) is { } hot ? TakeHoldAsync(hot, ct)
         : default;
 
-    /// <summary>Takes the locks and the turn that earlier runs have got too late.</summary>
+    /// <summary>Takes the locks and the hold that earlier runs have got too late.</summary>
     private async ValueTask ClaimAndQueueAsync(KeyScope scope, CancellationToken ct)
     {
         _hasClaims = false;
@@ -340,9 +340,9 @@ internal sealed class Transaction(
         await QueueAsync(scope, ct);
     }
 
-    private async ValueTask TakeTurnAsync(HotKey hot, CancellationToken ct)
+    private async ValueTask TakeHoldAsync(HotKey hot, CancellationToken ct)
     {
-        var turns = run.EnsureTurns();
+        var holds = run.EnsureHolds();
         try
         {
             if (_first is not null)
@@ -350,20 +350,20 @@ internal sealed class Transaction(
                 await SnapshotAsync(ct);
             }
 
-            var hasQueued = await turns.EnterReadAsync(hot, ct);
+            var hasQueued = await holds.EnterReadAsync(hot, ct);
             run.ThrowIfEnded();
-            if (turns.Missed is not null)
+            if (holds.Missed is not null)
             {
                 call.Cancellation.ThrowIfCancellationRequested();
                 throw MarkConflicted();
             }
 
-            if (turns.MustGiveWay)
+            if (holds.MustGiveWay)
             {
                 var claims = run.Call.FirstClaims ??= new();
-                claims.Turns =
+                claims.Holds =
                 [
-                    .. turns.Turns.Select(one => (one.Key.Scope.From, one.Key.Scope.To)),
+                    .. holds.Holds.Select(one => (one.Key.Scope.From, one.Key.Scope.To)),
                 ];
                 claims.PrecedeRows = true;
                 throw MarkConflicted();
@@ -376,7 +376,7 @@ internal sealed class Transaction(
             }
             else if (!await TryAdvanceAsync(ct))
             {
-                turns.Release();
+                holds.Release();
             }
         }
         catch (StorageException failure) when (IsSnapshotLost(failure))

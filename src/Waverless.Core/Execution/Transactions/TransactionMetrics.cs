@@ -31,7 +31,7 @@ internal sealed class TransactionMetrics
     /// Registers gauges for the node's locks, its hot keys, and the partitions
     /// where a function holds or awaits the exclusive right to commit.
     /// </summary>
-    public void Observe(LockLeases locks, ExclusiveTurns turns, HotKeys hot)
+    public void Observe(LockLeases locks, CommitRights rights, HotKeys hot)
     {
         _meter.CreateObservableGauge(
             WaverlessTelemetry.TransactionHotKeys,
@@ -55,7 +55,7 @@ internal sealed class TransactionMetrics
         );
         _meter.CreateObservableGauge(
             WaverlessTelemetry.TransactionTurns,
-            () => turns.Count,
+            () => rights.Count,
             "{partition}",
             "Partitions in which a function holds or awaits the exclusive right to commit."
         );

@@ -98,7 +98,7 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
 
     /// <summary>
     /// Keeps credit that a key could not use because its function was busy. The time grows with each such
-    /// miss, so that the key has credit at one of its turns, however rare they are.
+    /// miss, so that the key has credit at one of its rounds, however rare they are.
     /// </summary>
     public void OnUnused(long cost, long now)
     {
@@ -156,7 +156,7 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
         {
             return _report?.Waited is null || IsWanted(now)
                 ? null
-                : now + (_isContended ? CreditTimes.Turn / 2 : CreditTimes.ReportInterval);
+                : now + (_isContended ? CreditTimes.Round / 2 : CreditTimes.ReportInterval);
         }
 
         FindLacks();
@@ -193,7 +193,7 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
         _rate = new(kept, usable);
         _slots = new(Math.Max(_slots.Usable, running), _slots.Usable);
 
-        var isWaiting = !isIdle && (isWanted || now - WaitedAt < CreditTimes.Turn / 2);
+        var isWaiting = !isIdle && (isWanted || now - WaitedAt < CreditTimes.Round / 2);
 
         // A lack lasts until a run starts. Otherwise, a grant would lower the demand and be taken back.
         if ((bucket.Waiters.Count > 0 && _started > 0) || !isWaiting)
@@ -282,11 +282,11 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
         var change = Math.Max(_freeAt, bucket.HeldUntil);
         var delay =
             isShared && bucket.WaitingCalls > 0 ? CreditTimes.CallInterval
-            : grant.IsUnsettled ? CreditTimes.Turn
+            : grant.IsUnsettled ? CreditTimes.Round
             : CreditTimes.ReportInterval;
         if (bucket.Waiters.Count > 0 && change > now)
         {
-            // Without credit, the node has no lease to renew. It reports in time to keep its turn.
+            // Without credit, the node has no lease to renew. It reports in time to keep its round.
             var rest =
                 _slots.Held + _rate.Held > 0 || bucket.WaitingCalls > 0 ? 0 : change - now - delay;
             return isShared

@@ -255,7 +255,7 @@ internal sealed class CreditAccount
             var first = _claims.Where(other => other.IsLive(now)).MinBy(other => other.RankAt(now));
             var isNext = claim.IsWaiting && (first == claim || _prober == claim);
             _prober = report.IsProbing || isNext ? claim : null;
-            _prober?.TurnEnd = now + CreditTimes.SilenceTimeout;
+            _prober?.RoundEnd = now + CreditTimes.SilenceTimeout;
         }
 
         return before != (_heldUntil, _keysHeldUntil, _isOpen);
@@ -269,7 +269,7 @@ internal sealed class CreditAccount
         var added = _slots.Grant(claim, long.MaxValue);
         if (lackedSlots && claim.Slots.Held >= claim.Cost)
         {
-            claim.TurnEnd = Math.Max(claim.TurnEnd, now + CreditTimes.Turn);
+            claim.RoundEnd = Math.Max(claim.RoundEnd, now + CreditTimes.Round);
         }
 
         var rateLeft = _rate.Max - _rate.Used - claim.Cost;
@@ -290,7 +290,7 @@ internal sealed class CreditAccount
         {
             var lead = Math.Max(0, addedRate - claim.Owed);
             claim.Owed -= addedRate - lead;
-            claim.CompetesUntil = lackedRate ? now + CreditTimes.Turn : claim.CompetesUntil;
+            claim.CompetesUntil = lackedRate ? now + CreditTimes.Round : claim.CompetesUntil;
             foreach (var other in others.Where(other => other.Competes(now)))
             {
                 other.Owed = Math.Min(other.Owed + lead, _rate.Max);

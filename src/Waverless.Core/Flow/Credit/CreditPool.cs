@@ -29,7 +29,7 @@ internal sealed class CreditClaim(ulong holder)
 
     public CreditGrant? Grant { get; set; }
 
-    public long TurnEnd { get; set; }
+    public long RoundEnd { get; set; }
 
     /// <summary>Whether the node was asked for a report that has not arrived.</summary>
     public bool IsRecalled { get; set; }
@@ -57,10 +57,10 @@ internal sealed class CreditClaim(ulong holder)
     public bool IsLive(long now) =>
         Report is { IsIdle: false } && now - ReportedAt < CreditTimes.SilenceTimeout;
 
-    /// <summary>Orders the claims: the current turn, then the longest wait, then the others.</summary>
+    /// <summary>Orders the claims: the current round, then the longest wait, then the others.</summary>
     public long RankAt(long now) =>
         Report?.Waited is not { } waited ? long.MaxValue
-        : now < TurnEnd ? long.MinValue
+        : now < RoundEnd ? long.MinValue
         : ReportedAt - waited;
 }
 

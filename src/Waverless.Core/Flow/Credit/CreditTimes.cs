@@ -22,7 +22,7 @@ internal static class CreditTimes
     public const long IdleTimeout = 5 * TimeSpan.TicksPerSecond;
 
     /// <summary>Time for which a busy node keeps credit that is too small to be divided.</summary>
-    public const long Turn = 100 * TimeSpan.TicksPerMillisecond;
+    public const long Round = 100 * TimeSpan.TicksPerMillisecond;
 
     /// <summary>Time between two requests while a call waits for the reports of other nodes.</summary>
     public const long CallInterval = 10 * TimeSpan.TicksPerMillisecond;

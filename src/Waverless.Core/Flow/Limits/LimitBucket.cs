@@ -213,7 +213,7 @@ internal sealed class LimitBucket(LimitState limit, string? key)
     /// <summary>
     /// Returns whether events or steps wait, and calls wait for less than half of the limit.
     /// </summary>
-    public bool HasTurnForCall()
+    public bool HasRoomForCall()
     {
         var ofCalls = Waiters
             .Where(place => place.Ticket.Waiter is LimitCall)

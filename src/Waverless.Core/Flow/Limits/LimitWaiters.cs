@@ -26,7 +26,7 @@ internal sealed class WaitTicket(ILimitWaiter waiter, long number, long since)
     /// <summary>The bucket that refused last.</summary>
     public LimitBucket? Blocker { get; set; }
 
-    /// <summary>Number of times that the waiter had its turn at one limit and another refused.</summary>
+    /// <summary>Number of times that the waiter was first at one limit and another refused.</summary>
     public int Misses { get; set; }
 
     /// <summary>Whether the waiter was woken and has not been refused since.</summary>
@@ -39,7 +39,7 @@ internal sealed class WaitTicket(ILimitWaiter waiter, long number, long since)
 /// </summary>
 internal sealed class LimitWaiters
 {
-    /// <summary>Missed turns after which a waiter reserves its cost in all of its limits.</summary>
+    /// <summary>Misses after which a waiter reserves its cost in all of its limits.</summary>
     private const int MissesMax = 2;
 
     /// <summary>Number of waiters that one thread wakes before it returns to its own work.</summary>

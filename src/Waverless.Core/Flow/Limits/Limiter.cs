@@ -163,7 +163,7 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
                 && _limits
                     .GetValueOrDefault(name)
                     ?.Find(wait.IsForKey ? key ?? "" : null)
-                    ?.HasTurnForCall() == true;
+                    ?.HasRoomForCall() == true;
         }
     }
 

@@ -2,14 +2,14 @@ using Waverless.Kv;
 
 namespace Waverless.Invocations;
 
-/// <summary>Locks and turns that a run takes in advance, because an earlier run got them too late.</summary>
+/// <summary>Locks and holds that a run takes in advance, because an earlier run got them too late.</summary>
 internal sealed class FirstClaims
 {
     /// <summary>Locks in the function's partition, in the order of their requests.</summary>
     public (KvKey Key, LockMode Mode)[] Locks { get; set; } = [];
 
     /// <summary>Hot keys and ranges, in the order of their requests.</summary>
-    public (KvKey From, KvKey? To)[] Turns { get; set; } = [];
+    public (KvKey From, KvKey? To)[] Holds { get; set; } = [];
 
     /// <summary>
     /// Whether the claims are taken before the function starts, because an earlier run held rows that their

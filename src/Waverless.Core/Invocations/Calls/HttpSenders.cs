@@ -26,8 +26,8 @@ internal sealed class HttpSenders
 
 /// <summary>An invocation on this node that waits for the response to an HTTP request.</summary>
 /// <param name="Call">The invocation.</param>
-/// <param name="Turn">Its exclusive turn, which blocks other commits. Null if it has none.</param>
-internal sealed record HttpSender(Invocation Call, IDisposable? Turn)
+/// <param name="CommitRight">Its commit right, which blocks other commits. Null if it has none.</param>
+internal sealed record HttpSender(Invocation Call, IDisposable? CommitRight)
 {
     /// <summary>Number of senders that wait for each other, including this one.</summary>
     public int Depth => 1 + Waiting().Count(static call => call.Request?.Sender is not null);

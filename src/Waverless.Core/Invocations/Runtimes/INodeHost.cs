@@ -23,8 +23,8 @@ internal interface INodeHost : IInvocationHost
         CancellationToken ct
     );
 
-    /// <summary>The run's exclusive turn, which any thread can release. Null if it has none.</summary>
-    IDisposable? ExclusiveTurn => null;
+    /// <summary>The run's commit right, which any thread can release. Null if it has none.</summary>
+    IDisposable? CommitRight => null;
 
     /// <summary>Deployed apps.</summary>
     CatalogSnapshot Catalog { get; }
@@ -88,7 +88,7 @@ internal interface INodeHost : IInvocationHost
     /// </exception>
     void DemandTransaction();
 
-    /// <summary>Takes locks and turns before the function can lock rows.</summary>
+    /// <summary>Takes locks and key holds before the function can lock rows.</summary>
     ValueTask TakeAsync(FirstClaims claims, CancellationToken ct);
 
     /// <summary>

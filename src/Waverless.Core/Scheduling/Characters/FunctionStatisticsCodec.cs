@@ -18,7 +18,7 @@ namespace Waverless.Scheduling.Characters;
 /// </remarks>
 internal sealed class FunctionStatisticsCodec
 {
-    private ulong _turn;
+    private ulong _rotation;
 
     /// <summary>Writes as many statistics as fit. Returns the number of bytes written.</summary>
     public int Write(FunctionStatisticsTable table, Span<byte> room)
@@ -26,7 +26,7 @@ internal sealed class FunctionStatisticsCodec
         var writer = new ByteWriter(room);
         var profiles = table
             .Profiles.Where(HasUnsent)
-            .OrderBy(profile => profile.Hash - _turn)
+            .OrderBy(profile => profile.Hash - _rotation)
             .ToList();
         foreach (var profile in profiles)
         {
@@ -41,7 +41,7 @@ internal sealed class FunctionStatisticsCodec
                 }
 
                 // The next report starts with this function.
-                _turn = profile.Hash;
+                _rotation = profile.Hash;
                 return writer.Position;
             }
         }

@@ -60,9 +60,9 @@ internal sealed class StepTransaction : IStepTransaction
 
     public void Dispose()
     {
-        if (Run.Turns is { } turns)
+        if (Run.Holds is { } holds)
         {
-            Run.Contention.RecordUses(Run, turns, HasWrites);
+            Run.Contention.RecordUses(Run, holds, HasWrites);
         }
 
         _wasConflicted = IsConflicted;

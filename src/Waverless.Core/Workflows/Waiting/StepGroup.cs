@@ -99,7 +99,7 @@ internal sealed class TicketQueue(StepGroup group, string? key) : ILimitWaiter
 
     public int Unclaimed { get; set; }
 
-    public (double Time, long Turn) Rank { get; set; }
+    public (double Time, long Ticket) Rank { get; set; }
 
     /// <summary>The limit that holds back this key, and will wake the queue. Null if none does.</summary>
     public FlowWait? Wait { get; set; }

@@ -3,7 +3,7 @@ using Waverless.Hosting.Threads;
 
 namespace Waverless.Scripts.Sandboxes;
 
-/// <summary>A step that has become long, and takes turns with other long steps.</summary>
+/// <summary>A step that has become long, and alternates with other long steps.</summary>
 /// <remarks>
 /// A running step cannot move to another thread. Instead, a guest thread releases its permit, and the .NET
 /// thread pool gets a replacement thread. Short work thus never queues behind long steps.
@@ -16,15 +16,15 @@ internal sealed class LongStep : IDisposable
     private static int s_poolThreads;
     private static int s_unreplaced;
 
-    private readonly ManualResetEventSlim _turn = new(initialState: false, spinCount: 0);
+    private readonly ManualResetEventSlim _slice = new(initialState: false, spinCount: 0);
     private readonly IGuestThreads _threads;
-    private readonly ProcessorTurns _turns;
+    private readonly ProcessorSlices _slices;
     private readonly StepPace _script;
     private readonly bool _isReplaced;
 
-    public LongStep(IGuestThreads threads, ProcessorTurns turns, StepPace script)
+    public LongStep(IGuestThreads threads, ProcessorSlices slices, StepPace script)
     {
-        (_threads, _turns, _script) = (threads, turns, script);
+        (_threads, _slices, _script) = (threads, slices, script);
         if (threads.IsGuestThread)
         {
             threads.BeginWait();
@@ -39,13 +39,13 @@ internal sealed class LongStep : IDisposable
     public static bool HasPoolRoom =>
         Volatile.Read(ref s_poolThreads) < PoolThreadsMax && Volatile.Read(ref s_unreplaced) == 0;
 
-    /// <summary>Blocks until the step's next turn, its deadline or its cancellation.</summary>
+    /// <summary>Blocks until the step's next slice, its deadline or its cancellation.</summary>
     public void Yield(SandboxSettings settings, TimeProvider nodeClock)
     {
-        _turns.Request(_turn, _script);
+        _slices.Request(_slice, _script);
         try
         {
-            _turn.Wait(settings.TimeLeft(nodeClock), settings.Cancellation);
+            _slice.Wait(settings.TimeLeft(nodeClock), settings.Cancellation);
         }
         catch (OperationCanceledException)
         {
@@ -55,8 +55,8 @@ internal sealed class LongStep : IDisposable
 
     public void Dispose()
     {
-        _turns.Leave(_turn);
-        _turn.Dispose();
+        _slices.Leave(_slice);
+        _slice.Dispose();
         if (_threads.IsGuestThread)
         {
             _threads.EndWait();

@@ -18,7 +18,7 @@ internal sealed class StepPace
     private int _penalty = 1;
     private long _averageTicks;
 
-    /// <summary>Round of the script's latest turn. Only for <see cref="ProcessorTurns"/>.</summary>
+    /// <summary>Round of the script's latest slice. Only for <see cref="ProcessorSlices"/>.</summary>
     public long Round { get; set; }
 
     /// <summary>Returns whether the next step of a call that has used the given time is short.</summary>

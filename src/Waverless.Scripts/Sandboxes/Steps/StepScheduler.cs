@@ -13,7 +13,7 @@ internal sealed class StepScheduler(IGuestThreads threads)
     /// <summary>Stack for the frames between the scheduler's check and the sandbox's check.</summary>
     private const int FrameBytes = 16 << 10;
 
-    private readonly ProcessorTurns _turns = new(threads.Slots);
+    private readonly ProcessorSlices _slices = new(threads.Slots);
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<T> RunAsync<TState, T>(
@@ -73,7 +73,7 @@ internal sealed class StepScheduler(IGuestThreads threads)
     public void Yield(Sandbox sandbox, ref Step step)
     {
         step.Record();
-        step.Long ??= new(threads, _turns, step.Pace ?? new());
+        step.Long ??= new(threads, _slices, step.Pace ?? new());
         step.Long.Yield(sandbox.Settings, sandbox.Time);
     }
 

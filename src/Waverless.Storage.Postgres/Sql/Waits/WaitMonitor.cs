@@ -232,8 +232,8 @@ internal sealed class WaitMonitor(
             }
             else if (wait.Checks > 0)
             {
-                // All commits of the partition wait for this turn, and the detector does not see them.
-                slot.Run!.Attempt.Rerun?.Turn?.Dispose();
+                // All commits of the partition wait for this right, and the detector does not see them.
+                slot.Run!.Attempt.Rerun?.CommitRight?.Dispose();
             }
         }
     }
@@ -251,14 +251,14 @@ internal sealed class WaitMonitor(
             return false;
         }
 
-        // The holder of a turn can wait for a connection while the runs behind it hold all of them.
-        var queued = held.Where(slot => slot.Run?.Turns?.Awaited is not null)
+        // The holder of a key can wait for a connection while the runs behind it hold all of them.
+        var queued = held.Where(slot => slot.Run?.Holds?.Awaited is not null)
             .Select(slot => slot.Holder)
             .OfType<Invocation>()
             .ToList();
         var starved = _waits
             .Keys.Where(slot =>
-                slot is { Task.IsCompleted: false, Run.Turns: not null }
+                slot is { Task.IsCompleted: false, Run.Holds: not null }
                 && shares.FindBlocker(slot.Key, queued.Contains) is not null
             )
             .Select(slot => slot.Run!.Call)
@@ -270,7 +270,7 @@ internal sealed class WaitMonitor(
         {
             hasResolved |=
                 contention.Deadlocks.ResolveByReruns()
-                | contention.ResolveWithTurns(
+                | contention.ResolveWithHolds(
                     blocked.ConvertAll(one => one.Value.Waiter),
                     [.. holders.Select(holder => holder.Slot?.Holder).OfType<Invocation>()]
                 );

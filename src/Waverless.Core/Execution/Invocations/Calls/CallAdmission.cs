@@ -216,7 +216,7 @@ internal sealed class CallAdmission(
             );
         }
 
-        sender.Turn?.Dispose();
+        sender.CommitRight?.Dispose();
         var gate = function.Gate;
         if (!sender.Holds(gate))
         {

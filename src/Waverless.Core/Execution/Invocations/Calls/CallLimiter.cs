@@ -13,8 +13,8 @@ internal sealed class CallLimiter(
     TimeProvider time
 )
 {
-    /// <summary>Longest time that a call from outside waits for its turn between events.</summary>
-    private static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(2);
+    /// <summary>Longest time that a call from outside waits for a permit between events.</summary>
+    private static readonly TimeSpan BacklogTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Returns the permit of a call, or null and the call's result.</summary>
     /// <remarks>
@@ -41,7 +41,7 @@ internal sealed class CallLimiter(
             permit is not null ? TimeSpan.Zero
             : isNested ? WaitMax(call)
             : limiter.IsTakenByBacklog(wait, call.FairnessKey)
-                ? TimeSpan.FromTicks(Math.Min(TurnTimeout.Ticks, WaitMax(call).Ticks))
+                ? TimeSpan.FromTicks(Math.Min(BacklogTimeout.Ticks, WaitMax(call).Ticks))
             : TimeSpan.Zero;
         if (waitMax > TimeSpan.Zero && !(wait.Until > time.GetUtcNow() + waitMax))
         {

@@ -8,7 +8,7 @@ namespace Waverless.Invocations;
 /// <param name="database">Commits the function's database transaction. Null if there is none.</param>
 internal readonly struct ContendedCommit(InvocationRun run, DatabaseCommit? database)
 {
-    /// <summary>Commits in the run's turn. Returns when the data that the run read is durable.</summary>
+    /// <summary>Commits under the key holds. Returns when the data that the run read is durable.</summary>
     /// <param name="result">Result of the function.</param>
     /// <param name="written">Hot keys that the run has written. Null if there are none.</param>
     public async ValueTask<FunctionOutcome> FinishAsync(
@@ -16,7 +16,7 @@ internal readonly struct ContendedCommit(InvocationRun run, DatabaseCommit? data
         List<HotKey>? written
     )
     {
-        var (turns, transaction) = (run.EnsureTurns(), run.EnsureTransaction());
+        var (holds, transaction) = (run.EnsureHolds(), run.EnsureTransaction());
         var final = new FinalCommit(run, shared: null);
         FunctionOutcome outcome;
         try
@@ -24,14 +24,14 @@ internal readonly struct ContendedCommit(InvocationRun run, DatabaseCommit? data
             if (!transaction.IsConflicted)
             {
                 var commits = result.IsCompleted && (database is not null || final.HasToCommit());
-                run.Contention.RecordUses(run, turns, commits);
+                run.Contention.RecordUses(run, holds, commits);
                 for (var i = 0; commits && i < written?.Count; i++)
                 {
-                    await turns.EnterWriteAsync(written[i]);
+                    await holds.EnterWriteAsync(written[i]);
                 }
             }
 
-            if (turns.Missed is not null)
+            if (holds.Missed is not null)
             {
                 _ = transaction.MarkConflicted();
             }
@@ -46,7 +46,7 @@ internal readonly struct ContendedCommit(InvocationRun run, DatabaseCommit? data
         }
         finally
         {
-            turns.Release();
+            holds.Release();
         }
 
         if (outcome.IsConflict || outcome.CompletionCommitted || await transaction.IsDurableAsync())

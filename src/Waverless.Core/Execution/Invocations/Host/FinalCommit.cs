@@ -12,8 +12,9 @@ namespace Waverless.Invocations;
 /// <param name="shared">Database transaction that is part of the commit. Null if there is none.</param>
 internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shared)
 {
-    public bool MustWaitForTurn =>
-        !run.Contention.Turns.IsEmpty && run.Attempt.Rerun?.Turn is not { IsHeld: true };
+    public bool MustWaitForCommitRight =>
+        !run.Contention.CommitRights.IsEmpty
+        && run.Attempt.Rerun?.CommitRight is not { IsHeld: true };
 
     /// <summary>Whether the call would run again on a new owner of its partition.</summary>
     private bool CanMove =>
@@ -67,7 +68,7 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
         var removedIn = default(PartitionId?);
         try
         {
-            if (shared is null && await WaitForTurnsAsync() is { } tooLate)
+            if (shared is null && await WaitForCommitRightAsync() is { } tooLate)
             {
                 return new FunctionOutcome(tooLate, false);
             }
@@ -146,9 +147,9 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
     /// Waits while another invocation has the exclusive right to commit in the partition. Returns
     /// null on success, or a failed result if the wait was cancelled or timed out.
     /// </summary>
-    public async ValueTask<InvocationResult?> WaitForTurnsAsync()
+    public async ValueTask<InvocationResult?> WaitForCommitRightAsync()
     {
-        if (!MustWaitForTurn)
+        if (!MustWaitForCommitRight)
         {
             return null;
         }
@@ -157,7 +158,7 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
         try
         {
             var began = run.Time.GetTimestamp();
-            await run.Contention.Turns.WaitUntilFreeAsync(run.Call.Home, bound.Token);
+            await run.Contention.CommitRights.WaitUntilFreeAsync(run.Call.Home, bound.Token);
             run.IdleTime += run.Time.GetElapsedTime(began);
             return null;
         }

@@ -43,7 +43,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
             ).Partitions
         );
 
-    public IDisposable? ExclusiveTurn => run.Attempt.Rerun?.Turn;
+    public IDisposable? CommitRight => run.Attempt.Rerun?.CommitRight;
 
     /// <summary>Whether the function runs again after a conflict.</summary>
     public bool IsRerun => run.Attempt.Rerun is not null;
@@ -186,7 +186,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
     public async ValueTask TakeAsync(FirstClaims claims, CancellationToken ct)
     {
         await run.EnsureLocks().ClaimAsync(claims, run, ct);
-        foreach (var (from, to) in claims.Turns)
+        foreach (var (from, to) in claims.Holds)
         {
             await run.EnsureTransaction().QueueAsync(new(from, to), ct);
         }
@@ -367,7 +367,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
         if (!outcome.IsConflict)
         {
             // A callback can wait for another commit in the partition.
-            run.ReleaseTurns();
+            run.ReleaseRevocable();
         }
 
         var isCommitted =
@@ -429,7 +429,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
         }
 
         var written = run.Contention.FindWritten(run);
-        if (written is not null || run.Turns is not null)
+        if (written is not null || run.Holds is not null)
         {
             return new ContendedCommit(run, _database).FinishAsync(result, written);
         }

@@ -21,7 +21,7 @@ internal readonly struct InvocationReads(InvocationRun run)
             return GetLaterAsync(run.EnsureTransaction().GetAsync(local, into, ct), key, began);
         }
 
-        if (run.Turns is not null && partition == run.Call.Home)
+        if (run.Holds is not null && partition == run.Call.Home)
         {
             return GetDetachedAsync(partition, local, into, ct);
         }

@@ -90,16 +90,19 @@ internal sealed class InvocationRun : IDisposable
 
     public Behaviors Behaviors => Commits.Behaviors;
 
-    /// <summary>Time before a step began, and time spent waiting for locks and exclusive turns.</summary>
+    /// <summary>Time before a step began, and time spent waiting for locks and commit rights.</summary>
     public TimeSpan IdleTime { get; set; }
 
-    /// <summary>Duration of the run, without its waits for turns.</summary>
+    /// <summary>Duration of the run, without its waits for key holds.</summary>
     public TimeSpan RunTime =>
-        Time.GetElapsedTime(Call.StartTimestamp) - IdleTime - (Turns?.Waited ?? TimeSpan.Zero);
+        Time.GetElapsedTime(Call.StartTimestamp) - IdleTime - (Holds?.Waited ?? TimeSpan.Zero);
 
     public bool IsLong =>
         Behaviors.LongTransactions
-        && (RunTime >= TransactionLimits.LongRun || Attempt.Rerun?.Turn is { HasExpired: true });
+        && (
+            RunTime >= TransactionLimits.LongRun
+            || Attempt.Rerun?.CommitRight is { HasExpired: true }
+        );
 
     /// <summary>Whether reads return the content of blobs, and numbers for own writes.</summary>
     /// <remarks>Sandboxes replace the descriptors of blobs themselves, within their own limits.</remarks>
@@ -154,7 +157,7 @@ internal sealed class InvocationRun : IDisposable
     /// <inheritdoc cref="FunctionCall.RunsEarly"/>
     public bool IsEarly { get; }
 
-    /// <summary>Null if the turn of a hot key must wait for the previous commit to be durable.</summary>
+    /// <summary>Null if a key hold must wait for the previous commit to be durable.</summary>
     public EarlyRead? EarlyRead { get; }
 
     public bool HasEnded { get; private set; }
@@ -184,7 +187,7 @@ internal sealed class InvocationRun : IDisposable
     public Transaction? Transaction { get; private set; }
 
     /// <summary>Null until an atomic function uses a hot key.</summary>
-    public RunTurns? Turns { get; private set; }
+    public RunHolds? Holds { get; private set; }
 
     /// <summary>Calls of other functions. Null until an atomic function makes one.</summary>
     public CallLog? Calls { get; set; }
@@ -274,17 +277,17 @@ internal sealed class InvocationRun : IDisposable
         return Transaction;
     }
 
-    public RunTurns EnsureTurns() =>
-        Turns ??= new(Contention.Hot.Queues, Function, Call, Time, _call.Cancellation)
+    public RunHolds EnsureHolds() =>
+        Holds ??= new(Contention.Hot.Queues, Function, Call, Time, _call.Cancellation)
         {
             YieldsIfLong = Behaviors.LongTransactions,
         };
 
-    /// <summary>Releases all turns, and locks taken in advance, before a wait for another run.</summary>
-    public void ReleaseTurns()
+    /// <summary>Releases the commit right, key holds and claims before a wait for another run.</summary>
+    public void ReleaseRevocable()
     {
-        _call.Rerun?.Turn?.Dispose();
-        Turns?.Release();
+        _call.Rerun?.CommitRight?.Dispose();
+        Holds?.Release();
         Locks?.ReleaseClaims();
     }
 
@@ -471,7 +474,7 @@ internal sealed class InvocationRun : IDisposable
     {
         HasEnded = true;
         EarlyRead?.Set(null);
-        Turns?.Release();
+        Holds?.Release();
         Transaction?.Dispose();
         Transaction = null;
         _held.Close(Contention.Memory, Call.Address.App);

@@ -20,12 +20,12 @@ internal sealed class Contention(
 {
     public SandboxBudget Memory { get; } = SandboxBudget.OfHeap();
 
-    /// <summary>Whether an exclusive turn ends when its run becomes long.</summary>
-    public bool LimitsTurns { get; init; }
+    /// <summary>Whether a commit right ends when its run becomes long.</summary>
+    public bool LimitsCommitRight { get; init; }
 
     public HotKeys Hot { get; } = new(delays);
 
-    public ExclusiveTurns Turns { get; } = new();
+    public CommitRights CommitRights { get; } = new();
 
     /// <summary>Finds cycles among all waits, including those in the database.</summary>
     public DeadlockDetector Deadlocks => locks.Deadlocks;
@@ -40,7 +40,7 @@ internal sealed class Contention(
 
     /// <summary>
     /// Returns whether the function must run again. After too many conflicts, first waits for the
-    /// exclusive right to commit to the partition (<see cref="Turn"/>).
+    /// exclusive right to commit to the partition (<see cref="CommitRight"/>).
     /// </summary>
     public async ValueTask<bool> PrepareAsync(
         Rerun rerun,
@@ -70,12 +70,15 @@ internal sealed class Contention(
         using var bound = call.BoundWait(time);
         try
         {
-            if (rerun.Turn is not { IsHeld: true })
+            if (rerun.CommitRight is not { IsHeld: true })
             {
-                rerun.Turn = await Turns.EnterAsync(call.Invocation.Home, bound.Token);
-                if (LimitsTurns)
+                rerun.CommitRight = await CommitRights.EnterAsync(
+                    call.Invocation.Home,
+                    bound.Token
+                );
+                if (LimitsCommitRight)
                 {
-                    rerun.Turn.EndAfter(TransactionLimits.LongRun, delays);
+                    rerun.CommitRight.EndAfter(TransactionLimits.LongRun, delays);
                 }
             }
             else
@@ -95,12 +98,12 @@ internal sealed class Contention(
     }
 
     /// <summary>
-    /// Breaks the cycles that consist of rows and turns, with or without a lock between them. Returns whether
+    /// Breaks the cycles that consist of rows and holds, with or without a lock between them. Returns whether
     /// there were any.
     /// </summary>
     /// <param name="blocked">Invocations that wait for rows.</param>
     /// <param name="blocking">Invocations for whose rows others wait.</param>
-    public bool ResolveWithTurns(List<Invocation> blocked, List<Invocation> blocking)
+    public bool ResolveWithHolds(List<Invocation> blocked, List<Invocation> blocking)
     {
         List<Invocation> yielding = [.. blocking];
         var waits = Deadlocks.FindWaits(blocking, Hot.Queues.FindWaiters(blocked));
@@ -125,13 +128,13 @@ internal sealed class Contention(
 
     /// <summary>
     /// Whether the run may have to queue. A workflow commits during its run, a dry run never commits, and
-    /// the holders of keys wait for a run that has the turn of the whole partition.
+    /// the holders of keys wait for a run that has the commit right.
     /// </summary>
     private bool MayQueue(InvocationRun run) =>
         Hot.Count > 0
         && (!run.Call.Function.IsWorkflow || run.IsStep)
         && run.Call.Replay?.Preview is null
-        && run.Attempt.Rerun?.Turn is not { IsHeld: true };
+        && run.Attempt.Rerun?.CommitRight is not { IsHeld: true };
 
     /// <summary>Returns the hot key or range that a read concerns. Null if there is none.</summary>
     public HotKey? Find(InvocationRun run, KeyScope scope) =>
@@ -165,16 +168,16 @@ internal sealed class Contention(
         return written;
     }
 
-    /// <summary>Records which of its turns a run that has ended needs for its commit.</summary>
-    public void RecordUses(InvocationRun run, RunTurns turns, bool commits) =>
+    /// <summary>Records which of its holds a run that has ended needs for its commit.</summary>
+    public void RecordUses(InvocationRun run, RunHolds holds, bool commits) =>
         Hot.Queues.RecordUses(
-            turns,
-            turn => commits && (turn.Mode == TurnMode.Read || HasWritten(run, turn.Key.Scope))
+            holds,
+            hold => commits && (hold.Mode == HoldMode.Read || HasWritten(run, hold.Key.Scope))
         );
 
     /// <summary>Records that the commit failed because a key or range had changed.</summary>
     public void RecordConflict(InvocationRun run, KeyScope scope) =>
-        Record(run, scope, HasWritten(run, scope) ? TurnMode.Update : TurnMode.Read);
+        Record(run, scope, HasWritten(run, scope) ? HoldMode.Update : HoldMode.Read);
 
     /// <summary>Records a conflict that ends the run before its writes are known.</summary>
     public void RecordEarlyConflict(InvocationRun run, KvKey key)
@@ -184,10 +187,10 @@ internal sealed class Contention(
             KeyOperations.Set,
             default
         );
-        Record(run, new KeyScope(key), mayWrite.Allowed ? TurnMode.Update : null);
+        Record(run, new KeyScope(key), mayWrite.Allowed ? HoldMode.Update : null);
     }
 
-    private void Record(InvocationRun run, KeyScope scope, TurnMode? mode)
+    private void Record(InvocationRun run, KeyScope scope, HoldMode? mode)
     {
         var call = run.Call;
         call.LongConflicts = (byte)(run.IsLong ? call.LongConflicts + 1 : 0);

@@ -8,11 +8,11 @@ namespace Waverless.Transactions;
 /// </summary>
 internal sealed class HotKey(long number, PartitionId partition, KeyScope scope)
 {
-    // A function keeps queueing while about one in five of its runs needs the turn.
+    // A function keeps queueing while about one in five of its runs needs the hold.
     private const int CreditPerUse = 4;
     private const int CreditMax = 32;
 
-    private readonly Dictionary<string, (TurnMode Mode, int Credit, bool IsLong)> _functions = [];
+    private readonly Dictionary<string, (HoldMode Mode, int Credit, bool IsLong)> _functions = [];
 
     /// <summary>Position in the order in which keys became hot.</summary>
     public long Number => number;
@@ -21,47 +21,47 @@ internal sealed class HotKey(long number, PartitionId partition, KeyScope scope)
 
     public KeyScope Scope => scope;
 
-    public List<KeyTurn> Holders { get; } = [];
+    public List<KeyHold> Holders { get; } = [];
 
-    public LinkedList<KeyTurn> Waiters { get; } = [];
+    public LinkedList<KeyHold> Waiters { get; } = [];
 
     /// <summary>Timestamp of the last conflict or wait.</summary>
     public long ContendedAt { get; set; }
 
-    /// <summary>Duration of the recent runs that had a conflict, without their waits for turns.</summary>
+    /// <summary>Duration of the recent runs that had a conflict, without their waits for holds.</summary>
     public TimeSpan RunTime { get; set; }
 
     /// <summary>
-    /// Key with a lower number whose turn a run takes first, because runs have taken the two turns in
+    /// Key with a lower number whose hold a run takes first, because runs have taken the two holds in
     /// opposite orders. Null if there is none.
     /// </summary>
     public HotKey? Predecessor { get; set; }
 
     /// <summary>
-    /// Whether a turn has timed out since the last sweep. The holder may have needed a row lock, a
+    /// Whether a hold has timed out since the last sweep. The holder may have needed a row lock, a
     /// connection or an instance that a waiting run had.
     /// </summary>
     public bool HasStalled { get; set; }
 
-    /// <summary>Returns the turn that a function takes before a read. Null if it takes none.</summary>
-    public TurnMode? ModeOf(string function) =>
+    /// <summary>Returns the hold that a function takes before a read. Null if it takes none.</summary>
+    public HoldMode? ModeOf(string function) =>
         _functions.TryGetValue(function, out var known) ? known.Mode : null;
 
     /// <summary>Returns whether a function's last conflict on the key ended a long run.</summary>
     public bool IsLong(string function) => _functions.GetValueOrDefault(function).IsLong;
 
     /// <summary>Makes a function queue before it reads the key.</summary>
-    public void Enlist(string function, TurnMode mode, bool isLong)
+    public void Enlist(string function, HoldMode mode, bool isLong)
     {
         var known = _functions.GetValueOrDefault(function);
         _functions[function] = (
-            known.Mode == TurnMode.Update ? known.Mode : mode,
+            known.Mode == HoldMode.Update ? known.Mode : mode,
             Math.Max(known.Credit, CreditPerUse),
             isLong
         );
     }
 
-    /// <summary>Records whether a run needed its turn. Returns true if its function stops queueing.</summary>
+    /// <summary>Records whether a run needed its hold. Returns true if its function stops queueing.</summary>
     public bool RecordUse(string function, bool wasNeeded)
     {
         if (!_functions.TryGetValue(function, out var known))
@@ -74,41 +74,41 @@ internal sealed class HotKey(long number, PartitionId partition, KeyScope scope)
         return credit == 0 && _functions.Remove(function);
     }
 
-    public bool CanGrant(TurnMode mode) =>
-        Holders.Count == 0 || (mode != TurnMode.Update && Holders[0].Mode == mode);
+    public bool CanGrant(HoldMode mode) =>
+        Holders.Count == 0 || (mode != HoldMode.Update && Holders[0].Mode == mode);
 }
 
 /// <summary>How a run uses a hot key.</summary>
-internal enum TurnMode
+internal enum HoldMode
 {
-    /// <summary>The run reads the key and writes other keys. Such runs share a turn.</summary>
+    /// <summary>The run reads the key and writes other keys. Such runs share a hold.</summary>
     Read,
 
-    /// <summary>The run has ended, and its commit writes the key. Such runs share a turn.</summary>
+    /// <summary>The run has ended, and its commit writes the key. Such runs share a hold.</summary>
     Write,
 
-    /// <summary>The run reads and writes the key. The turn is exclusive.</summary>
+    /// <summary>The run reads and writes the key. The hold is exclusive.</summary>
     Update,
 }
 
 /// <summary>A run's place in the queue of a hot key. The task completes when the wait ends.</summary>
-internal sealed class KeyTurn(RunTurns run, HotKey key, TurnMode mode)
+internal sealed class KeyHold(RunHolds run, HotKey key, HoldMode mode)
     : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
 {
-    public RunTurns Run => run;
+    public RunHolds Run => run;
 
     public HotKey Key => key;
 
-    public TurnMode Mode => mode;
+    public HoldMode Mode => mode;
 
     /// <summary>Null unless the run is waiting.</summary>
-    public LinkedListNode<KeyTurn>? Node { get; set; }
+    public LinkedListNode<KeyHold>? Node { get; set; }
 
     public bool IsHeld { get; set; }
 
     /// <summary>Whether the wait ended because of the run's deadline or cancellation.</summary>
     public bool HasExpired { get; set; }
 
-    /// <summary>The key that needed this turn first. Null once the run reads this turn's key.</summary>
+    /// <summary>The key that needed this hold first. Null once the run reads this hold's key.</summary>
     public HotKey? Successor { get; set; }
 }

@@ -2,17 +2,17 @@ using Waverless.Invocations;
 
 namespace Waverless.Transactions;
 
-/// <summary>Grants the turns of hot keys in order, and breaks deadlocks. Thread-safe.</summary>
+/// <summary>Grants the holds of hot keys in order, and breaks deadlocks. Thread-safe.</summary>
 /// <remarks>
-/// Turns only prevent conflicts. The conditions of a commit still decide whether it takes effect, so a
-/// turn can be revoked at any time.
+/// Holds only prevent conflicts. The conditions of a commit still decide whether it takes effect, so a
+/// hold can be revoked at any time.
 /// </remarks>
 internal sealed class KeyQueues(Lock gate, TimeProvider clock)
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Time for which a run can delay others, in addition to twice the usual run time.</summary>
-    private static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan HoldTimeout = TimeSpan.FromSeconds(1);
 
     // The keys that have had waiters since the last check. One timer checks all waits, because most waits
     // are shorter than the creation of their own timer would justify.
@@ -20,10 +20,10 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
     private ITimer? _timer;
 
     /// <summary>
-    /// Requests the next turn that a run needs before it reads a key: that of a predecessor or of the key
-    /// itself. Returns null if the run needs no further turn.
+    /// Requests the next hold that a run needs before it reads a key: that of a predecessor or of the key
+    /// itself. Returns null if the run needs no further hold.
     /// </summary>
-    public KeyTurn? RequestRead(RunTurns run, HotKey key)
+    public KeyHold? RequestRead(RunHolds run, HotKey key)
     {
         lock (gate)
         {
@@ -42,50 +42,50 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
 
             if (successor is null)
             {
-                return own is null ? Request(new KeyTurn(run, key, mode)) : null;
+                return own is null ? Request(new KeyHold(run, key, mode)) : null;
             }
 
             if (own is not null)
             {
                 // The key got its predecessor while the run was waiting.
                 Leave(own);
-                run.Turns.Remove(own);
+                run.Holds.Remove(own);
             }
 
             var before = first.ModeOf(run.Function) ?? mode;
-            return Request(new KeyTurn(run, first, before) { Successor = successor });
+            return Request(new KeyHold(run, first, before) { Successor = successor });
         }
     }
 
-    /// <summary>Requests a turn for a commit that writes a key. Null if the run needs none.</summary>
-    public KeyTurn? RequestWrite(RunTurns run, HotKey key)
+    /// <summary>Requests a hold for a commit that writes a key. Null if the run needs none.</summary>
+    public KeyHold? RequestWrite(RunHolds run, HotKey key)
     {
         lock (gate)
         {
-            // After a read without the turn, waiting would keep rows locked for a commit that then fails.
-            var isLate = run.UsesDatabase && key.ModeOf(run.Function) == TurnMode.Update;
+            // After a read without the hold, waiting would keep rows locked for a commit that then fails.
+            var isLate = run.UsesDatabase && key.ModeOf(run.Function) == HoldMode.Update;
             return isLate || IsExempt(run, key) || run.Find(key) is not null
                 ? null
-                : Request(new KeyTurn(run, key, TurnMode.Write));
+                : Request(new KeyHold(run, key, HoldMode.Write));
         }
     }
 
-    /// <summary>Records which turns a run has needed, so that functions do not queue needlessly.</summary>
-    public void RecordUses(RunTurns run, Func<KeyTurn, bool> wasNeeded)
+    /// <summary>Records which holds a run has needed, so that functions do not queue needlessly.</summary>
+    public void RecordUses(RunHolds run, Func<KeyHold, bool> wasNeeded)
     {
         lock (gate)
         {
-            foreach (var turn in run.Turns.FindAll(static turn => turn.IsHeld))
+            foreach (var hold in run.Holds.FindAll(static hold => hold.IsHeld))
             {
-                if (turn.Successor is { } successor)
+                if (hold.Successor is { } successor)
                 {
                     successor.Predecessor = null;
                 }
-                else if (turn.Key.RecordUse(run.Function, wasNeeded(turn)))
+                else if (hold.Key.RecordUse(run.Function, wasNeeded(hold)))
                 {
                     Dismiss(
-                        turn.Key,
-                        other => other.Mode != TurnMode.Write && other.Run.Function == run.Function
+                        hold.Key,
+                        other => other.Mode != HoldMode.Write && other.Run.Function == run.Function
                     );
                 }
             }
@@ -93,27 +93,27 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
     }
 
     /// <summary>Counts the start (1) or the end (-1) of a call to another function.</summary>
-    public void CountCall(RunTurns run, int change)
+    public void CountCall(RunHolds run, int change)
     {
         lock (gate)
         {
             run.Calls += change;
-            if (run.Turns.Exists(static turn => turn.Key.HasStalled))
+            if (run.Holds.Exists(static hold => hold.Key.HasStalled))
             {
                 Release(run);
             }
         }
     }
 
-    /// <summary>Releases all turns of a run. Its later reads take no turns.</summary>
-    public void Release(RunTurns run)
+    /// <summary>Releases all holds of a run. Its later reads take no holds.</summary>
+    public void Release(RunHolds run)
     {
         lock (gate)
         {
             run.HasYielded = true;
-            foreach (var turn in run.Turns)
+            foreach (var hold in run.Holds)
             {
-                Leave(turn);
+                Leave(hold);
             }
         }
     }
@@ -124,7 +124,7 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
     {
         lock (gate)
         {
-            return [.. WaitsBehind(blocked).Select(turn => turn.Run.Call)];
+            return [.. WaitsBehind(blocked).Select(hold => hold.Run.Call)];
         }
     }
 
@@ -136,21 +136,21 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
         lock (gate)
         {
             var ended = WaitsBehind(blocked)
-                .Where(turn => blocking.Exists(turn.Run.Call.IsCalledBy))
+                .Where(hold => blocking.Exists(hold.Run.Call.IsCalledBy))
                 .ToList();
-            foreach (var turn in ended)
+            foreach (var hold in ended)
             {
-                // Other runs continue without the turn, which can give the holder a conflict.
-                turn.Run.MustGiveWay =
-                    turn.Run.Call.CanRunAgain && blocking.Contains(turn.Run.Call);
-                Leave(turn);
+                // Other runs continue without the hold, which can give the holder a conflict.
+                hold.Run.MustGiveWay =
+                    hold.Run.Call.CanRunAgain && blocking.Contains(hold.Run.Call);
+                Leave(hold);
             }
 
             return ended.Count > 0;
         }
     }
 
-    private IEnumerable<KeyTurn> WaitsBehind(List<Invocation> blocked) =>
+    private IEnumerable<KeyHold> WaitsBehind(List<Invocation> blocked) =>
         _awaited
             .Values.Where(key =>
                 key.Holders.Exists(holder =>
@@ -160,25 +160,25 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
             )
             .SelectMany(key => key.Waiters);
 
-    // A run gives up its own turns before it waits for a lock, but not those of its callers.
-    private static bool WaitsForLock(KeyTurn turn) =>
-        turn.Run is { Calls: > 0, Call.WaitReason: BlockedByLock { Node: not null } };
+    // A run gives up its own holds before it waits for a lock, but not those of its callers.
+    private static bool WaitsForLock(KeyHold hold) =>
+        hold.Run is { Calls: > 0, Call.WaitReason: BlockedByLock { Node: not null } };
 
     // A waiting run keeps its row locks and its connection, which the holder may need.
-    private static bool IsExempt(RunTurns run, HotKey key) => key.HasStalled && run.UsesDatabase;
+    private static bool IsExempt(RunHolds run, HotKey key) => key.HasStalled && run.UsesDatabase;
 
-    private KeyTurn? Request(KeyTurn turn)
+    private KeyHold? Request(KeyHold hold)
     {
-        var (run, key) = (turn.Run, turn.Key);
-        if (key.Waiters.Count == 0 && key.CanGrant(turn.Mode))
+        var (run, key) = (hold.Run, hold.Key);
+        if (key.Waiters.Count == 0 && key.CanGrant(hold.Mode))
         {
-            run.Turns.Add(turn);
-            Grant(turn);
-            return turn;
+            run.Holds.Add(hold);
+            Grant(hold);
+            return hold;
         }
 
         key.ContendedAt = clock.GetTimestamp();
-        while ((run.Turns.Count > 0 || run.Depth > 0) && FindCycle(run, key, []) is { } closing)
+        while ((run.Holds.Count > 0 || run.Depth > 0) && FindCycle(run, key, []) is { } closing)
         {
             Release(closing.Run);
             if (closing.Run == run)
@@ -186,26 +186,26 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
                 var (first, second) =
                     key.Number < closing.Key.Number ? (key, closing.Key) : (closing.Key, key);
                 second.Predecessor = first;
-                if (turn.Mode != TurnMode.Write)
+                if (hold.Mode != HoldMode.Write)
                 {
                     return null;
                 }
             }
         }
 
-        run.Turns.Add(turn);
-        turn.Node = key.Waiters.AddLast(turn);
+        run.Holds.Add(hold);
+        hold.Node = key.Waiters.AddLast(hold);
         _awaited[key.Number] = key;
         _timer ??= clock.CreateTimer(_ => CheckWaits(), null, CheckInterval, CheckInterval);
         Admit(key);
-        return turn;
+        return hold;
     }
 
     /// <summary>
-    /// Follows the waits from the holders of a key. Returns a turn that is held by the run itself or by a
+    /// Follows the waits from the holders of a key. Returns a hold that is held by the run itself or by a
     /// possible caller of the run. Null if the run can wait for the key.
     /// </summary>
-    private static KeyTurn? FindCycle(RunTurns run, HotKey key, HashSet<HotKey> visited)
+    private static KeyHold? FindCycle(RunHolds run, HotKey key, HashSet<HotKey> visited)
     {
         foreach (var holder in visited.Add(key) ? key.Holders : [])
         {
@@ -223,12 +223,12 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
         return null;
     }
 
-    private void Grant(KeyTurn turn)
+    private void Grant(KeyHold hold)
     {
-        turn.IsHeld = true;
-        turn.Run.ResumedAt = clock.GetTimestamp();
-        turn.Key.Holders.Add(turn);
-        turn.TrySetResult();
+        hold.IsHeld = true;
+        hold.Run.ResumedAt = clock.GetTimestamp();
+        hold.Key.Holders.Add(hold);
+        hold.TrySetResult();
     }
 
     private void Admit(HotKey key)
@@ -242,26 +242,26 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
         }
     }
 
-    private void Leave(KeyTurn turn)
+    private void Leave(KeyHold hold)
     {
-        if (turn.Node is { } node)
+        if (hold.Node is { } node)
         {
-            turn.Key.Waiters.Remove(node);
-            turn.Node = null;
-            turn.Run.ResumedAt = clock.GetTimestamp();
-            turn.TrySetResult();
+            hold.Key.Waiters.Remove(node);
+            hold.Node = null;
+            hold.Run.ResumedAt = clock.GetTimestamp();
+            hold.TrySetResult();
         }
-        else if (turn.IsHeld)
+        else if (hold.IsHeld)
         {
-            turn.IsHeld = false;
-            turn.Key.Holders.Remove(turn);
+            hold.IsHeld = false;
+            hold.Key.Holders.Remove(hold);
         }
 
-        Admit(turn.Key);
+        Admit(hold.Key);
     }
 
-    /// <summary>Ends the matching waits without granting their turns.</summary>
-    private void Dismiss(HotKey key, Func<KeyTurn, bool> matches) =>
+    /// <summary>Ends the matching waits without granting their holds.</summary>
+    private void Dismiss(HotKey key, Func<KeyHold, bool> matches) =>
         key.Waiters.Where(matches).ToList().ForEach(Leave);
 
     private void CheckWaits()
@@ -270,7 +270,7 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
         {
             foreach (var key in _awaited.Values.ToList())
             {
-                Dismiss(key, turn => turn.HasExpired = turn.Run.MustStopWaiting(turn));
+                Dismiss(key, hold => hold.HasExpired = hold.Run.MustStopWaiting(hold));
                 if (key.Waiters.Count == 0)
                 {
                     _awaited.Remove(key.Number);
@@ -278,7 +278,7 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
                 }
 
                 while (
-                    key.Holders.Find(turn => WaitsForLock(turn) || DelaysRequest(turn)) is { } slow
+                    key.Holders.Find(hold => WaitsForLock(hold) || DelaysRequest(hold)) is { } slow
                 )
                 {
                     Release(slow.Run);
@@ -287,7 +287,7 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
                 foreach (var overdue in key.Holders.FindAll(IsOverdue))
                 {
                     key.HasStalled = true;
-                    Dismiss(key, turn => IsExempt(turn.Run, key));
+                    Dismiss(key, hold => IsExempt(hold.Run, key));
                     Release(overdue.Run);
                 }
             }
@@ -301,21 +301,21 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
     }
 
     // The requests of one slow function keep their queue, because they would only conflict without it.
-    private bool DelaysRequest(KeyTurn turn) =>
-        turn is { Run: { YieldsIfLong: true } run, Mode: not TurnMode.Write }
+    private bool DelaysRequest(KeyHold hold) =>
+        hold is { Run: { YieldsIfLong: true } run, Mode: not HoldMode.Write }
         && (
-            turn.Key.IsLong(run.Function)
+            hold.Key.IsLong(run.Function)
             || (
                 run.Awaited is null
                 && clock.GetElapsedTime(run.ResumedAt) >= TransactionLimits.LongRun
             )
         )
-        && turn.Key.Waiters.Any(other =>
+        && hold.Key.Waiters.Any(other =>
             other.Run.Call.Event is null
             && (run.Call.Event is not null || other.Run.Function != run.Function)
         );
 
-    private bool IsOverdue(KeyTurn turn) =>
-        turn.Run.Awaited is null
-        && clock.GetElapsedTime(turn.Run.ResumedAt) > TurnTimeout + (2 * turn.Key.RunTime);
+    private bool IsOverdue(KeyHold hold) =>
+        hold.Run.Awaited is null
+        && clock.GetElapsedTime(hold.Run.ResumedAt) > HoldTimeout + (2 * hold.Key.RunTime);
 }

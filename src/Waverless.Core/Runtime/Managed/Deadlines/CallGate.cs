@@ -65,12 +65,12 @@ internal struct CallGate
                 var state = Volatile.Read(ref _state);
                 if ((state & (Busy | Closed)) == Busy && TryChange(state, state | Queued))
                 {
-                    var turn = new TaskCompletionSource(
+                    var entry = new TaskCompletionSource(
                         function,
                         TaskCreationOptions.RunContinuationsAsynchronously
                     );
-                    waiting.Enqueue(turn);
-                    return turn.Task;
+                    waiting.Enqueue(entry);
+                    return entry.Task;
                 }
             }
         }

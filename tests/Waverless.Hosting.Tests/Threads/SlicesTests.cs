@@ -2,7 +2,7 @@ using Waverless.Hosting.Support;
 
 namespace Waverless.Hosting.Threads;
 
-public sealed class TurnsTests
+public sealed class SlicesTests
 {
     [Fact]
     public async Task Endless_guests_do_not_starve_new_work()
@@ -12,7 +12,7 @@ public sealed class TurnsTests
         var stop = false;
         var endless = Enumerable
             .Range(0, Endless)
-            .Select(_ => new ThreadJob(() => Turn(threads, ref stop)))
+            .Select(_ => new ThreadJob(() => Slice(threads, ref stop)))
             .ToList();
         Assert.All(endless, job => Assert.True(threads.TryQueue(job)));
 
@@ -32,10 +32,10 @@ public sealed class TurnsTests
     public async Task Continuous_new_work_does_not_starve_running_guests()
     {
         using var threads = new GuestThreads(8, 1);
-        var turns = new int[3];
+        var slices = new int[3];
         var jobs = Enumerable
-            .Range(0, turns.Length)
-            .Select(i => new ThreadJob(() => Count(threads, ref turns[i])))
+            .Range(0, slices.Length)
+            .Select(i => new ThreadJob(() => Count(threads, ref slices[i])))
             .ToList();
         jobs.ForEach(job => Assert.True(threads.TryQueue(job)));
         var all = Task.WhenAll(jobs.Select(job => job.Task));
@@ -46,7 +46,7 @@ public sealed class TurnsTests
             await work.Task;
         }
 
-        Assert.Equal([1_000, 1_000, 1_000], turns);
+        Assert.Equal([1_000, 1_000, 1_000], slices);
     }
 
     [Fact]
@@ -78,10 +78,10 @@ public sealed class TurnsTests
     public async Task Yielding_guests_finish_when_all_threads_are_in_use()
     {
         using var threads = new GuestThreads(2, 1);
-        var turns = new int[4];
+        var slices = new int[4];
         var jobs = Enumerable
-            .Range(0, turns.Length)
-            .Select(i => new ThreadJob(() => Count(threads, ref turns[i])))
+            .Range(0, slices.Length)
+            .Select(i => new ThreadJob(() => Count(threads, ref slices[i])))
             .ToList();
         jobs.ForEach(job => Assert.True(threads.TryQueue(job)));
 
@@ -90,7 +90,7 @@ public sealed class TurnsTests
         Assert.Equal(2, threads.ThreadCount);
     }
 
-    private static (bool, bool) Turn(GuestThreads threads, ref bool stop)
+    private static (bool, bool) Slice(GuestThreads threads, ref bool stop)
     {
         while (!Volatile.Read(ref stop))
         {
@@ -100,12 +100,12 @@ public sealed class TurnsTests
         return (true, true);
     }
 
-    private static (bool, bool) Count(GuestThreads threads, ref int turns)
+    private static (bool, bool) Count(GuestThreads threads, ref int slices)
     {
         for (var i = 0; i < 1_000; i++)
         {
             threads.Yield();
-            turns++;
+            slices++;
         }
 
         return (true, true);

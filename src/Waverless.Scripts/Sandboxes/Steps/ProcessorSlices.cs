@@ -2,12 +2,12 @@ namespace Waverless.Scripts.Sandboxes;
 
 /// <summary>Divides processors equally between scripts with long steps. Thread-safe.</summary>
 /// <remarks>
-/// Each turn of a script belongs to a later round than its previous turn, and the earliest round runs
-/// first. Many steps of one script therefore get no more turns than one step of another script.
+/// Each slice of a script belongs to a later round than its previous slice, and the earliest round runs
+/// first. Many steps of one script therefore get no more slices than one step of another script.
 /// </remarks>
-internal sealed class ProcessorTurns(int processors)
+internal sealed class ProcessorSlices(int processors)
 {
-    /// <summary>Turns that a script gets ahead of the others after it has not computed for a while.</summary>
+    /// <summary>Slices that a script gets ahead of the others after it has not computed for a while.</summary>
     public const int HeadStart = 10;
 
     private readonly Lock _lock = new();
@@ -15,40 +15,40 @@ internal sealed class ProcessorTurns(int processors)
     private int _free = processors;
     private long _round = HeadStart;
 
-    /// <summary>Ends a step's turn, if it has one, and asks for the next.</summary>
-    /// <param name="turn">Is set while the step has a turn.</param>
+    /// <summary>Ends a step's slice, if it has one, and asks for the next.</summary>
+    /// <param name="slice">Is set while the step has a slice.</param>
     /// <param name="script">The script of the step.</param>
-    public void Request(ManualResetEventSlim turn, StepPace script)
+    public void Request(ManualResetEventSlim slice, StepPace script)
     {
         lock (_lock)
         {
-            Withdraw(turn);
+            Withdraw(slice);
             script.Round = Math.Max(script.Round + 1, _round - HeadStart);
-            _waiting.Enqueue(turn, script.Round);
+            _waiting.Enqueue(slice, script.Round);
             Assign();
         }
     }
 
-    /// <summary>Ends a step's turn or its request.</summary>
-    public void Leave(ManualResetEventSlim turn)
+    /// <summary>Ends a step's slice or its request.</summary>
+    public void Leave(ManualResetEventSlim slice)
     {
         lock (_lock)
         {
-            Withdraw(turn);
+            Withdraw(slice);
             Assign();
         }
     }
 
-    private void Withdraw(ManualResetEventSlim turn)
+    private void Withdraw(ManualResetEventSlim slice)
     {
-        if (turn.IsSet)
+        if (slice.IsSet)
         {
-            turn.Reset();
+            slice.Reset();
             _free++;
         }
         else
         {
-            _waiting.Remove(turn, out _, out _);
+            _waiting.Remove(slice, out _, out _);
         }
     }
 

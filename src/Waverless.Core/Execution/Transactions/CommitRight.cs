@@ -5,14 +5,14 @@ namespace Waverless.Transactions;
 /// wait until this object is disposed. Dispose it before waiting for a lock, a function call or
 /// anything else that may depend on another run.
 /// </summary>
-internal sealed class Turn(ExclusiveTurns turns, ExclusiveTurns.Waiter waiter) : IDisposable
+internal sealed class CommitRight(CommitRights rights, CommitRights.Waiter waiter) : IDisposable
 {
     private int _ended;
     private ITimer? _timer;
 
     public bool IsHeld => Volatile.Read(ref _ended) == 0;
 
-    /// <summary>Whether the run has outlasted the turn. Also works if the node's clock is stopped.</summary>
+    /// <summary>Whether the run has outlasted the right. Also works if the node's clock is stopped.</summary>
     public bool HasExpired { get; private set; }
 
     public void EndAfter(TimeSpan duration, TimeProvider clock) =>
@@ -32,7 +32,7 @@ internal sealed class Turn(ExclusiveTurns turns, ExclusiveTurns.Waiter waiter) :
         _timer?.Dispose();
         if (Interlocked.Exchange(ref _ended, 1) == 0)
         {
-            turns.Leave(waiter);
+            rights.Leave(waiter);
         }
     }
 }

@@ -3,40 +3,40 @@ using Waverless.Kv;
 namespace Waverless.Transactions;
 
 /// <summary>
-/// Manages each partition's exclusive turn: a lock that a run of an atomic function takes after too
+/// Manages each partition's commit right: a lock that a run of an atomic function takes after too
 /// many conflicts.
 /// </summary>
 /// <remarks>
-/// While a run holds the turn, the commits of other atomic functions wait in order. To prevent
-/// deadlocks, a run must release the turn before any other wait (see <see cref="Turn"/>).
+/// While a run holds the right, the commits of other atomic functions wait in order. To prevent
+/// deadlocks, a run must release the right before any other wait (see <see cref="CommitRight"/>).
 /// </remarks>
-internal sealed class ExclusiveTurns
+internal sealed class CommitRights
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<PartitionId, LinkedList<Waiter>> _queues = [];
     private int _queueCount;
 
-    /// <summary>Waits for the exclusive turn of a partition.</summary>
+    /// <summary>Waits for the commit right of a partition.</summary>
     /// <exception cref="OperationCanceledException">
     /// The token was cancelled while waiting.
     /// </exception>
-    public async ValueTask<Turn> EnterAsync(PartitionId partition, CancellationToken ct)
+    public async ValueTask<CommitRight> EnterAsync(PartitionId partition, CancellationToken ct)
     {
-        var waiter = Join(partition, wantsTurn: true);
+        var waiter = Join(partition, wantsRight: true);
         await WaitAsync(waiter, ct);
-        return new Turn(this, waiter);
+        return new CommitRight(this, waiter);
     }
 
     /// <summary>
-    /// Number of partitions in which a run holds the exclusive turn or waits for it.
+    /// Number of partitions in which a run holds the commit right or waits for it.
     /// </summary>
     public int Count => Volatile.Read(ref _queueCount);
 
-    /// <summary>Whether no run holds an exclusive turn or waits for one.</summary>
+    /// <summary>Whether no run holds a commit right or waits for one.</summary>
     public bool IsEmpty => Count == 0;
 
     /// <summary>
-    /// Returns whether any run holds or waits for a partition's exclusive turn, which blocks the
+    /// Returns whether any run holds or waits for a partition's commit right, which blocks the
     /// commits of other atomic functions.
     /// </summary>
     public bool IsTaken(PartitionId partition)
@@ -47,7 +47,7 @@ internal sealed class ExclusiveTurns
         }
     }
 
-    /// <summary>Waits until earlier runs have released the exclusive turn of a partition.</summary>
+    /// <summary>Waits until earlier runs have released the commit right of a partition.</summary>
     /// <exception cref="OperationCanceledException">
     /// The token was cancelled while waiting.
     /// </exception>
@@ -61,14 +61,14 @@ internal sealed class ExclusiveTurns
                 return;
             }
 
-            waiter = Join(partition, wantsTurn: false);
+            waiter = Join(partition, wantsRight: false);
         }
 
         await WaitAsync(waiter, ct);
         Leave(waiter);
     }
 
-    /// <summary>Releases a turn or cancels a wait.</summary>
+    /// <summary>Releases a right or cancels a wait.</summary>
     internal void Leave(Waiter waiter)
     {
         lock (_lock)
@@ -111,7 +111,7 @@ internal sealed class ExclusiveTurns
         }
     }
 
-    private Waiter Join(PartitionId partition, bool wantsTurn)
+    private Waiter Join(PartitionId partition, bool wantsRight)
     {
         lock (_lock)
         {
@@ -121,7 +121,7 @@ internal sealed class ExclusiveTurns
                 Volatile.Write(ref _queueCount, _queues.Count);
             }
 
-            var waiter = new Waiter(partition, wantsTurn);
+            var waiter = new Waiter(partition, wantsRight);
             waiter.Node = line.AddLast(waiter);
             Admit(line);
             return waiter;
@@ -129,15 +129,15 @@ internal sealed class ExclusiveTurns
     }
 
     /// <summary>
-    /// Resumes the waiters that may continue. If the head of the queue wants the exclusive turn, only
+    /// Resumes the waiters that may continue. If the head of the queue wants the commit right, only
     /// that waiter resumes. Otherwise, waiters resume in order, stopping before the first one that
-    /// wants the turn.
+    /// wants the right.
     /// </summary>
     private static void Admit(LinkedList<Waiter> line)
     {
         for (var node = line.First; node is not null; node = node.Next)
         {
-            if (node.Value.WantsTurn)
+            if (node.Value.WantsRight)
             {
                 if (node == line.First)
                 {
@@ -151,13 +151,13 @@ internal sealed class ExclusiveTurns
         }
     }
 
-    /// <summary>A run that holds a partition's exclusive turn or waits in that partition's queue.</summary>
-    internal sealed class Waiter(PartitionId partition, bool wantsTurn)
+    /// <summary>A run that holds a partition's commit right or waits in that partition's queue.</summary>
+    internal sealed class Waiter(PartitionId partition, bool wantsRight)
         : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public PartitionId Partition => partition;
 
-        public bool WantsTurn => wantsTurn;
+        public bool WantsRight => wantsRight;
 
         public LinkedListNode<Waiter>? Node { get; set; }
     }

@@ -4,10 +4,10 @@ using Waverless.Invocations;
 namespace Waverless.Transactions;
 
 /// <summary>
-/// The turns of one run on hot keys. The lock of <see cref="KeyQueues"/> protects the properties that
+/// The holds of one run on hot keys. The lock of <see cref="KeyQueues"/> protects the properties that
 /// change.
 /// </summary>
-internal sealed class RunTurns(
+internal sealed class RunHolds(
     KeyQueues queues,
     DeployedFunction function,
     Invocation call,
@@ -23,40 +23,40 @@ internal sealed class RunTurns(
 
     public bool UsesDatabase => function.UsesTransaction;
 
-    /// <summary>Whether the run loses its turns if it is long and a request waits.</summary>
+    /// <summary>Whether the run loses its holds if it is long and a request waits.</summary>
     public bool YieldsIfLong { get; init; }
 
-    /// <summary>All turns that the run has requested, including those that have ended.</summary>
-    public List<KeyTurn> Turns { get; } = [];
+    /// <summary>All holds that the run has requested, including those that have ended.</summary>
+    public List<KeyHold> Holds { get; } = [];
 
     /// <summary>The key for which the run is waiting. Null if there is none.</summary>
-    public HotKey? Awaited => Turns is [.., { Node: not null } last] ? last.Key : null;
+    public HotKey? Awaited => Holds is [.., { Node: not null } last] ? last.Key : null;
 
     /// <summary>Number of calls to other functions that are in progress.</summary>
     public int Calls { get; set; }
 
-    /// <summary>Whether the run has released or lost its turns.</summary>
+    /// <summary>Whether the run has released or lost its holds.</summary>
     public bool HasYielded { get; set; }
 
     /// <summary>Whether the run must release its rows and run again instead of reading.</summary>
     public bool MustGiveWay { get; set; }
 
-    /// <summary>Timestamp at which the last request for a turn ended.</summary>
+    /// <summary>Timestamp at which the last request for a hold ended.</summary>
     public long ResumedAt { get; set; }
 
     /// <summary>Total time for which the run has waited.</summary>
     public TimeSpan Waited { get; private set; }
 
-    /// <summary>The key whose turn did not come in time. Null if there is none.</summary>
+    /// <summary>The key whose hold did not come in time. Null if there is none.</summary>
     public HotKey? Missed { get; private set; }
 
-    public KeyTurn? Find(HotKey key)
+    public KeyHold? Find(HotKey key)
     {
-        foreach (var turn in Turns)
+        foreach (var hold in Holds)
         {
-            if (turn.Key == key)
+            if (hold.Key == key)
             {
-                return turn;
+                return hold;
             }
         }
 
@@ -67,13 +67,13 @@ internal sealed class RunTurns(
     public async ValueTask<bool> EnterReadAsync(HotKey key, CancellationToken ct)
     {
         var hasQueued = false;
-        while (Missed is null && !MustGiveWay && queues.RequestRead(this, key) is { } turn)
+        while (Missed is null && !MustGiveWay && queues.RequestRead(this, key) is { } hold)
         {
             await using var cancelling = ct.UnsafeRegister(
-                static turns => ((RunTurns)turns!).Release(),
+                static holds => ((RunHolds)holds!).Release(),
                 this
             );
-            await WaitAsync(turn);
+            await WaitAsync(hold);
             ct.ThrowIfCancellationRequested();
             hasQueued = true;
         }
@@ -83,15 +83,15 @@ internal sealed class RunTurns(
 
     /// <summary>Waits until the run may commit a write to a key.</summary>
     public ValueTask EnterWriteAsync(HotKey key) =>
-        Missed is null && queues.RequestWrite(this, key) is { } turn ? WaitAsync(turn) : default;
+        Missed is null && queues.RequestWrite(this, key) is { } hold ? WaitAsync(hold) : default;
 
     /// <summary>
-    /// Returns whether the run was cancelled, or is so close to its deadline that it would waste its turn.
+    /// Returns whether the run was cancelled, or is so close to its deadline that it would waste its hold.
     /// </summary>
-    public bool MustStopWaiting(KeyTurn turn)
+    public bool MustStopWaiting(KeyHold hold)
     {
         var total = time.GetElapsedTime(call.StartTimestamp, call.Deadline.Timestamp);
-        var needed = turn.Mode == TurnMode.Write ? TimeSpan.Zero : turn.Key.RunTime + (total / 10);
+        var needed = hold.Mode == HoldMode.Write ? TimeSpan.Zero : hold.Key.RunTime + (total / 10);
         var left = call.Deadline.Remaining(time);
         return cancellation.IsCancellationRequested
             || left == TimeSpan.Zero
@@ -104,14 +104,14 @@ internal sealed class RunTurns(
     /// <inheritdoc cref="KeyQueues.Release"/>
     public void Release() => queues.Release(this);
 
-    private async ValueTask WaitAsync(KeyTurn turn)
+    private async ValueTask WaitAsync(KeyHold hold)
     {
         var began = time.GetTimestamp();
-        await turn.Task;
+        await hold.Task;
         Waited += time.GetElapsedTime(began);
-        if (turn.HasExpired)
+        if (hold.HasExpired)
         {
-            Missed = turn.Key;
+            Missed = hold.Key;
             call.CanRunAgain = false;
         }
     }

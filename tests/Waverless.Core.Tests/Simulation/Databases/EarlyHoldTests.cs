@@ -9,7 +9,7 @@ using Waverless.Simulation.Clusters;
 namespace Waverless.Simulation.Databases;
 
 /// <summary>Functions that read a hot key before the database has stored the previous commit.</summary>
-public sealed class EarlyTurnTests
+public sealed class EarlyHoldTests
 {
     private const int Callers = 8;
 
