@@ -42,5 +42,5 @@ internal sealed class OwnedScan(
 
     private bool IsOwned(KvEntry entry) =>
         layout.PartitionOf(entry.Key.Span) == partition
-        || (!IsMerged && IndexKeys.IsPerPartition(entry.Key.Span));
+        || (!IsMerged && DerivedKeys.IsPerPartition(entry.Key.Span));
 }

@@ -194,7 +194,7 @@ internal sealed class RecordCopier(
 
             if (
                 record.Area == KeyArea.Data
-                && IndexKeys.IsPerPartition(record.Key.Span)
+                && DerivedKeys.IsPerPartition(record.Key.Span)
                 && record.Key.ToString().EndsWith(IndexKeys.State, StringComparison.Ordinal)
             )
             {

@@ -39,7 +39,7 @@ internal sealed class RecordPlacement(
     {
         if (area == KeyArea.Data)
         {
-            return IndexKeys.IsPerPartition(key.Span)
+            return DerivedKeys.IsPerPartition(key.Span)
                 ? [new(area, key, IsLeaving: entry is not null && at >= _to.Count, [])]
                 : [To(PartitionOf(key.Span), area, key, entry)];
         }

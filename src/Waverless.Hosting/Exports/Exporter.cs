@@ -261,7 +261,7 @@ internal sealed class Exporter : IDisposable
         var local = new KvKey(
             entry.Key.Utf8[(app.Rules is null ? 0 : TenantKeys.PrefixLength(entry.Key.Span))..]
         );
-        if (IndexKeys.Contains(local.Span))
+        if (DerivedKeys.Contains(local.Span))
         {
             await WriteIndexAsync(app.Name, local, entry.Value);
             return;
@@ -308,7 +308,7 @@ internal sealed class Exporter : IDisposable
     private ValueTask WriteIndexAsync(string app, KvKey key, ReadOnlyMemory<byte> state)
     {
         if (
-            !IndexKeys.IsPerPartition(key.Span)
+            !DerivedKeys.IsPerPartition(key.Span)
             || key.ToString() is var text
                 && !text.EndsWith(IndexKeys.State, StringComparison.Ordinal)
             || !new IndexState(

@@ -38,7 +38,7 @@ internal sealed record ImportedKey(
             line.DeadlineMs
         );
         if (
-            IndexKeys.Contains(entry.Key.Span)
+            DerivedKeys.Contains(entry.Key.Span)
             || BlobDescriptor.Decode(entry.Value.Span) is not null
         )
         {

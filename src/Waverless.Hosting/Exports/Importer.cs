@@ -81,7 +81,7 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
             using var snapshot = await ScopeSnapshot.OpenAsync(store, partition);
             var found = await snapshot
                 .KeysAsync()
-                .Where(one => !IndexKeys.Contains(TenantKeys.Local(one.Key.Span)))
+                .Where(one => !DerivedKeys.Contains(TenantKeys.Local(one.Key.Span)))
                 .Select(_ => "keys")
                 .Concat(
                     snapshot

@@ -170,7 +170,7 @@ internal sealed partial class ScopeEraser(ScopeStore store)
         {
             isFound = true;
             _commit.Delete(entry.Key.Span);
-            if (IsCounted && !IndexKeys.Contains(TenantKeys.Local(entry.Key.Span)))
+            if (IsCounted && !DerivedKeys.Contains(TenantKeys.Local(entry.Key.Span)))
             {
                 store.CountKey(entry.Value);
             }

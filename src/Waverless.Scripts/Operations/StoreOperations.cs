@@ -129,7 +129,7 @@ internal static class StoreOperations
     }
 
     private static bool IsReserved(KvKey key) =>
-        QualifiedKey.TrySplit(key.Span, out _, out var local) && IndexKeys.Contains(local);
+        QualifiedKey.TrySplit(key.Span, out _, out var local) && DerivedKeys.Contains(local);
 
     private static KvRange RangeOf(Operation operation)
     {

@@ -110,7 +110,7 @@ internal sealed class ErasureRun(
             var area = (KeyArea)listed[sizeof(long)];
             if (
                 Tenant?.MayHaveOwned(area, name)
-                ?? (area == KeyArea.Data && IndexKeys.IsEntryOf(name, erasure.Key.Span))
+                ?? (area == KeyArea.Data && DerivedKeys.HasSource(name, erasure.Key.Span))
             )
             {
                 var entry = new ExpiringKey(

@@ -55,7 +55,7 @@ public sealed class PartitionedQueryTests
             var commit = new Commit();
             foreach (
                 var entry in stored.Entries.Where(one =>
-                    IndexKeys.IsPerPartition(one.Key.Span)
+                    DerivedKeys.IsPerPartition(one.Key.Span)
                     || target.PartitionOf(one.Key.Span) == number
                 )
             )

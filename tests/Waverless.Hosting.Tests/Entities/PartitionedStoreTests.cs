@@ -226,7 +226,7 @@ public sealed class PartitionedStoreTests
         var layout = new KeyPartitioner(8, [new(KeyPattern.Parse("t_{}_{}"), 0)]);
 
         Assert.Equal(value, Encoding.UTF8.GetString(layout.ValueIn(Encoding.UTF8.GetBytes(key))));
-        Assert.Equal(isRecord, IndexKeys.IsPerPartition(Encoding.UTF8.GetBytes(key)));
+        Assert.Equal(isRecord, DerivedKeys.IsPerPartition(Encoding.UTF8.GetBytes(key)));
     }
 
     [Fact]

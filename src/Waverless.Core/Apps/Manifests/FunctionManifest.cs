@@ -176,7 +176,7 @@ public sealed record FunctionManifest
     internal IEnumerable<KeyPattern> WrittenPatterns =>
         Kvs.Where(grant => grant.CanWrite)
             .Select(grant => grant.Pattern)
-            .Where(pattern => pattern.App is null && !IndexKeys.Contains(pattern.LiteralPrefix));
+            .Where(pattern => pattern.App is null && !DerivedKeys.Contains(pattern.LiteralPrefix));
 
     /// <summary>Whether the function is a workflow.</summary>
     internal bool IsWorkflow { get; init; }

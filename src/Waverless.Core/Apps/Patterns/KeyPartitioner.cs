@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Text;
-using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Apps;
@@ -85,18 +84,15 @@ internal sealed class KeyPartitioner
     public PartitionId IdOfValue(string? value) =>
         IdOf(value is null || Count == 1 ? 0 : PartitionOfValue(value));
 
-    /// <summary>Returns the partition that the stored id of a workflow selects.</summary>
-    public PartitionId DirectoryOf(string id) => IdOfValue(WorkflowIds.TenantOf(id) ?? id);
-
     /// <summary>Returns the partition key that a key contains. Empty if no rule matches.</summary>
-    /// <remarks>An index entry has the partition key of its entity.</remarks>
+    /// <remarks>A derived key has the partition key of its source.</remarks>
     public ReadOnlySpan<byte> ValueIn(ReadOnlySpan<byte> key)
     {
-        if (!_rules.IsEmpty && IndexKeys.Contains(key))
+        if (!_rules.IsEmpty && DerivedKeys.Contains(key))
         {
             key =
-                IndexKeys.EntityOf(key) is { IsEmpty: false } entity ? entity
-                : IndexKeys.IsPerPartition(key) ? default
+                DerivedKeys.SourceOf(key) is { IsEmpty: false } source ? source
+                : DerivedKeys.IsPerPartition(key) ? default
                 : key;
         }
 

@@ -73,7 +73,7 @@ internal sealed class KeySet
         key = key[TenantLength(key)..];
         foreach (var pattern in Patterns)
         {
-            if (pattern.Matches(key) && !IndexKeys.AreHiddenFrom(pattern, key))
+            if (pattern.Matches(key) && !DerivedKeys.AreHiddenFrom(pattern, key))
             {
                 return pattern;
             }

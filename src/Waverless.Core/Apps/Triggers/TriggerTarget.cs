@@ -66,7 +66,7 @@ internal sealed record TriggerTarget(FunctionAddress Function, KeyTrigger Trigge
     private bool WatchesKey(ReadOnlySpan<byte> key) =>
         Trigger.Pattern.Matches(key)
         && (Shares.IsDefault || IsShared(key))
-        && !IndexKeys.AreHiddenFrom(Trigger.Pattern, key);
+        && !DerivedKeys.AreHiddenFrom(Trigger.Pattern, key);
 
     private bool IsShared(ReadOnlySpan<byte> key)
     {

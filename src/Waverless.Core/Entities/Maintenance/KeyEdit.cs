@@ -99,7 +99,7 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
             edit => edit.CommitAsync(value, lifetime, write, other: null)
         );
         var layout = (await _source.GetLayoutsAsync()).Stored;
-        var count = IndexKeys.IsPerPartition(_key.Span) ? layout.Count : 1;
+        var count = DerivedKeys.IsPerPartition(_key.Span) ? layout.Count : 1;
         for (var number = 1; number < count && result.IsCommitted; number++)
         {
             var other = _source.Open(layout, number);
@@ -133,7 +133,7 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
             var conditions = _batch.Count;
             foreach (var area in _areas)
             {
-                var refusal = IndexKeys.Contains(_key.Span)
+                var refusal = DerivedKeys.Contains(_key.Span)
                     ? await CheckIndexKeyAsync(area, value)
                     : await UpdateIndexesAsync(area, value, lifetime);
                 if (refusal is not null)
@@ -164,7 +164,7 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
 
     private async ValueTask<List<IndexArea>> FindAreasAsync()
     {
-        var isIndexKey = IndexKeys.Contains(_key.Span);
+        var isIndexKey = DerivedKeys.Contains(_key.Span);
         var own = _key.Utf8[(isIndexKey ? IndexKeys.Prefix.Length : 0)..];
         if (own.IsEmpty)
         {

@@ -35,7 +35,7 @@ internal static class EntityOperations
         store
             .ScanAllAsync(index)
             .Select(entry => entry.Key)
-            .Where(entry => IndexKeys.IsEntryOf(entry.Span, entity.Span));
+            .Where(entry => DerivedKeys.HasSource(entry.Span, entity.Span));
 
     /// <summary>Returns the partition that contains a key.</summary>
     public static async ValueTask<IEntityStore> LocateAsync(this IEntitySource source, KvKey key)

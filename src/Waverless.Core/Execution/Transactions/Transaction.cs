@@ -495,5 +495,5 @@ internal sealed class Transaction(
     // condition on the scanned range already finds a duplicate.
     private bool NeedsCondition(KvKey key) =>
         (uint)(key.Span.Length - 1) < commits.Limits.KeyBytesMax
-        && !(IsSerializable && run.Behaviors.LongTransactions && IndexKeys.IsGuard(key.Span));
+        && !(IsSerializable && run.Behaviors.LongTransactions && DerivedKeys.IsGuard(key.Span));
 }

@@ -23,7 +23,7 @@ internal static class BatchKeys
         var reader = batch.Read();
         while (reader.TryRead(out var operation))
         {
-            if (!operation.HasDataKey || IndexKeys.IsPerPartition(operation.Key))
+            if (!operation.HasDataKey || DerivedKeys.IsPerPartition(operation.Key))
             {
                 continue;
             }

@@ -40,7 +40,7 @@ internal static class CommitKeys
             // the one that was scanned.
             if (
                 operation.Tag == CommitTag.RequireRangeUnchanged
-                || IndexKeys.IsPerPartition(operation.Key)
+                || DerivedKeys.IsPerPartition(operation.Key)
             )
             {
                 continue;
@@ -103,7 +103,7 @@ internal static class CommitKeys
         var reader = commit.Read();
         while (reader.TryRead(out var operation))
         {
-            if (operation.HasDataKey && !IndexKeys.IsPerPartition(operation.Key))
+            if (operation.HasDataKey && !DerivedKeys.IsPerPartition(operation.Key))
             {
                 return commits.PartitionOf(app, operation.Key);
             }

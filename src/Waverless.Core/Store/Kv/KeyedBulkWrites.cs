@@ -82,7 +82,7 @@ internal sealed class KeyedBulkWrites(
             var page = await scan(next with { Limit = range.Limit - deleted });
             var keys = page
                 .Entries.Select(entry => entry.Key)
-                .ToLookup(key => IndexKeys.IsPerPartition(key.Span));
+                .ToLookup(key => DerivedKeys.IsPerPartition(key.Span));
             var records = keys[true].Aggregate(new KvBatch(), (batch, key) => batch.Delete(key));
             if (
                 records.Count > 0

@@ -37,7 +37,7 @@ public static class StorageRules
     /// changes of such keys from the change log, because the keys contain values of the entity.
     /// </summary>
     public static bool IsIndexEntry(ReadOnlySpan<byte> key, ReadOnlySpan<byte> entityKey) =>
-        IndexKeys.IsEntryOf(key, entityKey);
+        DerivedKeys.HasSource(key, entityKey);
 
     /// <summary>Returns the position at which an event is stored and looked up in a state.</summary>
     public static EventPosition PositionIn(EventState state, EventPosition position) =>

@@ -93,8 +93,8 @@ internal sealed class TenantQuotas(
 
             // The build of an index covers several tenants, and must not stop at a full tenant.
             var isExempt = isFromFunction
-                ? IndexKeys.IsPerPartition(key)
-                : IndexKeys.Contains(TenantKeys.Local(key));
+                ? DerivedKeys.IsPerPartition(key)
+                : DerivedKeys.Contains(TenantKeys.Local(key));
             if (!key.IsEmpty && !isExempt)
             {
                 tenants.Add(Encoding.UTF8.GetString(rules.ValueIn(key)));

@@ -25,7 +25,7 @@ internal sealed class KeyClasses
         Named =
         [
             .. rules.Where(rule =>
-                rule != AppTenancy.Rule && !IndexKeys.Contains(rule.Pattern.LiteralPrefix)
+                rule != AppTenancy.Rule && !DerivedKeys.Contains(rule.Pattern.LiteralPrefix)
             ),
         ];
         Rules = [.. Shared.Select(pattern => new PartitionRule(pattern, -1)), .. Named];
@@ -48,9 +48,9 @@ internal sealed class KeyClasses
     /// <summary>Returns the class of a key. Index keys have the class of their entities.</summary>
     public KeyClass Of(ReadOnlySpan<byte> key)
     {
-        if (!Rules.IsEmpty && IndexKeys.Contains(key))
+        if (!Rules.IsEmpty && DerivedKeys.Contains(key))
         {
-            key = IndexKeys.IsPerPartition(key) ? SampleOfArea(key) : IndexKeys.EntityOf(key);
+            key = DerivedKeys.IsPerPartition(key) ? SampleOfArea(key) : DerivedKeys.SourceOf(key);
         }
 
         foreach (var rule in Rules)

@@ -19,7 +19,7 @@ internal static class TenantKeyRules
             where
                 rule.Pattern.App is not null
                 || rule.Pattern.Intersects(AppTenancy.Rule.Pattern)
-                || IndexKeys.Contains(rule.Pattern.LiteralPrefix)
+                || DerivedKeys.Contains(rule.Pattern.LiteralPrefix)
             select $"The pattern '{rule.Pattern}' cannot be shared or partitioned; expected keys that do not "
                 + $"begin with '@', '{TenantKeys.Prefix}' or '{IndexKeys.Prefix}'.",
             .. from shared in classes.Shared

@@ -89,7 +89,7 @@ internal sealed record TenantView(
             // Tenants share the index state of named entities. The progress of a build names any of them.
             _ when IsOwn(key.Span)
                     || (
-                        IndexKeys.IsPerPartition(key.Span)
+                        DerivedKeys.IsPerPartition(key.Span)
                         && (isOfEntities || !isWrite)
                         && !key.Span.EndsWith("/.build"u8)
                     ) => key,

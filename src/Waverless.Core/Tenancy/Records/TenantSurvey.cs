@@ -146,7 +146,7 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
             .AllAsync(number, KeyArea.Data, range)
             .Where(entry =>
                 !_classes!.IsReachable(entry.Key.Span)
-                && !IndexKeys.Contains(TenantKeys.Local(entry.Key.Span))
+                && !DerivedKeys.Contains(TenantKeys.Local(entry.Key.Span))
             )
             .Select(entry => KeyText.Format(entry.Key.Span))
             .FirstOrDefaultAsync();

@@ -1,4 +1,6 @@
+using Waverless.Apps;
 using Waverless.Events;
+using Waverless.Kv;
 
 namespace Waverless.Jobs;
 
@@ -19,6 +21,10 @@ internal static class WorkflowIds
     /// <summary>Returns the tenant in a stored id. Null if it contains none.</summary>
     public static string? TenantOf(string stored) =>
         PrefixLength(stored) is > 0 and var length ? stored[1..(length - 1)] : null;
+
+    /// <summary>Returns the partition that a stored id selects.</summary>
+    public static PartitionId DirectoryOf(this KeyPartitioner layout, string id) =>
+        layout.IdOfValue(TenantOf(id) ?? id);
 
     public static string Local(string stored) => stored[PrefixLength(stored)..];
 

@@ -51,7 +51,7 @@ internal static class ValueHistory
         changed.Begin(changes.StoreTimeMs);
         while (changes.MoveNext())
         {
-            if (tenant?.OwnsKey(changes.Key) ?? IndexKeys.IsEntryOf(changes.Key, key))
+            if (tenant?.OwnsKey(changes.Key) ?? DerivedKeys.HasSource(changes.Key, key))
             {
                 isFound = true;
                 continue;

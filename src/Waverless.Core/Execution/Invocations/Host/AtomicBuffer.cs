@@ -89,7 +89,7 @@ internal sealed class AtomicBuffer(FunctionCall call, bool numbersWrites)
             }
 
             var partition = commits.PartitionOf(home.App, operation.Key);
-            if (partition != home && !IndexKeys.IsPerPartition(operation.Key))
+            if (partition != home && !DerivedKeys.IsPerPartition(operation.Key))
             {
                 throw new InvocationRefusedException(
                     InvocationStatus.PermissionDenied,

@@ -330,7 +330,7 @@ internal readonly struct InvocationReads(InvocationRun run)
         new() { IncludesUnconfirmed = run.IsEarly && partition == run.Call.Home };
 
     private (PartitionId Partition, KvKey Key) Locate(KvKey key) =>
-        IndexKeys.IsPerPartition(key.Span)
+        DerivedKeys.IsPerPartition(key.Span)
             ? (
                 run.ViewOf(run.Call.Address.App) is { Caller.Key: not null } view
                     ? view.PartitionOf(view.Classes.Of(key.Span))

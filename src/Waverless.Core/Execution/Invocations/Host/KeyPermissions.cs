@@ -96,9 +96,9 @@ internal sealed class KeyPermissions(
         if (recordsKeys)
         {
             _used.Add(
-                IndexKeys.EntityOf(local) is not { IsEmpty: false } entity ? key
-                : local.Length == key.Length ? entity
-                : (byte[])[.. key[..^local.Length], .. entity]
+                DerivedKeys.SourceOf(local) is not { IsEmpty: false } source ? key
+                : local.Length == key.Length ? source
+                : (byte[])[.. key[..^local.Length], .. source]
             );
         }
 

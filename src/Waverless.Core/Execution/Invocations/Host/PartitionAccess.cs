@@ -14,7 +14,7 @@ internal static class PartitionAccess
     /// </summary>
     public static bool Owns(this Invocation call, ReadOnlySpan<byte> key) =>
         call.App is not { Declared.IsKeyed: true } app
-        || IndexKeys.IsPerPartition(key)
+        || DerivedKeys.IsPerPartition(key)
         || call.HasKey(app.Declared.ValueIn(key));
 
     /// <summary>Returns whether an invocation may write the data of a partition key.</summary>

@@ -37,7 +37,7 @@ internal sealed record ScanScope(DeployedApp App, PartitionId Partition, byte[] 
             .ToList();
         var key =
             (
-                IndexKeys.Contains(range.From.Span)
+                DerivedKeys.Contains(range.From.Span)
                     ? null
                     : KeyOf(app.Declared, readable, range, prefix)
             )

@@ -46,7 +46,7 @@ internal static class KeyedApps
         var named = NamedRules(app, functions, ofEntities, errors).Except(ofEntities).ToList();
         var rules = ofEntities
             .Concat(named)
-            .Where(rule => !IndexKeys.Contains(rule.Pattern.LiteralPrefix))
+            .Where(rule => !DerivedKeys.Contains(rule.Pattern.LiteralPrefix))
             .ToImmutableArray();
         if (rules.Length > RulesMax)
         {
