@@ -49,7 +49,7 @@ internal sealed class CallRouter(
         }
 
         // A stream from this node needs no connection, but a database transaction is faster on the owner.
-        if (route.IsStreamed && !function.UsesTransaction && MayRunHere(function))
+        if (route.IsStreamed && !function.HasExternalTransaction && MayRunHere(function))
         {
             return CallPlace.Local;
         }

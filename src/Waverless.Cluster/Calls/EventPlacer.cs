@@ -233,7 +233,7 @@ internal sealed class EventPlacer(
     }
 
     private static bool IsBusy(DeployedFunction function, bool isSaturated) =>
-        function is { UsesTransaction: false, Manifest.IsWorkflow: false }
+        function is { HasExternalTransaction: false, Manifest.IsWorkflow: false }
         // Only this node can count the start against a rate.
         && function.Manifest.LimitedBy.IsEmpty
         && (

@@ -272,9 +272,9 @@ public sealed class Invocation
     /// </summary>
     internal IWaitReason? WaitReason { get; set; }
 
-    /// <inheritdoc cref="DeployedFunction.UsesTransaction"/>
-    internal bool UsesTransaction =>
-        App?.Functions.GetValueOrDefault(Address.Function) is { UsesTransaction: true };
+    /// <inheritdoc cref="DeployedFunction.HasExternalTransaction"/>
+    internal bool HasExternalTransaction =>
+        App?.Functions.GetValueOrDefault(Address.Function) is { HasExternalTransaction: true };
 
     /// <summary>Null unless a run has given way in a deadlock with the database.</summary>
     internal FirstClaims? FirstClaims { get; set; }

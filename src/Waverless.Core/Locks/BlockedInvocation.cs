@@ -38,7 +38,7 @@ internal abstract class BlockedInvocation(Invocation waiter, WaitCancellation? b
 
     /// <summary>Whether a function that uses SQL has waited for so long that health shows it.</summary>
     public virtual bool IsStalled =>
-        Checks >= DeadlockDetector.ChecksPerStall && waiter.UsesTransaction;
+        Checks >= DeadlockDetector.ChecksPerStall && waiter.HasExternalTransaction;
 
     /// <summary>Whether the invocation has received the lock or was admitted.</summary>
     public abstract bool IsGranted { get; }

@@ -168,7 +168,7 @@ internal sealed class DeployedFunction
     /// Whether the function has requested a database transaction. Its events then run on the owner
     /// of their partition.
     /// </summary>
-    public bool UsesTransaction { get; set; }
+    public bool HasExternalTransaction { get; set; }
 
     /// <summary>Whether the last run did not request its transaction before its first wait.</summary>
     public bool ConnectsLate { get; set; }

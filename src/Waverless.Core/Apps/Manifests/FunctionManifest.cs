@@ -181,6 +181,8 @@ public sealed record FunctionManifest
     /// <summary>Whether the function is a workflow.</summary>
     internal bool IsWorkflow { get; init; }
 
+    internal FunctionTraits Traits { get; init; }
+
     /// <summary>
     /// Whether at least one HTTP trigger forwards its requests to the app's own HTTP server.
     /// </summary>

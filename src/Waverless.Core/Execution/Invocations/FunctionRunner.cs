@@ -230,7 +230,7 @@ internal sealed class FunctionRunner(
 
                 // A crash loses what the function has kept in memory for its retry.
                 call.Pending?.Progress = null;
-                call.Pending?.MayHaveDuplicate |= call.Invocation.Function.IsWorkflow;
+                call.Pending?.MayHaveDuplicate |= call.Invocation.Function.Traits.HasCheckpoints;
                 return result;
             }
         );

@@ -27,7 +27,7 @@ internal static class BoundaryRules
 
         if (
             declared.IsEmpty
-                ? boundary is { IsOfScript: true } || caller.Manifest.IsWorkflow
+                ? boundary is { IsOfScript: true } || caller.Manifest.Traits.CallsUndeclared
                 : NamePattern.Covers(declared.AsSpan(), target.App, target.Function)
         )
         {

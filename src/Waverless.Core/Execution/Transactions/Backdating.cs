@@ -50,9 +50,9 @@ internal static class Backdating
     }
 
     private static bool HasEffects(DeployedFunction function) =>
-        function.UsesTransaction
+        function.HasExternalTransaction
         || function.Manifest
-            is { IsWorkflow: true }
+            is { Traits.HasCheckpoints: true }
                 or { Sends.IsEmpty: false }
                 or { Triggers.IsEmpty: false }
         || function.Manifest.Kvs.Any(grant => grant.CanWrite);
@@ -74,8 +74,7 @@ internal static class Backdating
         {
             var sends = found[at].Sends.Select(target => target.Function).ToList();
 
-            // A workflow calls functions without declaring them.
-            var callsAny = found[at].IsWorkflow;
+            var callsAny = found[at].Traits.CallsUndeclared;
             Take(other => callsAny || other.FormerNames.Append(other.Name).Any(sends.Contains));
             foreach (var (pattern, isWritten) in UsesOf(found[at]))
             {

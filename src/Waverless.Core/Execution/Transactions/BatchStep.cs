@@ -23,7 +23,7 @@ internal readonly record struct BatchStep(CommitTag Tag, KvKey Key, ulong Number
         var reader = batch.Read();
         while (reader.TryRead(out var o))
         {
-            if (IsStep(o))
+            if (DependsOnData(o))
             {
                 steps.Add(new BatchStep(o.Tag, new KvKey(o.Key.ToArray()), o.Number));
             }
@@ -42,7 +42,7 @@ internal readonly record struct BatchStep(CommitTag Tag, KvKey Key, ulong Number
         var reader = batch.Read();
         while (reader.TryRead(out var o))
         {
-            if (!IsStep(o))
+            if (!DependsOnData(o))
             {
                 writes.AddEncoded(o, reader.Last);
             }
@@ -55,7 +55,7 @@ internal readonly record struct BatchStep(CommitTag Tag, KvKey Key, ulong Number
         return writes;
     }
 
-    private static bool IsStep(in CommitOperation o) =>
+    private static bool DependsOnData(in CommitOperation o) =>
         o.Area == KeyArea.Data
         && o.Tag
             is CommitTag.RequireRevision

@@ -272,7 +272,7 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
         var holder = locks.Request(name, mode);
 
         // Parallel steps share their invocation, which would appear to wait for itself.
-        holder.Owner = run.IsStep ? null : run.Call;
+        holder.Owner = run.IsNested ? null : run.Call;
         return holder.Granted.IsCompletedSuccessfully
             ? RecordAsync(holder)
             : WaitAsync(holder, run, claimEnd, ct);
@@ -320,7 +320,7 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
             run.IdleTime += time.GetElapsedTime(began);
         }
 
-        if (claimEnd is null && run is { Transaction: not null, IsStep: false })
+        if (claimEnd is null && run is { Transaction: not null, IsNested: false })
         {
             // Earlier holders can have changed what this run has read. Each rerun would meet the same.
             (waiter.FirstClaims ??= new()).Remember(Requests(), time.GetElapsedTime(began));

@@ -192,7 +192,7 @@ internal sealed class Transaction(
         var commit = Writes.Complete();
         if (hasSql || !Writes.IsReadOnly || !run.Behaviors.LongTransactions)
         {
-            if (_reads.HasOverflowed || (_reads.LacksInputs && (hasSql || !IsExport())))
+            if (_reads.HasOverflowed || (_reads.LacksInputs && (hasSql || !CanBackdate())))
             {
                 throw _reads.TooManyBytes();
             }
@@ -220,7 +220,7 @@ internal sealed class Transaction(
             || _reads.LacksInputs
             || _reads.Find(conditions - result.FailedCondition) is not { } scope
             || !_reads.IsInput(scope)
-            || !IsExport()
+            || !CanBackdate()
         )
         {
             return false;
@@ -330,7 +330,7 @@ internal sealed class Transaction(
     private async ValueTask ClaimAndQueueAsync(KeyScope scope, CancellationToken ct)
     {
         _hasClaims = false;
-        if (run is { IsStep: false, Call.FirstClaims: { PrecedeRows: false } claims })
+        if (run is { IsNested: false, Call.FirstClaims: { PrecedeRows: false } claims })
         {
             await run.EnsureLocks().ClaimAsync(claims, run, ct);
             run.ThrowIfEnded();
@@ -477,9 +477,9 @@ internal sealed class Transaction(
         return _snapshot;
     }
 
-    private bool IsExport() =>
-        (run.IsStep || !call.Invocation.Function.IsWorkflow)
-        && (_reads.LacksInputs || run.IsStep || run.EndedJob is not null || run.IsLong)
+    private bool CanBackdate() =>
+        run.CommitsOnce
+        && (_reads.LacksInputs || run.IsNested || run.EndedJob is not null || run.IsLong)
         && _reads.HasBulkInput
         && Backdating.Allows(run.Function, run.Catalog, Writes);
 

@@ -21,7 +21,7 @@ internal sealed class IdempotentJobs(InvocationRun run)
         job = run.Commits.Binder.WithTenant(run.Catalog, run.Call.Address.App, job, context);
         job = job with { SenderSpelling = KeySpellings.OtherOf(run.Call) };
         var batch = new KvBatch();
-        batch.Add(job with { IsFromWorkflow = run.IsStep });
+        batch.Add(job with { IsFromWorkflow = run.IsNested });
         OutgoingMessages.Validate(
             run.Catalog,
             run.Function,

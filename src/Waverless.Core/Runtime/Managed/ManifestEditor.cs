@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Apps.Reading;
 using Waverless.Events;
 using Waverless.Flow;
+using Waverless.Workflows;
 
 namespace Waverless.Runtime.Managed;
 
@@ -277,6 +278,7 @@ internal readonly struct ManifestEditor(FunctionAddress address, FunctionManifes
         return manifest with
         {
             IsWorkflow = true,
+            Traits = WorkflowTraits.Value,
             Messages = true,
         };
     }

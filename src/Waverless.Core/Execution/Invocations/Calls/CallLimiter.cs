@@ -162,7 +162,7 @@ internal sealed class CallLimiter(
         limiter.SettingsOf(use.Name) is { Concurrency: > 0 } or { ConcurrencyPerKey: > 0 };
 
     private static bool MayHoldRows(Invocation? caller) =>
-        caller is not null && (caller.UsesTransaction || MayHoldRows(caller.Parent));
+        caller is not null && (caller.HasExternalTransaction || MayHoldRows(caller.Parent));
 
     private static bool Uses(FunctionManifest function, string limit) =>
         function.LimitedBy.Any(use => use.Name == limit);

@@ -66,7 +66,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
 
     // False for workflows, because each workflow step opens its own database connection.
     public bool UsesTransaction =>
-        run.Function is { UsesTransaction: true, Manifest.IsWorkflow: false };
+        run.Function is { HasExternalTransaction: true, Manifest.IsWorkflow: false };
 
     public bool ConnectsLate
     {
@@ -180,7 +180,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
             );
         }
 
-        function.UsesTransaction = true;
+        function.HasExternalTransaction = true;
     }
 
     public async ValueTask TakeAsync(FirstClaims claims, CancellationToken ct)

@@ -63,7 +63,7 @@ internal sealed class InvocationHosts(
         // Stored work can lack a tenant. A workflow takes its tenant from its status.
         if (
             run.Function.NeedsTenant()
-            && !run.Call.Function.IsWorkflow
+            && !run.Call.Function.Traits.LoadsContext
             && TenantRule.FindStoredError(
                 run.Function.App.Manifest,
                 run.Call.PartitionKey,
@@ -107,7 +107,7 @@ internal sealed class InvocationHosts(
     )
     {
         run.ThrowIfDeleted();
-        if (!run.IsAtomic || run.IsStep)
+        if (!run.IsAtomic || run.IsNested)
         {
             return calls.Value.CallAsync(
                 Caller.Of(run.Call) with

@@ -44,7 +44,7 @@ internal sealed class InvocationRun : IDisposable
         InvocationRun? turn = null
     )
     {
-        (IsStep, _log) = (turn is not null, turn?.Log);
+        (IsNested, _log) = (turn is not null, turn?.Log);
         (Commits, Contention, Listeners, Waiter) = (commits, contention, listeners, waiter);
         (_function, _call, _isTraced) = (function, call, activity is not null);
         _ambientActivity = activity ?? Activity.Current;
@@ -58,7 +58,7 @@ internal sealed class InvocationRun : IDisposable
         if (
             contention.Hot.Count > 0
             && IsAtomic
-            && !IsStep
+            && !IsNested
             && Commits.Engine is IEarlyEvents { AnnouncesEarly: true }
         )
         {
@@ -77,8 +77,11 @@ internal sealed class InvocationRun : IDisposable
 
     public Contention Contention { get; }
 
-    /// <summary>Whether the run is one attempt of a step, inside the run of a workflow.</summary>
-    public bool IsStep { get; }
+    /// <summary>Whether the run is inside another run of its invocation, whose checkpoint commits it.</summary>
+    public bool IsNested { get; }
+
+    /// <summary>Whether the run makes no checkpoints, so that all its effects can still be undone.</summary>
+    public bool CommitsOnce => IsNested || !Call.Function.Traits.HasCheckpoints;
 
     public InvocationListeners Listeners { get; }
 
@@ -306,7 +309,7 @@ internal sealed class InvocationRun : IDisposable
     public void Inherit(in TraceRef span)
     {
         var rule = Commits.Contexts;
-        if (Call.Function is { IsWorkflow: true } or { Batch: not null })
+        if (Call.Function is { Traits.LoadsContext: true } or { Batch: not null })
         {
             Call.Context = rule.Narrow(Call.Context, "A batch or a workflow");
         }

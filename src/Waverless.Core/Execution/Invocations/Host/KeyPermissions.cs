@@ -41,7 +41,7 @@ internal sealed class KeyPermissions(
             // A workflow deletes the timeouts of its own waits.
             if (
                 operation.Area == KeyArea.System
-                || (operation.Tag == CommitTag.Complete && function.Manifest.IsWorkflow)
+                || (operation.Tag == CommitTag.Complete && function.Manifest.Traits.CompletesEvents)
             )
             {
                 continue;

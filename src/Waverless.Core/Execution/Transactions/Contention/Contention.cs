@@ -132,7 +132,7 @@ internal sealed class Contention(
     /// </summary>
     private bool MayQueue(InvocationRun run) =>
         Hot.Count > 0
-        && (!run.Call.Function.IsWorkflow || run.IsStep)
+        && run.CommitsOnce
         && run.Call.Replay?.Preview is null
         && run.Attempt.Rerun?.CommitRight is not { IsHeld: true };
 

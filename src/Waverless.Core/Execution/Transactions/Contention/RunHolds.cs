@@ -21,7 +21,7 @@ internal sealed class RunHolds(
 
     public int Depth => call.CallDepth;
 
-    public bool UsesDatabase => function.UsesTransaction;
+    public bool UsesDatabase => function.HasExternalTransaction;
 
     /// <summary>Whether the run loses its holds if it is long and a request waits.</summary>
     public bool YieldsIfLong { get; init; }

@@ -1,0 +1,17 @@
+namespace Waverless.Apps;
+
+/// <summary>The ways in which a kind of function differs from a plain function. Set by its feature.</summary>
+internal readonly record struct FunctionTraits
+{
+    /// <summary>Whether a run commits its progress before its end, and uses data in nested runs.</summary>
+    public bool HasCheckpoints { get; init; }
+
+    /// <summary>Whether a run replaces the context of its event with a stored context.</summary>
+    public bool LoadsContext { get; init; }
+
+    /// <summary>Whether the function can start functions that it does not declare.</summary>
+    public bool CallsUndeclared { get; init; }
+
+    /// <summary>Whether the function's batches can complete other events than that of the run.</summary>
+    public bool CompletesEvents { get; init; }
+}

@@ -1,0 +1,16 @@
+using Waverless.Apps;
+
+namespace Waverless.Workflows;
+
+/// <summary>Describes workflows to the kernel.</summary>
+internal static class WorkflowTraits
+{
+    public static FunctionTraits Value =>
+        new()
+        {
+            HasCheckpoints = true,
+            LoadsContext = true,
+            CallsUndeclared = true,
+            CompletesEvents = true,
+        };
+}
