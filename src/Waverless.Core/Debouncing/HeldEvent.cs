@@ -12,7 +12,7 @@ namespace Waverless.Events;
 internal readonly record struct HeldEvent(EventPosition Position, EventRecord Record)
 {
     /// <summary>Stored due time of an event whose record replaces that of an event in the lane.</summary>
-    public const long ReplacementMs = 1L << 47;
+    public const long ReplacementMs = EventPosition.HeldMs;
 
     /// <summary>Stored due time of the events that are not merged yet. They sort in commit order.</summary>
     public const long ArrivalMs = ReplacementMs + 1;

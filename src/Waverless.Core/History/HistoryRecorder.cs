@@ -244,10 +244,7 @@ internal sealed class HistoryRecorder(
         return cause with
         {
             Event = call.EventId,
-            Key =
-                record.Kind == EventKind.Message
-                    ? WorkflowIds.LocalOrderingKeyOf(record)
-                    : record.Key,
+            Key = record.Kind == EventKind.Message ? record.LocalOrderingKey : record.Key,
         };
     }
 }

@@ -77,7 +77,8 @@ public sealed record IncomingRequest(
 
     /// <summary>Returns the request that a message contains. Null if there is none.</summary>
     internal static IncomingRequest? Of(EventRecord record) =>
-        record.Kind == EventKind.Message && JobTag.RequestIn(record.Key) is { IsEmpty: false } text
+        record.Kind == EventKind.Message
+        && EventHeaders.RequestIn(record.Key) is { IsEmpty: false } text
             ? Read(text)
             : null;
 

@@ -53,21 +53,6 @@ internal sealed record JobTag(
             : null;
     }
 
-    /// <summary>
-    /// Returns the HTTP request that is stored with a message, whether or not the message is a job.
-    /// Empty if there is no request.
-    /// </summary>
-    /// <param name="key">Key of the event's record.</param>
-    public static ReadOnlyMemory<byte> RequestIn(ReadOnlyMemory<byte> key)
-    {
-        for (var line = IsJobKey(key.Span) ? 0 : Lines; line < Lines; line++)
-        {
-            key = key[(key.Span.IndexOf((byte)Separator) + 1)..];
-        }
-
-        return key.Span.StartsWith("{"u8) ? key : default;
-    }
-
     /// <summary>Returns the tag with the owner of its sender, unless the tag has a user.</summary>
     public JobTag OwnedBy(Baggage sender) =>
         User is null && sender.Owner is { } owner ? this with { User = owner } : this;

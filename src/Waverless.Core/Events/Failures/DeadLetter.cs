@@ -25,7 +25,7 @@ public sealed record DeadLetter(DeadLetterId Id, EventRecord Record, bool IsPark
         Record switch
         {
             { Kind: not EventKind.Message, Key.IsEmpty: false } => new KvKey(Record.LocalKey),
-            { OrderingKey.IsEmpty: false } => new KvKey(WorkflowIds.LocalOrderingKeyOf(Record)),
+            { OrderingKey.IsEmpty: false } => new KvKey(Record.LocalOrderingKey),
             _ => default(KvKey?),
         };
 

@@ -70,14 +70,14 @@ internal sealed class KeyChain(KvKey key)
     /// <summary>Counts an event that arrives (1) or ends (-1). Returns whether it is a stop.</summary>
     public bool CountStop(EventRecord record, int change)
     {
-        if (!WorkflowInput.IsStop(record))
+        if (!record.Has(EventTraits.Stops))
         {
             return false;
         }
 
         Stops = Math.Max(0, Stops + change);
         Terminations = Math.Clamp(
-            Terminations + (WorkflowInput.IsTerminationIn(record.Key.Span) ? change : 0),
+            Terminations + (record.Has(EventTraits.Terminates) ? change : 0),
             0,
             Stops
         );

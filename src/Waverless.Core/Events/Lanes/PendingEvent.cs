@@ -124,7 +124,7 @@ internal sealed class PendingEvent
             && OrderScope is null
             && IsOrdered
             && Record.Kind == EventKind.Message
-            && !WorkflowInput.IsIn(Record.Key.Span)
+            && !Record.Has(EventTraits.Addressed)
             && (source?.InEvent(Record) ?? Record.PartitionKey ?? Record.Context.Baggage.TenantKey)
                 is { } key
         )

@@ -33,10 +33,7 @@ internal sealed class StartMarkers(AppCatalog catalog, TimeSpan retention, Func<
         var (home, function, state, _, priority) = target;
         if (
             state != EventState.Ready
-            || !(
-                WorkflowInput.IsStartIn(record.Key.Span)
-                || WorkflowInput.IsTerminationIn(record.Key.Span)
-            )
+            || !record.Has(EventTraits.Starts | EventTraits.Terminates)
             || WorkflowInput.Of(record) is not { } input
             || input is { Stops: true, Step: 0 }
         )
@@ -91,7 +88,7 @@ internal sealed class StartMarkers(AppCatalog catalog, TimeSpan retention, Func<
 
     private bool MayMiss(PartitionId source, PartitionId target, EventRecord record) =>
         source.App != target.App
-        && WorkflowInput.IsStartIn(record.Key.Span)
+        && record.Has(EventTraits.Starts)
         && catalog.Current.Apps.GetValueOrDefault(target.App) is { } app
         && (
             app.LayoutGate is { IsOpen: false, Involved: > 0 }

@@ -45,7 +45,7 @@ internal sealed class SendOrder(
     /// <summary>Returns whether an event is an ordered message. Replies to workflows have no order.</summary>
     public static bool IsOrdered(EventRecord record) =>
         record is { Kind: EventKind.Message, OrderingKey.IsEmpty: false }
-        && !WorkflowInput.IsReplyIn(record.Key.Span);
+        && !record.Has(EventTraits.Replies);
 
     /// <summary>Returns a task that completes when a commit has no awaited messages. Never fails.</summary>
     public Task WhenDelivered(PartitionId source, ulong revision)

@@ -165,7 +165,7 @@ internal sealed class BacklogQuotas(EventParts parts, FunctionQueues queues, lon
             if (
                 operation.Tag == CommitTag.Event
                 && EventRecord.Decode(operation.Value) is { } record
-                && WorkflowInput.Of(record) is not { IsStart: false }
+                && !record.Has(EventTraits.Continues)
                 && CheckStored(
                     new FunctionAddress(
                         operation.PeerApp.IsEmpty

@@ -124,7 +124,7 @@ internal sealed class LaneSpill(
 
         partition.Recovered(pending);
         Scope(pending);
-        var isStop = parts.PrefersStops && WorkflowInput.IsStop(pending.Record);
+        var isStop = parts.PrefersStops && pending.Record.Has(EventTraits.Stops);
         if (
             !TryPassBacklog(share, pending, isStop)
             && (share.Spilled is not null || !TryPlace(share, pending, scan: null))
@@ -288,7 +288,7 @@ internal sealed class LaneSpill(
     private bool TryPassBacklog(LaneShare share, PendingEvent pending, bool isStop)
     {
         if (
-            !WorkflowInput.IsIn(pending.Record.Key.Span)
+            !pending.Record.Has(EventTraits.Addressed)
             || (queue.Keys.Find(pending), isStop && share.Spilled is not null && !index.HasUnseen)
                 is not (
 

@@ -123,7 +123,7 @@ internal sealed class SpilledOrder(HashSet<SpilledRange> ranges)
         var scope = record.Kind.IsKeyChange() ? record.PartitionKey : pending.OrderScope;
         return pending.Position.Priority != EventPosition.NormalPriority
             || scope != record.FairnessKey
-            || (record.Kind == EventKind.Message && WorkflowInput.IsIn(record.Key.Span))
+            || record.Has(EventTraits.Addressed)
                 ? Kind.Other
             : scope is null ? Kind.WithoutKey
             : Kind.ByPartitionKey;

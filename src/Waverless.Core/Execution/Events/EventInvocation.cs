@@ -56,7 +56,7 @@ internal static class EventInvocation
             Context = ContextOf(pending, batch),
             HasOwnPriority =
                 record.Context.Priority != pending.Position.Priority
-                && WorkflowInput.Of(record) is null,
+                && !record.Has(EventTraits.Addressed),
         };
     }
 

@@ -11,6 +11,9 @@ namespace Waverless.Events;
 /// <param name="Ordinal">Zero-based index of the event in that commit.</param>
 public readonly record struct EventPosition(long DueMs, byte Priority, ulong Revision, int Ordinal)
 {
+    /// <summary>Lowest due time that no clock reaches. Such a delayed event is not in its lane.</summary>
+    internal const long HeldMs = 1L << 47;
+
     /// <summary>Priority of events that do not specify one.</summary>
     public const byte NormalPriority = 128;
 }

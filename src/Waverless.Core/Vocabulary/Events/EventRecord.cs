@@ -70,6 +70,12 @@ public sealed record EventRecord
     /// </summary>
     public ReadOnlyMemory<byte> OrderingKey { get; init; }
 
+    /// <summary>The <see cref="OrderingKey"/> as its sender has named it.</summary>
+    internal ReadOnlyMemory<byte> LocalOrderingKey =>
+        Has(EventTraits.Addressed)
+            ? OrderingKey[(OrderingKey.Span.LastIndexOf((byte)EventHeaders.ScopeSeparator) + 1)..]
+            : OrderingKey;
+
     /// <summary>Partition key of the event. Null if it has none.</summary>
     internal string? PartitionKey { get; init; }
 
@@ -119,6 +125,11 @@ public sealed record EventRecord
             return payload;
         }
     }
+
+    /// <summary>Returns whether the event has any of the traits.</summary>
+    internal bool Has(EventTraits traits) =>
+        (Kind == EventKind.Message && EventHeaders.Has(Key.Span, traits))
+        || (Timing is not null && (Timing.Traits & traits) != 0);
 
     /// <summary>Returns the record with a partition key. The same instance for null or its own key.</summary>
     internal EventRecord WithPartitionKey(string? key) =>

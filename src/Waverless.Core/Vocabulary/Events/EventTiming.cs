@@ -1,7 +1,10 @@
 namespace Waverless.Events;
 
 /// <summary>Times of an event that its position in the store does not contain.</summary>
-internal abstract record EventTiming;
+internal abstract record EventTiming
+{
+    public virtual EventTraits Traits => EventTraits.None;
+}
 
 /// <summary>The due time of a delayed message that was stored again as a ready one.</summary>
 internal sealed record DueTiming(long DueMs) : EventTiming;
@@ -10,4 +13,6 @@ internal sealed record DueTiming(long DueMs) : EventTiming;
 internal sealed record DebounceTiming(byte Priority, uint QuietMs, uint DelayMaxMs) : EventTiming
 {
     public static DebounceTiming Released { get; } = new(0, 0, 0);
+
+    public override EventTraits Traits => EventTraits.Merged;
 }

@@ -12,7 +12,7 @@ namespace Waverless.Jobs;
 internal static class WorkflowIds
 {
     // No local id contains a control character, so the ids with a tenant sort before all others.
-    private const char Separator = '\u001F';
+    private const char Separator = EventHeaders.ScopeSeparator;
 
     /// <summary>Returns the stored id for a tenant in normal form, or the id itself for null.</summary>
     public static string Stored(string? tenant, string id) =>
@@ -27,12 +27,6 @@ internal static class WorkflowIds
         layout.IdOfValue(TenantOf(id) ?? id);
 
     public static string Local(string stored) => stored[PrefixLength(stored)..];
-
-    /// <summary>Returns the ordering key of a message, as its sender has named the key.</summary>
-    public static ReadOnlyMemory<byte> LocalOrderingKeyOf(EventRecord message) =>
-        WorkflowInput.IsIn(message.Key.Span)
-            ? message.OrderingKey[(message.OrderingKey.Span.LastIndexOf((byte)Separator) + 1)..]
-            : message.OrderingKey;
 
     private static int PrefixLength(string stored) =>
         stored is [Separator, ..] ? stored.IndexOf(Separator, 1) + 1 : 0;

@@ -92,23 +92,11 @@ internal sealed record WorkflowInput(
                 or { Kind: WorkflowInputKind.Announce, Name: not "" };
 
     /// <summary>Returns whether an event's key describes a message to a workflow.</summary>
-    public static bool IsIn(ReadOnlySpan<byte> key) => key.StartsWith("flow\n"u8);
+    public static bool IsIn(ReadOnlySpan<byte> key) => EventHeaders.Has(key, EventTraits.Addressed);
 
     /// <summary>Returns <see cref="IsStart"/> for an event's key.</summary>
     public static bool IsStartIn(ReadOnlySpan<byte> key) =>
-        key.StartsWith("flow\nStart\n"u8) || key.StartsWith("flow\nAnnounce\n"u8);
-
-    /// <summary>Returns <see cref="Stops"/> for an event.</summary>
-    public static bool IsStop(EventRecord record) =>
-        record.Kind == EventKind.Message
-        && (IsTerminationIn(record.Key.Span) || record.Key.Span.StartsWith("flow\nCancel\n"u8));
-
-    public static bool IsTerminationIn(ReadOnlySpan<byte> key) =>
-        key.StartsWith("flow\nTerminate\n"u8);
-
-    /// <summary>Returns whether an event's key describes the result or the failure of a call.</summary>
-    public static bool IsReplyIn(ReadOnlySpan<byte> key) =>
-        key.StartsWith("flow\nResult\n"u8) || key.StartsWith("flow\nFailure\n"u8);
+        EventHeaders.Has(key, EventTraits.Starts);
 
     /// <summary>
     /// Parses a <see cref="WorkflowInput"/> from an event's key. Returns null if the event is not a

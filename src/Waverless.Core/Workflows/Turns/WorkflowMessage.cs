@@ -167,7 +167,8 @@ internal static class WorkflowMessage
     public static Message To(Workflow run, Message request, Behaviors behaviors) =>
         InFlowOf(
             run,
-            behaviors.StrictCancellation && WorkflowInput.IsTerminationIn(request.Request.Span)
+            behaviors.StrictCancellation
+            && EventHeaders.Has(request.Request.Span, EventTraits.Terminates)
                 ? request with
                 {
                     Request = new WorkflowInput(

@@ -13,7 +13,7 @@ internal sealed class RenameStage(EventQueues queues) : RunStage
 
     public override bool AppliesTo(in EventWork work) =>
         !work.Function.Manifest.FormerNames.IsEmpty
-        && !WorkflowInput.IsIn(work.Event.Record.Key.Span)
+        && !work.Event.Record.Has(EventTraits.Addressed)
         && (work.Event.IsOrdered || work.Batch is not null);
 
     public override ValueTask<EarlyEnd?> EnterAsync(EventWork work)

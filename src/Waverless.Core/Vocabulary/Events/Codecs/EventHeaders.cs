@@ -1,0 +1,42 @@
+namespace Waverless.Events;
+
+/// <summary>
+/// Reads the header that a message can have in its record's key. Part of the disk format.
+/// </summary>
+/// <remarks>A header has five lines. The first two select the traits, and its owner reads the rest.</remarks>
+internal static class EventHeaders
+{
+    /// <summary>Surrounds the scope with which the id of a receiver can begin.</summary>
+    public const char ScopeSeparator = '\u001F';
+
+    private const int Lines = 5;
+
+    /// <summary>Returns whether the key of a message has any of the traits.</summary>
+    public static bool Has(ReadOnlySpan<byte> key, EventTraits traits) =>
+        (TraitsOf(key) & traits) != 0;
+
+    public static EventTraits TraitsOf(ReadOnlySpan<byte> key) =>
+        key.StartsWith("flow\n"u8) ? TraitsOfInput(key["flow\n"u8.Length..])
+        : key.StartsWith("job\n"u8) || key.StartsWith("call\n"u8) ? EventTraits.KeepsResult
+        : EventTraits.None;
+
+    /// <summary>Returns the HTTP request in the key of a message. Empty if there is none.</summary>
+    public static ReadOnlyMemory<byte> RequestIn(ReadOnlyMemory<byte> key)
+    {
+        for (var line = key.Span.StartsWith("job\n"u8) ? 0 : Lines; line < Lines; line++)
+        {
+            key = key[(key.Span.IndexOf((byte)'\n') + 1)..];
+        }
+
+        return key.Span.StartsWith("{"u8) ? key : default;
+    }
+
+    private static EventTraits TraitsOfInput(ReadOnlySpan<byte> kind) =>
+        kind.StartsWith("Start\n"u8) || kind.StartsWith("Announce\n"u8) ? EventTraits.Starts
+        : kind.StartsWith("Result\n"u8) || kind.StartsWith("Failure\n"u8)
+            ? EventTraits.Continues | EventTraits.Replies
+        : kind.StartsWith("Cancel\n"u8) ? EventTraits.Continues | EventTraits.Stops
+        : kind.StartsWith("Terminate\n"u8)
+            ? EventTraits.Continues | EventTraits.Stops | EventTraits.Terminates
+        : EventTraits.Continues;
+}
