@@ -119,11 +119,11 @@ internal sealed class ClusterRules(ClusterConnection connection, NodeServices se
             try
             {
                 await ReadAsync(prefix);
-                services.Tasks.Health.Clear(WorkKind.Metadata, Subject);
+                services.Tasks.Health.Clear(ClusterWork.Metadata, Subject);
             }
             catch (StorageException failure)
             {
-                services.Tasks.Health.Fail(WorkKind.Metadata, Subject, failure.Message);
+                services.Tasks.Health.Fail(ClusterWork.Metadata, Subject, failure.Message);
                 OnChanged(prefix);
                 await services.Tasks.DelayAsync(RetryDelay);
             }

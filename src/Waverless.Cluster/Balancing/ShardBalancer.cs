@@ -40,13 +40,13 @@ internal sealed class ShardBalancer(LeaseParts parts, ShardMeter meter)
         try
         {
             var hasDecided = MeasureAndDecide(roster, plan, now);
-            parts.Health.Clear(WorkKind.Balancing, Subject);
+            parts.Health.Clear(ClusterWork.Balancing, Subject);
             return hasDecided;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             // The caller must still take over and load shards.
-            parts.Health.Fail(WorkKind.Balancing, Subject, failure.Message);
+            parts.Health.Fail(ClusterWork.Balancing, Subject, failure.Message);
             return false;
         }
     }

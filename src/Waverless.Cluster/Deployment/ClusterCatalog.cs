@@ -120,7 +120,7 @@ internal sealed class ClusterCatalog(
             {
                 _isCurrent = false;
                 Log.CatalogUnreachable(logger, failure.Message);
-                health.Fail(WorkKind.Metadata, Subject, failure.Message);
+                health.Fail(ClusterWork.Metadata, Subject, failure.Message);
             },
             DeployLimits.RetryDelay,
             life,
@@ -173,7 +173,7 @@ internal sealed class ClusterCatalog(
 
         _isCurrent = true;
         health.Report(
-            WorkKind.Metadata,
+            ClusterWork.Metadata,
             Subject,
             damaged.Min is { } first ? CatalogStore.DescribeDamaged(first)
                 : isBehind ? "A deployment cannot be applied"

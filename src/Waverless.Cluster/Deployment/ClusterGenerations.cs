@@ -62,20 +62,20 @@ internal sealed class ClusterGenerations(
                 }
 
                 node.Tasks.Health.Fail(
-                    WorkKind.Removal,
+                    NodeWork.Removal,
                     partition,
                     "The node has not applied the deletion yet."
                 );
             }
             catch (StorageException failure)
             {
-                node.Tasks.Health.Fail(WorkKind.Removal, partition, failure.Message);
+                node.Tasks.Health.Fail(NodeWork.Removal, partition, failure.Message);
             }
 
             await node.Tasks.DelayAsync(AppRemover.RetryDelay);
         }
 
-        node.Tasks.Health.Clear(WorkKind.Removal, partition);
+        node.Tasks.Health.Clear(NodeWork.Removal, partition);
         node.Catalog.GateOf(partition.App).Release();
         node.Remover.Wake(partition.App);
     }

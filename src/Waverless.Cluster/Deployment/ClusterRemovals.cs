@@ -140,14 +140,14 @@ internal sealed class ClusterRemovals(
         {
             await depot.RemoveAsync(record.App, wanted);
             _failed.Remove(record.App);
-            node.Tasks.Health.Clear(WorkKind.Removal, record.App);
+            node.Tasks.Health.Clear(NodeWork.Removal, record.App);
             return true;
         }
         catch (Exception failure)
             when (!node.Tasks.IsStopping && failure is not OutOfMemoryException)
         {
             _failed.Add(record.App);
-            node.Tasks.Health.Fail(WorkKind.Removal, record.App, failure.Message);
+            node.Tasks.Health.Fail(NodeWork.Removal, record.App, failure.Message);
             return false;
         }
     }
@@ -214,17 +214,17 @@ internal sealed class ClusterRemovals(
         {
             try
             {
-                node.Tasks.Health.Report(WorkKind.Removal, app, await ContinueAsync(app, step));
+                node.Tasks.Health.Report(NodeWork.Removal, app, await ContinueAsync(app, step));
             }
             catch (StorageException failure)
             {
-                node.Tasks.Health.Fail(WorkKind.Removal, app, failure.Message);
+                node.Tasks.Health.Fail(NodeWork.Removal, app, failure.Message);
             }
 
             await node.Tasks.DelayAsync(AppRemover.RetryDelay);
         }
 
-        node.Tasks.Health.Clear(WorkKind.Removal, app);
+        node.Tasks.Health.Clear(NodeWork.Removal, app);
     }
 
     /// <summary>Does and records this node's part of a step. Returns the obstacle, or null.</summary>

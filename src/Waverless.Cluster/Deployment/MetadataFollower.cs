@@ -60,14 +60,14 @@ internal abstract class MetadataFollower(
                 }
 
                 IsLoaded = true;
-                tasks.Health.Clear(WorkKind.Metadata, prefix);
+                tasks.Health.Clear(ClusterWork.Metadata, prefix);
                 _caughtUp.TrySetResult();
                 seen = Interlocked.Add(ref _changes, -seen);
             }
             catch (Exception failure)
                 when (failure is StorageException or IOException or UnauthorizedAccessException)
             {
-                tasks.Health.Fail(WorkKind.Metadata, prefix, failure.Message);
+                tasks.Health.Fail(ClusterWork.Metadata, prefix, failure.Message);
                 await tasks.DelayAsync(RetryDelay);
             }
         }

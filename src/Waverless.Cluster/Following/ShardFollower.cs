@@ -170,7 +170,7 @@ internal sealed class ShardFollower(LeaseParts parts, Action changed)
         {
             var found = await parts.Database.Log.FindAsync(shards, parts.Stopping);
             heads = found.ToLookup(head => PartitionOwners.ShardOf(head.Partition));
-            parts.Health.Clear(WorkKind.Follow, AllShards);
+            parts.Health.Clear(ClusterWork.Follow, AllShards);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -209,7 +209,7 @@ internal sealed class ShardFollower(LeaseParts parts, Action changed)
                 }
             }
 
-            parts.Health.Clear(WorkKind.Follow, SubjectOf(shard));
+            parts.Health.Clear(ClusterWork.Follow, SubjectOf(shard));
             followed.Failures = 0;
             if (++followed.Rounds == Followed.RoundsMin)
             {
@@ -254,12 +254,12 @@ internal sealed class ShardFollower(LeaseParts parts, Action changed)
     {
         if (await TryUnfollowAsync(shard))
         {
-            parts.Health.Clear(WorkKind.Follow, SubjectOf(shard));
+            parts.Health.Clear(ClusterWork.Follow, SubjectOf(shard));
             lock (_gate)
             {
                 _shards.Remove(shard);
                 _findFailures = 0;
-                parts.Health.Clear(WorkKind.Follow, AllShards);
+                parts.Health.Clear(ClusterWork.Follow, AllShards);
             }
         }
     }
@@ -286,7 +286,7 @@ internal sealed class ShardFollower(LeaseParts parts, Action changed)
     {
         if (!parts.Stopping.IsCancellationRequested)
         {
-            parts.Health.Fail(WorkKind.Follow, subject, failure.Message);
+            parts.Health.Fail(ClusterWork.Follow, subject, failure.Message);
         }
     }
 

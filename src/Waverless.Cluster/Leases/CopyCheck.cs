@@ -46,14 +46,14 @@ internal sealed class CopyCheck(LeaseParts parts, ShardLoader loader)
             // A running load can have read its partition before the loss.
             _isComplete = !loader.IsBusy;
             await CompareAsync((ILoggedEngine)parts.Engine);
-            parts.Health.Clear(WorkKind.Load, Subject);
+            parts.Health.Clear(ClusterWork.Load, Subject);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             _isComplete = false;
             if (!parts.Stopping.IsCancellationRequested)
             {
-                parts.Health.Fail(WorkKind.Load, Subject, failure.Message);
+                parts.Health.Fail(ClusterWork.Load, Subject, failure.Message);
             }
         }
     }

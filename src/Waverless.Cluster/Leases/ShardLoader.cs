@@ -126,7 +126,7 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing,
             foreign = Reserve(ForeignPartitions().Select(PartitionOwners.ShardOf));
             if (_busy.Count == 0)
             {
-                parts.Health.Clear(WorkKind.Load, AllPartitions);
+                parts.Health.Clear(ClusterWork.Load, AllPartitions);
             }
         }
 
@@ -207,11 +207,11 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing,
                 Forget(partition);
             }
 
-            parts.Health.Clear(WorkKind.ShardCleanup, Subject);
+            parts.Health.Clear(ClusterWork.ShardCleanup, Subject);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            Report(WorkKind.ShardCleanup, Subject, failure);
+            Report(ClusterWork.ShardCleanup, Subject, failure);
             delay = FirstRetryDelay;
         }
 
@@ -253,11 +253,11 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing,
             }
 
             heads = found.ToLookup(head => PartitionOwners.ShardOf(head.Partition));
-            parts.Health.Clear(WorkKind.Load, AllPartitions);
+            parts.Health.Clear(ClusterWork.Load, AllPartitions);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            Report(WorkKind.Load, AllPartitions, failure);
+            Report(ClusterWork.Load, AllPartitions, failure);
             await ReleaseAsync(shards, FirstRetryDelay);
             return;
         }
@@ -431,7 +431,7 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing,
             failure is StorageException { Error: StorageError.Unavailable, InnerException: null };
         if (!isRejected || FailureOf(partition).Attempts + 1 >= StartAttemptsMax)
         {
-            Report(WorkKind.Load, partition, failure);
+            Report(ClusterWork.Load, partition, failure);
         }
 
         lock (_gate)
@@ -448,7 +448,7 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing,
         lock (_gate)
         {
             _failed.Remove(partition);
-            parts.Health.Clear(WorkKind.Load, partition);
+            parts.Health.Clear(ClusterWork.Load, partition);
         }
     }
 

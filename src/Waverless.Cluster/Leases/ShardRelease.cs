@@ -66,12 +66,12 @@ internal sealed class ShardRelease(LeaseParts parts, ShardPreloading preloading)
                 try
                 {
                     await ReleaseAsync(view, plan, shardsMax);
-                    parts.Health.Clear(WorkKind.ShardMove, "other nodes");
+                    parts.Health.Clear(ClusterWork.ShardMove, "other nodes");
                 }
                 catch (StorageException failure)
                 {
                     LeaseLog.ReleaseFailed(parts.Logger, failure.Message);
-                    parts.Health.Fail(WorkKind.ShardMove, "other nodes", failure.Message);
+                    parts.Health.Fail(ClusterWork.ShardMove, "other nodes", failure.Message);
                 }
                 finally
                 {

@@ -160,7 +160,7 @@ internal sealed class ClusterMoves
 
                 await _parts.Follower.CheckAsync(_parts.Stopping);
                 await _imports.SweepAsync(_parts.Stopping);
-                _parts.Health.Clear(WorkKind.ShardCleanup, "unfinished imports");
+                _parts.Health.Clear(ClusterWork.ShardCleanup, "unfinished imports");
                 _keeper.Signal();
             }
             catch (OperationCanceledException)
@@ -170,7 +170,7 @@ internal sealed class ClusterMoves
             catch (StorageException failure)
             {
                 Log.KeepingFailed(_parts.Logger, failure.Message);
-                _parts.Health.Fail(WorkKind.ShardCleanup, "unfinished imports", failure.Message);
+                _parts.Health.Fail(ClusterWork.ShardCleanup, "unfinished imports", failure.Message);
             }
         }
     }

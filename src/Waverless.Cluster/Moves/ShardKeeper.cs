@@ -68,12 +68,12 @@ internal sealed class ShardKeeper(
                 parts.OnStep(MoveStep.Remembered);
                 await OpenAssignedAsync();
                 await DeleteForeignAsync(map);
-                parts.Health.Clear(WorkKind.ShardCleanup, "moved partitions");
+                parts.Health.Clear(ClusterWork.ShardCleanup, "moved partitions");
             }
             catch (StorageException failure)
             {
                 Log.KeepingFailed(parts.Logger, failure.Message);
-                parts.Health.Fail(WorkKind.ShardCleanup, "moved partitions", failure.Message);
+                parts.Health.Fail(ClusterWork.ShardCleanup, "moved partitions", failure.Message);
                 await Task.Delay(MoveLimits.RetryDelay, parts.Time, CancellationToken.None);
                 Interlocked.Exchange(ref _state, 2);
             }

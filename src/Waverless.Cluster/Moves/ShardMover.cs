@@ -166,7 +166,7 @@ internal sealed class ShardMover(MoveParts parts)
         try
         {
             await move.RunAsync();
-            parts.Health.Clear(WorkKind.ShardMove, $"node {to}");
+            parts.Health.Clear(ClusterWork.ShardMove, $"node {to}");
             lock (_lock)
             {
                 _failed.Remove(to);
@@ -176,7 +176,7 @@ internal sealed class ShardMover(MoveParts parts)
         {
             parts.Metrics.Failed();
             Log.MoveFailed(parts.Logger, shards.Count, to, failure.Message);
-            parts.Health.Fail(WorkKind.ShardMove, $"node {to}", failure.Message);
+            parts.Health.Fail(ClusterWork.ShardMove, $"node {to}", failure.Message);
             Failed(shards, to, move.HasOverflowed);
             move.Abort();
         }

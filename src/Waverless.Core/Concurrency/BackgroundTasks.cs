@@ -22,6 +22,9 @@ internal sealed class BackgroundTasks(
     /// <summary>Tracks the work that fails repeatedly.</summary>
     public BackgroundHealth Health => health;
 
+    /// <summary>Clock that measures the delays between attempts.</summary>
+    public TimeProvider Delays => pauses;
+
     /// <summary>Whether the node is stopping.</summary>
     public bool IsStopping => _isStopping;
 

@@ -51,6 +51,27 @@ internal static class TaskWaitExtensions
         await task;
     }
 
+    /// <summary>
+    /// Waits like <see cref="WithinAsync"/>, but throws nothing. Returns whether the task has ended, and leaves no
+    /// timer behind.
+    /// </summary>
+    public static async Task<bool> EndsWithinAsync(
+        this Task task,
+        TimeSpan timeout,
+        TimeProvider time,
+        CancellationToken ct = default
+    )
+    {
+        if (!task.IsCompleted)
+        {
+            using var ended = CancellationTokenSource.CreateLinkedTokenSource(ct);
+            await Task.WhenAny(task, Task.Delay(timeout, time, ended.Token));
+            ended.Cancel();
+        }
+
+        return task.IsCompleted;
+    }
+
     /// <summary>Starts all tasks, and waits until all have ended, also if one of them fails.</summary>
     public static async Task<T[]> AllEndedAsync<T>(this IEnumerable<Task<T>> tasks)
     {

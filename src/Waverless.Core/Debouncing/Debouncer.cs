@@ -21,6 +21,12 @@ internal sealed class Debouncer(
     Action wakeAll
 ) : IDisposable
 {
+    private static readonly WorkKind Work = new(
+        "debounce",
+        "Debouncing the events of",
+        "The events are delayed and use space."
+    );
+
     private const int ArrivalsPerCommit = 4_096;
     private const int ReleasesPerCommit = 256;
 
@@ -136,35 +142,41 @@ internal sealed class Debouncer(
         }
     }
 
-    private async Task LoopAsync()
-    {
-        while (TakeClaims() is { } claims)
+    private Task<bool> LoopAsync() =>
+        new BackgroundLoop(parts.Tasks.Delays, RetryDelay)
         {
-            string? failure = null;
-            try
-            {
-                if (!IsStopped && !partition.IsHeld)
-                {
-                    await RunRoundAsync(claims);
-                }
-            }
-            catch (Exception error) when (error is not OutOfMemoryException)
-            {
-                _isRecovered = false;
-                failure = !IsStopped && parts.IsLocal(partition.Id) ? error.Message : null;
-                WakeIn(OwnershipPollInterval);
-            }
+            Work = (parts.Tasks.Health, Work, _subject),
+        }.RunAsync(TryRoundAsync);
 
-            claims.ForEach(claim => claim.Result.TrySetResult(false));
-            parts.Tasks.Health.Report(WorkKind.Debounce, _subject, failure);
-            if (failure is not null)
+    private async ValueTask<Round> TryRoundAsync()
+    {
+        if (TakeClaims() is not { } claims)
+        {
+            return Round.Done;
+        }
+
+        var round = Round.Again;
+        try
+        {
+            if (!IsStopped && !partition.IsHeld)
             {
-                await parts.Tasks.DelayAsync(RetryDelay);
+                await RunRoundAsync(claims);
+            }
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            _isRecovered = false;
+            WakeIn(OwnershipPollInterval);
+            if (!IsStopped && parts.IsLocal(partition.Id))
+            {
+                round = Round.Failed(error.Message);
                 Wake();
             }
-
-            await Task.Yield();
         }
+
+        claims.ForEach(claim => claim.Result.TrySetResult(false));
+        await Task.Yield();
+        return round;
     }
 
     /// <summary>Begins a round. Returns null if the loop must end.</summary>

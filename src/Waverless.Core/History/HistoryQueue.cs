@@ -95,7 +95,7 @@ internal sealed class HistoryQueue(
             }
 
             var failure = Append(batch);
-            Health.Report(WorkKind.History, "invocation history", failure);
+            Health.Report(HistoryWork.History, "invocation history", failure);
             if (failure is null)
             {
                 metrics.RecordStored(batch.Count);

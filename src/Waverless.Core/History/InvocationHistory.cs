@@ -59,13 +59,13 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
         {
             if (FindGap() is not { } gap)
             {
-                tasks.Health.Clear(WorkKind.HistoryRead, Subject);
+                tasks.Health.Clear(HistoryWork.HistoryRead, Subject);
                 return false;
             }
 
             if (gap != shown)
             {
-                tasks.Health.GiveUp(WorkKind.HistoryRead, Subject, shown = gap);
+                tasks.Health.GiveUp(HistoryWork.HistoryRead, Subject, shown = gap);
             }
 
             return true;

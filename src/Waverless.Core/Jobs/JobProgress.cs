@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Kv;
 
 namespace Waverless.Jobs;
@@ -42,19 +43,13 @@ internal sealed class JobProgress(JobRuns runs, JobId id, int attempt)
         runs.Tasks.Start(WriteAsync);
     }
 
-    private async Task WriteAsync()
-    {
-        while (Take() is { } report)
-        {
-            if (!await TryWriteAsync(report.Value, report.Text))
-            {
-                // The attempt has ended. Later reports have no effect, because _isWriting stays set.
-                return;
-            }
-
-            await runs.Tasks.DelayAsync(JobLimits.ProgressInterval);
-        }
-    }
+    // A write fails if the attempt has ended. Later reports have no effect, because _isWriting stays set.
+    private Task<bool> WriteAsync() =>
+        new BackgroundLoop(runs.Tasks.Delays, JobLimits.ProgressInterval).RunAsync(async () =>
+            Take() is { } report && await TryWriteAsync(report.Value, report.Text)
+                ? Round.Later
+                : Round.Done
+        );
 
     private (double Value, string? Text)? Take()
     {

@@ -109,20 +109,15 @@ internal sealed class AppRemover(
     /// <summary>Waits for the invocations of a draining app, at most for the drain timeout.</summary>
     public async Task DrainAsync(string app)
     {
-        var (since, timeout) = (Delays.GetTimestamp(), node.Parts.Settings.DrainTimeout);
-        while (
-            node.Catalog.GateOf(app).IsDraining
-            && !Tasks.IsStopping
-            && (Deployer.IsBusy(app) || InboxesOf(app).Any(inbox => !inbox.IsIdle))
-        )
+        var poll = new Poll(Delays, PollInterval) { Timeout = node.Parts.Settings.DrainTimeout };
+        var hasEnded = await poll.UntilAsync(() =>
+            !node.Catalog.GateOf(app).IsDraining
+            || Tasks.IsStopping
+            || (!Deployer.IsBusy(app) && InboxesOf(app).All(inbox => inbox.IsIdle))
+        );
+        if (!hasEnded)
         {
-            if (Delays.GetElapsedTime(since) >= timeout)
-            {
-                Apps.Log.RemovalNotDrained(Logger, app, timeout);
-                break;
-            }
-
-            await Tasks.DelayAsync(PollInterval);
+            Apps.Log.RemovalNotDrained(Logger, app, poll.Timeout);
         }
 
         foreach (var inbox in InboxesOf(app))
@@ -163,8 +158,8 @@ internal sealed class AppRemover(
         node.Warming.Statistics.Remove(app);
         node.Backlog.Remove(app);
         timers.Missing.Remove(app);
-        node.Health.Clear(WorkKind.Repartition, app);
-        node.Health.Clear(WorkKind.DeadLetterPurge, app);
+        node.Health.Clear(LayoutWork.Repartition, app);
+        node.Health.Clear(QueueWork.DeadLetterPurge, app);
         node.Catalog.SetRemoval(app, removal);
         node.Catalog.GateOf(app).IsDraining = false;
         // Messages that have arrived after a deletion become dead letters.

@@ -26,7 +26,7 @@ internal sealed class ClosureAlerts(FlowRules rules, BackgroundTasks tasks)
             else if (_timers.Remove(closure, out var timer))
             {
                 timer.Dispose();
-                tasks.Health.Clear(WorkKind.Closure, closure.Scope);
+                tasks.Health.Clear(NodeWork.Closure, closure.Scope);
             }
         }
 
@@ -43,7 +43,7 @@ internal sealed class ClosureAlerts(FlowRules rules, BackgroundTasks tasks)
         {
             if (_timers.ContainsKey(closure))
             {
-                tasks.Health.GiveUp(WorkKind.Closure, closure.Scope, closure.Reason);
+                tasks.Health.GiveUp(NodeWork.Closure, closure.Scope, closure.Reason);
             }
         }
     }

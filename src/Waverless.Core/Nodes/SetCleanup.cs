@@ -63,7 +63,7 @@ internal sealed class SetCleanup(NodeFoundation node, EventQueues queues) : IDis
             (error, isDone) = (failure.Message, false);
         }
 
-        node.Health.Report(WorkKind.SetCleanup, name, error);
+        node.Health.Report(QueueWork.SetCleanup, name, error);
         if (!isDone)
         {
             Schedule(name);

@@ -87,10 +87,9 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
             gate.Open();
         }
 
-        while (parts.Readiness.IsReady && !parts.Tasks.IsStopping && Volatile.Read(ref _state) != 0)
-        {
-            await parts.Tasks.DelayAsync(PausePollInterval);
-        }
+        await new Poll(parts.Tasks.Delays, PausePollInterval).UntilAsync(() =>
+            !parts.Readiness.IsReady || parts.Tasks.IsStopping || Volatile.Read(ref _state) == 0
+        );
     }
 
     private static bool IsSettled(LayoutPlan plan, DeployedApp app) =>
@@ -99,25 +98,21 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
     private async Task RunAsync()
     {
         await parts.Readiness.Task;
+        var loop = new BackgroundLoop(parts.Tasks, PollInterval, LayoutWork.Repartition, store.App)
+        {
+            While = () => !_isRemoved && parts.Events.Catalog.Current.Apps.ContainsKey(store.App),
+        };
         do
         {
             Interlocked.Exchange(ref _state, 1);
-            while (
-                !parts.Tasks.IsStopping
-                && !_isRemoved
-                && parts.Events.Catalog.Current.Apps.ContainsKey(store.App)
-                && await TryStepAsync()
-            )
-            {
-                await Task.Yield();
-            }
+            await loop.RunAsync(StepAsync);
         } while (Interlocked.CompareExchange(ref _state, 0, 1) != 1);
 
         _leftovers.Request();
     }
 
-    /// <summary>Does a part of the work, or waits. Returns false if the app has its layout.</summary>
-    private async Task<bool> TryStepAsync()
+    /// <summary>Does a part of the work. The loop ends when the app has its layout.</summary>
+    private async ValueTask<Round> StepAsync()
     {
         try
         {
@@ -130,13 +125,18 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
                 _moving = app;
             }
 
-            if (!isSettled && !await WorkAsync(plan, app))
+            if (isSettled)
             {
-                await parts.Tasks.DelayAsync(plan.IsPaused ? PausePollInterval : PollInterval);
+                return Round.Done;
             }
 
-            parts.Tasks.Health.Clear(WorkKind.Repartition, store.App);
-            return !isSettled;
+            if (!await WorkAsync(plan, app))
+            {
+                return Round.After(plan.IsPaused ? PausePollInterval : PollInterval);
+            }
+
+            await Task.Yield();
+            return Round.Again;
         }
         catch (Exception failure)
             when (!parts.Tasks.IsStopping && failure is not OutOfMemoryException)
@@ -144,18 +144,20 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
             _movers.Clear();
             _hasFailed = true;
             Apply(null);
-            if (failure is not StorageException || Change is not null || !_app.LayoutGate.IsOpen)
+            var (round, isIdle) = (Round.Retry, Change is null && _app.LayoutGate.IsOpen);
+            if (failure is not StorageException || !isIdle)
             {
                 Log.StepFailed(parts.Logger, failure, store.App);
-                parts.Tasks.Health.Fail(WorkKind.Repartition, store.App, failure.Message);
+                round = Round.Failed(failure.Message);
             }
 
-            await parts.Tasks.DelayAsync(
-                failure is AppRejectedException ? 100 * PollInterval
-                : Change is null && _app.LayoutGate.IsOpen ? 10 * PollInterval
-                : PollInterval
-            );
-            return true;
+            return round with
+            {
+                Delay =
+                    failure is AppRejectedException ? 100 * PollInterval
+                    : isIdle ? 10 * PollInterval
+                    : PollInterval,
+            };
         }
     }
 

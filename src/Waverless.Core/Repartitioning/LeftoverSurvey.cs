@@ -76,8 +76,8 @@ internal sealed class LeftoverSurvey(LayoutParts parts, LayoutStore store)
             }
 
             var leftover = app is null ? null : await FindTimerAsync(app);
-            Report(WorkKind.TimerSurvey, leftover);
-            Report(WorkKind.KeySurvey, app is null ? null : await SurveyKeysAsync(app));
+            Report(TimerWork.TimerSurvey, leftover);
+            Report(LayoutWork.KeySurvey, app is null ? null : await SurveyKeysAsync(app));
             if (leftover is not null && app is { Manifest.KeyType: not null })
             {
                 app.TimerSpellings ??= await ReadSpellingsAsync(app);

@@ -57,12 +57,9 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
             case LayoutStep.Drain:
                 // Operations of host code are not counted, and are short.
                 await parts.Tasks.DelayAsync(6 * PollInterval);
-                await WaitAsync(
+                await new Poll(parts.Delays, PollInterval) { Timeout = DrainTimeout }.UntilAsync(
                     () =>
-                        Task.FromResult(
-                            app.Admitted != default || parts.Queues.Find(Id) is { IsIdle: false }
-                        ),
-                    DrainTimeout
+                        app.Admitted == default && parts.Queues.Find(Id) is not { IsIdle: false }
                 );
                 await (parts.Queues.Find(Id)?.Completions.FlushAllAsync() ?? default);
                 break;
@@ -93,7 +90,7 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
                 await CleanAsync(fence, revision, hasLostKeys: at < plan.Other.Count);
                 break;
             case LayoutStep.Undo:
-                parts.Tasks.Health.Clear(WorkKind.Repartition, Id);
+                parts.Tasks.Health.Clear(LayoutWork.Repartition, Id);
                 fence = new(plan.Epoch, FencePhase.Undoing);
                 await CleanAsync(
                     fence,
@@ -122,7 +119,7 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
         var reason = await FindUnreadableAsync();
         _checkedAt = reason is null ? null : parts.Delays.GetTimestamp();
         parts.Tasks.Health.Report(
-            WorkKind.Repartition,
+            LayoutWork.Repartition,
             Id,
             reason is null ? null : $"{reason} To cancel the change, deploy the former partitions."
         );
@@ -266,7 +263,10 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
     /// <summary>Waits for the outbox, so that no later event can overtake the events in it.</summary>
     private async Task SendAsync(EventForwarding events)
     {
-        await WaitAsync(() => events.IsSendingAsync(), OutboxTimeout);
+        await new Poll(parts.Delays, PollInterval) { Timeout = OutboxTimeout }.UntilAsync(
+            async () =>
+                !await events.IsSendingAsync()
+        );
 
         // Delayed messages can wait for room in their target, which a paused app never makes.
         if (await events.IsSendingAsync() && !await events.IsSendingAsync(EventState.Delayed))
@@ -275,15 +275,6 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
                 StorageError.Unavailable,
                 $"Partition {Id} is still sending its events."
             );
-        }
-    }
-
-    private async Task WaitAsync(Func<Task<bool>> isBusy, TimeSpan timeout)
-    {
-        var since = parts.Delays.GetTimestamp();
-        while (await isBusy() && parts.Delays.GetElapsedTime(since) < timeout)
-        {
-            await parts.Tasks.DelayAsync(PollInterval);
         }
     }
 }

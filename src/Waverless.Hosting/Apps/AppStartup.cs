@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
+using Waverless.Hosting.Health;
 using Waverless.Hosting.Packages;
 using Waverless.Runtime.Managed;
 
@@ -138,7 +139,7 @@ internal sealed class AppStartup(
     private void ReportUnread(string subject, string reason)
     {
         Log.StartedWithout(logger, subject, reason);
-        health.GiveUp(WorkKind.StartupRead, subject, $"{reason} Then restart the host.");
+        health.GiveUp(HostWork.StartupRead, subject, $"{reason} Then restart the host.");
     }
 
     private static void ThrowIfAny(List<AppRejectedException> rejections)

@@ -132,13 +132,13 @@ internal sealed class LocalRemovals(Node node, AppInstaller installer, AppProble
                         Phase = RemovalPhase.Deleted,
                     }
                 );
-                node.Health.Clear(WorkKind.Removal, app);
+                node.Health.Clear(NodeWork.Removal, app);
                 return true;
             }
             catch (Exception failure)
                 when (failure is not OutOfMemoryException && node.Catalog.IsRemoved(app))
             {
-                node.Health.Fail(WorkKind.Removal, app, failure.Message);
+                node.Health.Fail(NodeWork.Removal, app, failure.Message);
                 await Remover.Tasks.DelayAsync(AppRemover.RetryDelay);
             }
         }

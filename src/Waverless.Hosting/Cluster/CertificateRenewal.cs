@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Waverless.Cluster;
 using Waverless.Concurrency;
+using Waverless.Hosting.Health;
 using Waverless.Nodes;
 
 namespace Waverless.Hosting.Cluster;
@@ -52,7 +53,7 @@ internal sealed partial class CertificateRenewal(
         }
 
         _isFailing = failure is not null;
-        node.Health.Report(WorkKind.Certificate, node.Id, failure);
+        node.Health.Report(HostWork.Certificate, node.Id, failure);
         if (setup.Expiry is { } expiry && expiry != _loggedExpiry)
         {
             _loggedExpiry = expiry;

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Waverless.Cluster;
 using Waverless.Concurrency;
 using Waverless.Entities.Storing;
+using Waverless.Hosting.Health;
 using Waverless.Kv;
 using Waverless.Nodes;
 using Waverless.Tenancy;
@@ -66,7 +67,7 @@ internal sealed class IndexBuilder(
             if (!stopping.IsCancellationRequested)
             {
                 Log.IndexNotBuilt(_logger, failure, entity.Kind.Name, entity.App);
-                _health.GiveUp(WorkKind.IndexBuild, Subject, IndexBuildFailures.Describe(failure));
+                _health.GiveUp(HostWork.IndexBuild, Subject, IndexBuildFailures.Describe(failure));
             }
 
             return false;
@@ -124,11 +125,11 @@ internal sealed class IndexBuilder(
             }
 
             Log.IndexNotBuilt(_logger, failure, kind.Name, app);
-            _health.Fail(WorkKind.IndexBuild, Subject, IndexBuildFailures.Describe(failure));
+            _health.Fail(HostWork.IndexBuild, Subject, IndexBuildFailures.Describe(failure));
             return false;
         }
 
-        _health.Clear(WorkKind.IndexBuild, Subject);
+        _health.Clear(HostWork.IndexBuild, Subject);
 
         // The message means that no entity of an earlier version remains.
         if (_progress is var (read, converted) && (isMigration || kind.Version == 1))

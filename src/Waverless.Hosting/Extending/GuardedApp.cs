@@ -2,6 +2,7 @@ using System.Buffers;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Diagnostics;
+using Waverless.Hosting.Health;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
@@ -308,12 +309,12 @@ internal sealed class GuardedApp : ILoadedApp
             _late += change;
             if (_late == 0)
             {
-                Parts.Health.Clear(WorkKind.Runtime, _subject);
+                Parts.Health.Clear(HostWork.Runtime, _subject);
             }
             else if (change > 0)
             {
                 Parts.Health.GiveUp(
-                    WorkKind.Runtime,
+                    HostWork.Runtime,
                     _subject,
                     "Invocations are still running after their deadlines"
                 );

@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Hosting.Health;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
@@ -34,7 +35,7 @@ internal sealed class GuardedRuntime(IFunctionRuntime inner, GuardParts parts, i
 
     public OverdueRuns Overdue { get; } = new(parts.Time, parts.Logger);
 
-    public FaultReport Faults { get; } = new(parts, WorkKind.Runtime, inner.Name);
+    public FaultReport Faults { get; } = new(parts, HostWork.Runtime, inner.Name);
 
     public bool Recognizes(AppPackage package)
     {

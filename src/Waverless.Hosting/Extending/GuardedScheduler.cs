@@ -1,5 +1,6 @@
 using Waverless.Cluster;
 using Waverless.Concurrency;
+using Waverless.Hosting.Health;
 using Waverless.Scheduling;
 
 namespace Waverless.Hosting.Extending;
@@ -7,7 +8,7 @@ namespace Waverless.Hosting.Extending;
 /// <summary>Reports the faults of a custom scheduler, and selects no node instead.</summary>
 internal sealed class GuardedScheduler(IScheduler inner, GuardParts parts) : IScheduler
 {
-    private readonly FaultReport _faults = new(parts, WorkKind.Scheduler, inner.Name);
+    private readonly FaultReport _faults = new(parts, HostWork.Scheduler, inner.Name);
 
     public string Name { get; } = HostExtensions.CheckName(inner.Name, inner);
 

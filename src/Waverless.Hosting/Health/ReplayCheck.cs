@@ -148,7 +148,7 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
             var (id, result) = (WorkflowIds.Local(stored), await ReplayAsync(function, stored));
             if (!result.IsCompleted)
             {
-                node.Health.Fail(WorkKind.Replay, function, $"Workflow '{id}': {result.Error}");
+                node.Health.Fail(HostWork.Replay, function, $"Workflow '{id}': {result.Error}");
                 return;
             }
 
@@ -159,13 +159,13 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
                     node.Execution.Listeners.Workflows.LogStuck(function, id, reason);
                 }
 
-                node.Health.GiveUp(WorkKind.Replay, function, $"Workflow '{id}': {reason}");
+                node.Health.GiveUp(HostWork.Replay, function, $"Workflow '{id}': {reason}");
                 return;
             }
         }
 
         _unchecked.Remove(function);
-        node.Health.Clear(WorkKind.Replay, function);
+        node.Health.Clear(HostWork.Replay, function);
     }
 
     /// <summary>Makes a dry run. Its response is the reason why the code cannot continue, or empty.</summary>

@@ -222,7 +222,7 @@ internal sealed class OutboxRelay(
         var reason = error ?? (_held.TryPeek(out var next) ? next.Reason : null);
         if (isDue && !ct.IsCancellationRequested)
         {
-            Node.Health.Report(WorkKind.HostOutbox, Subject, reason);
+            Node.Health.Report(PostgresWork.HostOutbox, Subject, reason);
         }
 
         lock (_gate)

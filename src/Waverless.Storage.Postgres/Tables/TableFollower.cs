@@ -82,7 +82,7 @@ internal sealed class TableFollower(EntityTable table, TableStore store)
 
             if (_failure is null && Lag <= LagMax)
             {
-                node.Health.Clear(WorkKind.EntityTable, table.Name);
+                node.Health.Clear(PostgresWork.EntityTable, table.Name);
             }
 
             var delay = TimeSpan.FromMilliseconds(
@@ -254,7 +254,7 @@ internal sealed class TableFollower(EntityTable table, TableStore store)
             if (Lag > LagMax && _failure is null)
             {
                 health.Fail(
-                    WorkKind.EntityTable,
+                    PostgresWork.EntityTable,
                     table.Name,
                     $"It is {Lag.TotalSeconds:0} s behind. It is being filled, or a host that owns a "
                         + $"partition of app '{table.App}' cannot write it or lacks AddEntityTable"
@@ -269,7 +269,7 @@ internal sealed class TableFollower(EntityTable table, TableStore store)
 
     private void Fail(IEnumerable<TableFeed> feeds, Exception failure, BackgroundHealth health)
     {
-        health.Fail(WorkKind.EntityTable, table.Name, _failure = failure.Message);
+        health.Fail(PostgresWork.EntityTable, table.Name, _failure = failure.Message);
         foreach (var feed in feeds)
         {
             Reset(feed);

@@ -28,6 +28,12 @@ internal sealed class PartitionCheckpoint(
     PartitionKeys keys
 )
 {
+    public static readonly WorkKind Work = new(
+        "checkpoint",
+        "The checkpoint of",
+        "The partition's log in the database grows, and failovers take longer."
+    );
+
     /// <summary>Size of the log in bytes at which a checkpoint starts.</summary>
     public const long LogBytesMax = 4 * 1024 * 1024;
 
@@ -218,7 +224,7 @@ internal sealed class PartitionCheckpoint(
                 delay = delay * 2 < MaxRetryDelay ? delay * 2 : MaxRetryDelay;
             }
 
-            source.Health.Clear(WorkKind.Checkpoint, head.Partition);
+            source.Health.Clear(Work, head.Partition);
             lock (_gate)
             {
                 // The log can have become long again, and no further commit may follow.
@@ -310,7 +316,7 @@ internal sealed class PartitionCheckpoint(
                     return false;
                 }
 
-                source.Health.Clear(WorkKind.Checkpoint, head.Partition);
+                source.Health.Clear(Work, head.Partition);
                 if (last == revision)
                 {
                     return true;
@@ -348,7 +354,7 @@ internal sealed class PartitionCheckpoint(
     {
         if (!_isClosed)
         {
-            source.Health.Fail(WorkKind.Checkpoint, head.Partition, reason);
+            source.Health.Fail(Work, head.Partition, reason);
             EndPurges(
                 ulong.MaxValue,
                 $"storage: the checkpoint of {head.Partition} failed: {reason}"

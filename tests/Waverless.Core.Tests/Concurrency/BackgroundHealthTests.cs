@@ -1,10 +1,22 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Waverless.Events;
 using Waverless.Simulation;
 
 namespace Waverless.Concurrency;
 
 public sealed class BackgroundHealthTests
 {
+    private static readonly WorkKind Checkpoint = new(
+        "checkpoint",
+        "The checkpoint of",
+        "The log grows."
+    );
+    private static readonly WorkKind IndexBuild = new(
+        "index_build",
+        "Indexing or migrating",
+        "Queries fail."
+    );
+
     private readonly SimClock _clock = new();
     private readonly BackgroundHealth _health;
 
@@ -30,8 +42,8 @@ public sealed class BackgroundHealthTests
     {
         Fail("shop", 3, 5);
         Fail("bank", 4, 5);
-        _health.Clear(WorkKind.Checkpoint, "shop");
-        _health.Clear(WorkKind.Outbox, "bank");
+        _health.Clear(Checkpoint, "shop");
+        _health.Clear(QueueWork.Outbox, "bank");
         Fail("shop", 2, 20);
 
         var work = Assert.Single(_health.Failing);
@@ -42,12 +54,12 @@ public sealed class BackgroundHealthTests
     public void A_failure_report_expires_unless_the_work_was_given_up()
     {
         Fail("shop", 3, 5);
-        _health.GiveUp(WorkKind.IndexBuild, "Order", "Invalid JSON");
+        _health.GiveUp(IndexBuild, "Order", "Invalid JSON");
         Assert.Equal(2, _health.Failing.Count);
 
         _clock.Advance(BackgroundHealth.ExpiryDelay);
 
-        Assert.Equal(WorkKind.IndexBuild, Assert.Single(_health.Failing).Kind);
+        Assert.Equal(IndexBuild, Assert.Single(_health.Failing).Kind);
     }
 
     [Fact]
@@ -66,7 +78,7 @@ public sealed class BackgroundHealthTests
     {
         for (var i = 0; i < times; i++)
         {
-            _health.Fail(WorkKind.Checkpoint, subject, "No space.");
+            _health.Fail(Checkpoint, subject, "No space.");
             _clock.Advance(TimeSpan.FromSeconds(seconds));
         }
     }

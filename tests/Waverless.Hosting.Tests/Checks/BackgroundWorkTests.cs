@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Waverless.Cluster;
 using Waverless.Cluster.Views;
 using Waverless.Concurrency;
 using Waverless.Hosting.Support;
@@ -17,16 +18,16 @@ public sealed class BackgroundWorkTests
         var partition = new PartitionId("shop", 0);
         var text = $"Loading {partition} failed: No data.";
 
-        node.Node.Health.Fail(WorkKind.Load, partition, "No data.");
+        node.Node.Health.Fail(ClusterWork.Load, partition, "No data.");
 
         Assert.Equal((HealthStatus.Degraded, text), await ReadyAsync(node));
         var finding = await FindingAsync(node);
         Assert.Equal(("problem", text), (Text(finding, "status"), Text(finding, "found")));
         var alert = Assert.Single(await AlertsAsync(node));
         Assert.Equal(("error", "shop"), (Text(alert, "severity"), Text(alert, "app")));
-        Assert.Equal($"{text} {WorkKind.Load.Impact}", Text(alert, "text"));
+        Assert.Equal($"{text} {ClusterWork.Load.Impact}", Text(alert, "text"));
 
-        node.Node.Health.Clear(WorkKind.Load, partition);
+        node.Node.Health.Clear(ClusterWork.Load, partition);
 
         Assert.Equal((HealthStatus.Healthy, null), await ReadyAsync(node));
         Assert.Equal("ok", Text(await FindingAsync(node), "status"));

@@ -12,6 +12,7 @@ using Waverless.Cluster.Moves;
 using Waverless.Cluster.Peers;
 using Waverless.Concurrency;
 using Waverless.Hosting.Cluster;
+using Waverless.Hosting.Health;
 using Waverless.Hosting.Support;
 using Waverless.Messaging;
 using Waverless.Transport.Identity;
@@ -180,7 +181,7 @@ public sealed class CertificateTests : IDisposable
         CertificateDates.EndOf(CertificateOf(node)) > DateTimeOffset.UtcNow.AddDays(600);
 
     private static string FailureOf(TestNode node) =>
-        node.Node.Health.Failing.SingleOrDefault(work => work.Kind == WorkKind.Certificate)?.Text
+        node.Node.Health.Failing.SingleOrDefault(work => work.Kind == HostWork.Certificate)?.Text
         ?? "";
 
     private static Task WaitForFailureAsync(TestNode node, string text) =>

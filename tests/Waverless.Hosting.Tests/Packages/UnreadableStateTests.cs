@@ -4,7 +4,9 @@ using Waverless.Apps;
 using Waverless.Cluster.Views;
 using Waverless.Concurrency;
 using Waverless.Events;
+using Waverless.History;
 using Waverless.Hosting.Api;
+using Waverless.Hosting.Health;
 using Waverless.Hosting.Support;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -126,7 +128,7 @@ public sealed class UnreadableStateTests : IDisposable
 
         Assert.True((await engine.CommitAsync(new("a", 0), commit, Ct)).IsCommitted);
 
-        Assert.Equal(WorkKind.Outbox, await failed.Task);
+        Assert.Equal(QueueWork.Outbox, await failed.Task);
         var waiting = await engine.ReadEventsAsync(
             new("a", 0),
             new("", EventState.Outbox),
@@ -170,7 +172,7 @@ public sealed class UnreadableStateTests : IDisposable
         Directory.CreateSymbolicLink(_folder["loop"], "loop");
         await using var node = await StartAsync(_folder["loop/apps"]);
 
-        Assert.Equal(WorkKind.StartupRead, Assert.Single(node.Node.Health.Failing).Kind);
+        Assert.Equal(HostWork.StartupRead, Assert.Single(node.Node.Health.Failing).Kind);
         Assert.True(node.Services.GetRequiredService<AppStartup>().MayBeUnloaded("fn2"));
     }
 
@@ -185,7 +187,7 @@ public sealed class UnreadableStateTests : IDisposable
         await using var node = await StartAsync(_folder["own"]);
 
         Assert.True(node.Node.Catalog.Current.Apps.ContainsKey("fn2"));
-        Assert.Equal(WorkKind.StartupRead, Assert.Single(node.Node.Health.Failing).Kind);
+        Assert.Equal(HostWork.StartupRead, Assert.Single(node.Node.Health.Failing).Kind);
         Assert.Equal("{", File.ReadAllText(file));
     }
 
@@ -239,7 +241,7 @@ public sealed class UnreadableStateTests : IDisposable
         await using var node = await StartAsync(_folder["own"]);
         var views = node.Services.GetRequiredService<NodeViews>();
 
-        Assert.Equal(WorkKind.HistoryRead, Assert.Single(node.Node.Health.Failing).Kind);
+        Assert.Equal(HistoryWork.HistoryRead, Assert.Single(node.Node.Health.Failing).Kind);
         Assert.Equal(1u, Assert.Single(await SilentAsync()));
         File.Delete(file);
         Assert.Empty(await SilentAsync());

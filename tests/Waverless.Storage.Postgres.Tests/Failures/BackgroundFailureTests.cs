@@ -1,4 +1,5 @@
 using Npgsql;
+using Waverless.Cluster;
 using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Storage.Logs;
@@ -94,7 +95,7 @@ public sealed class BackgroundFailureTests
         await host.UntilAsync("GET /health/ready", "Degraded");
         var failing = Assert.Single(host.Node.Health.Failing);
         Assert.Equal(
-            (WorkKind.Load, new PartitionId("bank", 0)),
+            (ClusterWork.Load, new PartitionId("bank", 0)),
             (failing.Kind, (PartitionId)failing.Subject)
         );
 

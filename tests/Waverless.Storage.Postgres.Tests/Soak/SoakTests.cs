@@ -152,7 +152,7 @@ public sealed class SoakTests
     {
         Assert.DoesNotContain(
             hosts.SelectMany(host => host.Node.Health.Failing),
-            work => work.Kind == WorkKind.Checkpoint
+            work => work.Kind == PartitionCheckpoint.Work
         );
         var longLogs = $"""
             SELECT count(*) FROM (

@@ -128,7 +128,8 @@ public sealed class OutboxClusterTests : IDisposable
         await using (var lacking = await PostgresHost.StartAsync(_shop.Configure))
         {
             var isReported = false;
-            lacking.Node.Health.AttemptFailed += kind => isReported |= kind == WorkKind.HostOutbox;
+            lacking.Node.Health.AttemptFailed += kind =>
+                isReported |= kind == PostgresWork.HostOutbox;
             await Eventually.HoldsAsync(() => isReported && _shop.Mails.Count == Many);
         }
 

@@ -110,7 +110,8 @@ public sealed class TableRecoveryTests : IAsyncDisposable
         await _rig.SaveAsync("secret");
         await _rig.CatchUpAsync();
         var isReported = false;
-        _rig.Host.Node.Health.AttemptFailed += kind => isReported |= kind == WorkKind.EntityTable;
+        _rig.Host.Node.Health.AttemptFailed += kind =>
+            isReported |= kind == PostgresWork.EntityTable;
         await using (var connection = new NpgsqlConnection(_rig.Database))
         {
             await connection.OpenAsync(Ct);

@@ -101,7 +101,7 @@ internal sealed class MapFollower(
             failure =>
             {
                 Log.MapUnreachable(logger, failure.Message);
-                health.Fail(WorkKind.Metadata, Subject, failure.Message);
+                health.Fail(ClusterWork.Metadata, Subject, failure.Message);
             },
             MoveLimits.RetryDelay,
             life,
@@ -209,7 +209,7 @@ internal sealed class MapFollower(
             ApplyMap(found.Map);
         }
 
-        health.Clear(WorkKind.Metadata, Subject);
+        health.Clear(ClusterWork.Metadata, Subject);
         Changed?.Invoke();
         await foreach (var change in store.WatchAsync(position, ct))
         {

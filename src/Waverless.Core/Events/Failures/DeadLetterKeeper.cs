@@ -80,17 +80,16 @@ internal sealed class DeadLetterKeeper : IDisposable
         using var locked = await LockAsync(CancellationToken.None);
         foreach (var partition in partitions)
         {
-            while (
-                !_parts.Tasks.IsStopping
-                && _parts.IsLocal(partition)
-                && await TryLoadAsync(partition) is { } failure
+            await new BackgroundLoop(
+                _parts.Tasks,
+                MinCheckInterval,
+                QueueWork.DeadLetterRead,
+                partition
             )
             {
-                _parts.Tasks.Health.Fail(WorkKind.DeadLetterRead, partition, failure);
-                await _parts.Tasks.DelayAsync(MinCheckInterval);
-            }
-
-            _parts.Tasks.Health.Clear(WorkKind.DeadLetterRead, partition);
+                While = () => _parts.IsLocal(partition),
+                IsTransient = failure => failure is StorageException,
+            }.RetryAsync(() => IndexAsync(partition));
         }
 
         // Set the expiry timer again, because the loaded dead letters may expire before it fires.
@@ -171,40 +170,30 @@ internal sealed class DeadLetterKeeper : IDisposable
 
     public void Dispose() => _timer.Dispose();
 
-    /// <summary>Indexes a partition's dead letters. Returns the reason of a failure, or null.</summary>
-    private async Task<string?> TryLoadAsync(PartitionId partition)
+    private async Task IndexAsync(PartitionId partition)
     {
-        try
+        var functions = await _parts.Engine.ReadEventFunctionsAsync(
+            partition,
+            EventState.Dead,
+            CancellationToken.None
+        );
+        foreach (var function in functions)
         {
-            var functions = await _parts.Engine.ReadEventFunctionsAsync(
-                partition,
-                EventState.Dead,
-                CancellationToken.None
-            );
-            foreach (var function in functions)
+            await foreach (var letter in ReadAsync(partition, function, default))
             {
-                await foreach (var letter in ReadAsync(partition, function, default))
+                if (letter.IsUnreadable)
                 {
-                    if (letter.IsUnreadable)
-                    {
-                        // The age is unknown, so the dead letter must not expire.
-                        _parts.Records.ReportUnreadable(
-                            partition,
-                            new(function, EventState.Dead),
-                            letter.Id.Position
-                        );
-                        continue;
-                    }
-
-                    Index.Add(letter.Id, letter.FailedMs, letter.Record.EncodedBytes);
+                    // The age is unknown, so the dead letter must not expire.
+                    _parts.Records.ReportUnreadable(
+                        partition,
+                        new(function, EventState.Dead),
+                        letter.Id.Position
+                    );
+                    continue;
                 }
-            }
 
-            return null;
-        }
-        catch (StorageException failure)
-        {
-            return failure.Message;
+                Index.Add(letter.Id, letter.FailedMs, letter.Record.EncodedBytes);
+            }
         }
     }
 
@@ -245,7 +234,7 @@ internal sealed class DeadLetterKeeper : IDisposable
         {
             var removed = await RemoveAsync([.. ofApp]);
             _parts.Tasks.Health.Report(
-                WorkKind.DeadLetterPurge,
+                QueueWork.DeadLetterPurge,
                 ofApp.Key,
                 removed < ofApp.Count() ? "The store rejected the deletion" : null
             );

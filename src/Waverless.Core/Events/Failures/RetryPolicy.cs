@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Compatibility;
+using Waverless.Concurrency;
 
 namespace Waverless.Events;
 
@@ -53,13 +54,8 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
             );
         }
 
-        // Computed as a double, because a TimeSpan could overflow.
-        var doublings = Math.Pow(2, Math.Min(failedAttempts - 1, 30));
-        var ceilingMs = Math.Min(
-            (rule.First ?? first).TotalMilliseconds * doublings,
-            (rule.Longest ?? GetMaxDelay(rule)).TotalMilliseconds
-        );
-        return Jitter(TimeSpan.FromMilliseconds(ceilingMs), rule.Jitter ?? RetryJitter.Equal);
+        var delays = new Backoff(rule.First ?? first, rule.Longest ?? GetMaxDelay(rule));
+        return Jitter(delays.After(failedAttempts), rule.Jitter ?? RetryJitter.Equal);
     }
 
     /// <summary>Returns the maximum retry delay for a rule that does not specify one.</summary>

@@ -65,7 +65,7 @@ internal sealed class StartPolicy(FunctionAddress address, FairSchedule schedule
         LimitLog.TooManyKeys(parts.Logger, address, reason);
         if (parts.Limiter.Parts.Behaviors.EndLimitHolds)
         {
-            parts.Tasks.Health.GiveUp(WorkKind.Fairness, address, reason);
+            parts.Tasks.Health.GiveUp(QueueWork.Fairness, address, reason);
         }
     }
 
@@ -75,7 +75,7 @@ internal sealed class StartPolicy(FunctionAddress address, FairSchedule schedule
         if (_hasTooManyKeys && schedule.ShareCount <= parts.Bounds.FairKeysMax / 2)
         {
             _hasTooManyKeys = false;
-            parts.Tasks.Health.Clear(WorkKind.Fairness, address);
+            parts.Tasks.Health.Clear(QueueWork.Fairness, address);
         }
     }
 

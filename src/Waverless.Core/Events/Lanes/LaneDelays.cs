@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Kv;
 
 namespace Waverless.Events;
@@ -15,7 +16,6 @@ internal sealed class LaneDelays(
 ) : IDisposable
 {
     private const int PageMax = 256;
-    private static readonly TimeSpan ReadRetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
 
@@ -222,37 +222,28 @@ internal sealed class LaneDelays(
         parts.Tasks.Start(ReadAsync);
     }
 
-    private async Task ReadAsync()
-    {
-        var more = true;
-        while (more && !partition.IsStopped)
-        {
-            try
-            {
-                var page = await parts.Records.ReadAsync(
-                    partition.Id,
-                    function,
-                    EventState.Delayed,
-                    _floor,
-                    GetReadLimit(),
-                    CancellationToken.None
-                );
-                var due = new List<PendingEvent>(page.Events.Count);
-                lock (_lock)
-                {
-                    more = Take(page, due);
-                }
+    private Task<bool> ReadAsync() =>
+        parts.Records.ReadLoop(partition.Id, () => !partition.IsStopped).RunAsync(ReadPageAsync);
 
-                Deliver(due);
-            }
-            catch (StorageException failure)
-            {
-                parts.Records.ReadFailed(partition.Id, failure);
-                await parts.Tasks.DelayAsync(ReadRetryDelay);
-            }
+    private async ValueTask<Round> ReadPageAsync()
+    {
+        var page = await parts.Records.ReadAsync(
+            partition.Id,
+            function,
+            EventState.Delayed,
+            _floor,
+            GetReadLimit(),
+            CancellationToken.None
+        );
+        var due = new List<PendingEvent>(page.Events.Count);
+        bool hasMore;
+        lock (_lock)
+        {
+            hasMore = Take(page, due);
         }
 
-        parts.Records.ReadEnded(partition.Id);
+        Deliver(due);
+        return hasMore ? Round.Again : Round.Done;
     }
 
     private LaneReadLimit GetReadLimit()

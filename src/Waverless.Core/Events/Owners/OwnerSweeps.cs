@@ -107,11 +107,11 @@ internal sealed class OwnerSweeps(EventParts parts, EventQueues queues, EventOwn
                     }
 
                     await RunAsync([.. app.Select(one => one.Request).Distinct()]);
-                    parts.Tasks.Health.Clear(WorkKind.Sweep, app.Key);
+                    parts.Tasks.Health.Clear(QueueWork.Sweep, app.Key);
                 }
                 catch (Exception failure) when (failure is not OutOfMemoryException)
                 {
-                    parts.Tasks.Health.Fail(WorkKind.Sweep, app.Key, failure.Message);
+                    parts.Tasks.Health.Fail(QueueWork.Sweep, app.Key, failure.Message);
                 }
             }
         }

@@ -143,7 +143,7 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
                 if (TakeInto(commit) is { } taken)
                 {
                     var failure = await parts.Records.CommitOrExplainAsync(partition.Id, commit);
-                    parts.Tasks.Health.Report(WorkKind.Completions, partition.Id, failure);
+                    parts.Tasks.Health.Report(QueueWork.Completions, partition.Id, failure);
                     taken.Settle(failure is null);
                     if (failure is not null)
                     {
@@ -201,10 +201,9 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
     public async ValueTask FlushAllAsync()
     {
         await FlushAsync();
-        while (Volatile.Read(ref _flushing) == 1)
-        {
-            await parts.Tasks.DelayAsync(TimeSpan.FromMilliseconds(1));
-        }
+        await new Poll(parts.Tasks.Delays, TimeSpan.FromMilliseconds(1)).UntilAsync(() =>
+            Volatile.Read(ref _flushing) != 1
+        );
     }
 
     /// <summary>Stores the pending completions shortly, unless another commit includes them.</summary>
@@ -269,7 +268,7 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
     {
         if (partition.IsStopped)
         {
-            parts.Tasks.Health.Clear(WorkKind.Completions, partition.Id);
+            parts.Tasks.Health.Clear(QueueWork.Completions, partition.Id);
         }
         else if (Interlocked.Exchange(ref _willFlush, 1) == 0)
         {
@@ -280,7 +279,7 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
                 if (Count == 0)
                 {
                     // Another commit has included the completions.
-                    parts.Tasks.Health.Clear(WorkKind.Completions, partition.Id);
+                    parts.Tasks.Health.Clear(QueueWork.Completions, partition.Id);
                 }
 
                 await FlushAsync();

@@ -98,16 +98,15 @@ internal sealed class EventRecords(
         return new EventPage(read, last, query.IsLast(stored, room.Events));
     }
 
-    /// <summary>Logs that events could not be read.</summary>
-    public void ReadFailed(PartitionId partition, Exception failure)
-    {
-        Log.ReadFailed(logger, failure, partition);
-        tasks.Health.Fail(WorkKind.EventRead, partition, failure.Message);
-    }
-
-    /// <summary>Reports that a loop that reads events has succeeded or was stopped.</summary>
-    public void ReadEnded(PartitionId partition) =>
-        tasks.Health.Clear(WorkKind.EventRead, partition);
+    /// <summary>Creates a loop that reads events while they are needed, and retries after failures.</summary>
+    public BackgroundLoop ReadLoop(PartitionId partition, Func<bool> isNeeded) =>
+        new(tasks.Delays, TimeSpan.FromSeconds(1))
+        {
+            Work = (tasks.Health, QueueWork.EventRead, partition),
+            While = isNeeded,
+            IsTransient = failure => failure is StorageException,
+            OnFailure = failure => Log.ReadFailed(logger, failure, partition),
+        };
 
     /// <summary>Shows a lane in health while the lane has unreadable events on this node.</summary>
     public void ReportUnreadable(PartitionId partition, EventQuery query, EventPosition position)
@@ -122,7 +121,7 @@ internal sealed class EventRecords(
 
     private void Show(UnreadableLane lane, EventPosition position) =>
         tasks.Health.GiveUp(
-            WorkKind.EventRead,
+            QueueWork.EventRead,
             lane,
             UnreadableEvents.Describe(lane.Partition, lane.Function, position)
         );
@@ -151,7 +150,7 @@ internal sealed class EventRecords(
             // The next owner of the partition reports the event. A failed store has its own report.
         }
 
-        tasks.Health.Clear(WorkKind.EventRead, lane);
+        tasks.Health.Clear(QueueWork.EventRead, lane);
         _unreadable.TryRemove(lane, out _);
         return false;
     }

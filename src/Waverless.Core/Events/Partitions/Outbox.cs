@@ -182,10 +182,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             .Where(one => !parts.Order.IsLate(source, one.Events.Key))
             .Select(one => one.Task)
             .AllEndedAsync();
-        if (!ended.IsCompleted)
-        {
-            await Task.WhenAny(ended, parts.Tasks.DelayAsync(LagDelay));
-        }
+        await ended.EndsWithinAsync(LagDelay, parts.Tasks.Delays);
 
         var sent = new List<EventPosition>();
         foreach (var (events, delivery) in deliveries)
@@ -297,7 +294,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
         {
             if (_failing.Count == 0 || IsStopped)
             {
-                parts.Tasks.Health.Clear(WorkKind.Outbox, source);
+                parts.Tasks.Health.Clear(QueueWork.Outbox, source);
             }
         }
     }
@@ -318,7 +315,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             }
             catch (StorageException failure)
             {
-                parts.Tasks.Health.Fail(WorkKind.Outbox, source, failure.Message);
+                parts.Tasks.Health.Fail(QueueWork.Outbox, source, failure.Message);
                 await parts.Tasks.DelayAsync(RetryDelay);
                 if (!parts.IsLocal(source))
                 {
@@ -354,7 +351,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             return true;
         }
 
-        parts.Tasks.Health.Fail(WorkKind.Outbox, source, failure);
+        parts.Tasks.Health.Fail(QueueWork.Outbox, source, failure);
         return false;
     }
 
@@ -392,7 +389,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             {
                 await AcceptedAsync();
                 parts.Tasks.Health.Fail(
-                    WorkKind.Outbox,
+                    QueueWork.Outbox,
                     source,
                     UnreadableEvents.Describe(source, Query.Function, item.Position)
                 );

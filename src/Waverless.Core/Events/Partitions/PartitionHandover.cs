@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Flow;
 using Waverless.Kv;
@@ -108,11 +109,9 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues, St
 
         inbox.Partition.Hold();
         var since = parts.Tasks.Timestamp;
-        while (!inbox.IsIdle && parts.Tasks.Elapsed(since) < longest)
-        {
-            await parts.Tasks.DelayAsync(IdlePollInterval);
-        }
-
+        await new Poll(parts.Tasks.Delays, IdlePollInterval).UntilAsync(() =>
+            inbox.IsIdle || parts.Tasks.Elapsed(since) >= longest
+        );
         await inbox.Completions.FlushAllAsync();
     }
 

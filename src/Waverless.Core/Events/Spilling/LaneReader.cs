@@ -9,7 +9,6 @@ internal sealed class LaneReader(FunctionLane lane, EventParts parts)
     // Number of pages that are read before the node starts events. The rest is read in the background.
     private const int PagesAtStart = 8;
 
-    private static readonly TimeSpan ReadRetryDelay = TimeSpan.FromSeconds(1);
     private static readonly LaneReadLimit OneEvent = new(1, 1);
 
     private EventPosition _dueRead;
@@ -87,24 +86,8 @@ internal sealed class LaneReader(FunctionLane lane, EventParts parts)
         }
     }
 
-    private async Task RetryAsync(Func<Task> read)
-    {
-        while (!IsStopped)
-        {
-            try
-            {
-                await read();
-                break;
-            }
-            catch (StorageException failure)
-            {
-                parts.Records.ReadFailed(lane.Partition.Id, failure);
-                await parts.Tasks.DelayAsync(ReadRetryDelay);
-            }
-        }
-
-        parts.Records.ReadEnded(lane.Partition.Id);
-    }
+    private Task<bool> RetryAsync(Func<Task> read) =>
+        parts.Records.ReadLoop(lane.Partition.Id, () => !IsStopped).RetryAsync(read);
 
     /// <summary>Reads one page. Returns false if no further read is needed.</summary>
     private ValueTask<bool> ReadNextAsync(CancellationToken ct) =>

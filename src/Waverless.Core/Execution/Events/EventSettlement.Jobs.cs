@@ -15,7 +15,7 @@ internal sealed partial class EventSettlement
         try
         {
             var commit = await owners.FindEndAsync(lane, pending);
-            parts.Tasks.Health.Clear(WorkKind.EventRead, lane.Address);
+            parts.Tasks.Health.Clear(QueueWork.EventRead, lane.Address);
             if (commit is null)
             {
                 return false;
@@ -30,7 +30,7 @@ internal sealed partial class EventSettlement
         }
         catch (StorageException failure)
         {
-            parts.Tasks.Health.Fail(WorkKind.EventRead, lane.Address, failure.Message);
+            parts.Tasks.Health.Fail(QueueWork.EventRead, lane.Address, failure.Message);
         }
 
         Postpone(lane, pending, CommitRetryDelay);

@@ -100,20 +100,20 @@ internal sealed class LaneDispatcher(
     /// <summary>Queues work for a guest thread and retries while the queue is full.</summary>
     private void Queue(IThreadWork work)
     {
-        if (threads.TryQueue(work))
+        if (!threads.TryQueue(work))
         {
-            return;
+            QueueLater(work);
         }
-
-        parts.Tasks.Start(async () =>
-        {
-            await parts.Tasks.DelayAsync(QueueFullDelay);
-            if (!parts.Tasks.IsStopping)
-            {
-                Queue(work);
-            }
-        });
     }
+
+    private void QueueLater(IThreadWork work) =>
+        parts.Tasks.Start(() =>
+            new BackgroundLoop(parts.Tasks.Delays, QueueFullDelay)
+            {
+                IsDelayed = true,
+                While = () => !parts.Tasks.IsStopping,
+            }.RunAsync(() => new(threads.TryQueue(work) ? Round.Done : Round.Retry))
+        );
 
     private void Schedule(FunctionQueue queue)
     {

@@ -40,7 +40,7 @@ internal sealed class SetTracker(
         }
         else if (lane.Partition.IsStopped)
         {
-            parts.Tasks.Health.Clear(WorkKind.KeySets, lane.Partition.Id);
+            parts.Tasks.Health.Clear(QueueWork.KeySets, lane.Partition.Id);
         }
         else if (events is [var only])
         {
@@ -80,7 +80,7 @@ internal sealed class SetTracker(
         }
         finally
         {
-            parts.Tasks.Health.Report(WorkKind.KeySets, lane.Partition.Id, error);
+            parts.Tasks.Health.Report(QueueWork.KeySets, lane.Partition.Id, error);
         }
     }
 

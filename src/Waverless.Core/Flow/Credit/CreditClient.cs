@@ -173,7 +173,7 @@ internal sealed class CreditClient
             }
 
             (_failingSince, _hasWarned) = (0, false);
-            _parts.Tasks.Health.Clear(WorkKind.Credit, Subject);
+            _parts.Tasks.Health.Clear(LimitWork.Credit, Subject);
             if (!waiters.TryBeginWake())
             {
                 return;
@@ -195,7 +195,7 @@ internal sealed class CreditClient
                 Send(bucket);
             }
 
-            _parts.Tasks.Health.Fail(WorkKind.Credit, Subject, reason);
+            _parts.Tasks.Health.Fail(LimitWork.Credit, Subject, reason);
             _failingSince = _failingSince == 0 ? _parts.Now : _failingSince;
             if (!_hasWarned && _parts.Now - _failingSince >= BackgroundHealth.ReportDelay.Ticks)
             {

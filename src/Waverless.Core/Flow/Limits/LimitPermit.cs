@@ -1,3 +1,5 @@
+using Waverless.Concurrency;
+
 namespace Waverless.Flow;
 
 /// <summary>The right to start one run, with the slots that the run holds. Thread-safe.</summary>
@@ -199,9 +201,7 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, string key,
 
     private async Task ReleaseAfterAsync(Task running)
     {
-        using var ended = new CancellationTokenSource();
-        await Task.WhenAny(running, Task.Delay(AbandonedMax, limiter.Parts.Time, ended.Token));
-        ended.Cancel();
+        await running.EndsWithinAsync(AbandonedMax, limiter.Parts.Time);
         Release();
     }
 

@@ -109,12 +109,12 @@ internal sealed class LimitState
         _stuckCircuits += change;
         if (_stuckCircuits == 0)
         {
-            _parts.Tasks.Health.Clear(WorkKind.Circuit, Name);
+            _parts.Tasks.Health.Clear(LimitWork.Circuit, Name);
         }
         else if (change > 0 && _parts.Behaviors.EndLimitHolds)
         {
             _parts.Tasks.Health.GiveUp(
-                WorkKind.Circuit,
+                LimitWork.Circuit,
                 Name,
                 "No run has succeeded for 12 hours. If the service works, remove the circuit breaker until "
                     + "the failing events are dead letters."

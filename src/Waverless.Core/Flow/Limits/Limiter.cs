@@ -398,7 +398,7 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
             : cost > limit.CostMax
                 ? $"A run costs {cost}, but the limit allows {limit.CostMax}. Raise the limit."
             : $"{parts.KeysMax} keys are in use, so further keys wait. Use fewer fairness keys.";
-        parts.Tasks.Health.Fail(WorkKind.Limit, limit.Name, reason);
+        parts.Tasks.Health.Fail(LimitWork.Limit, limit.Name, reason);
         if (!limit.HasLoggedParking)
         {
             limit.HasLoggedParking = true;
@@ -456,7 +456,7 @@ internal sealed class Limiter(LimitCatalog declared, FlowRules rules, LimitParts
                 }
 
                 limit.Configure(settings);
-                parts.Tasks.Health.Clear(WorkKind.Limit, limit.Name);
+                parts.Tasks.Health.Clear(LimitWork.Limit, limit.Name);
                 foreach (var bucket in limit.Buckets)
                 {
                     Waiters.Reconsider(bucket);

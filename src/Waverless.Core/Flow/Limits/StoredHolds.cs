@@ -164,31 +164,27 @@ internal sealed class StoredHolds(LimitParts parts)
         }
     }
 
-    private async Task SaveAsync()
+    private Task<bool> SaveAsync()
     {
-        string? error = null;
-        while (NextCommit(repeats: error is not null && !parts.Tasks.IsStopping) is { } commit)
+        var isUnsaved = false;
+        return new BackgroundLoop(parts.Tasks.Delays, TimeSpan.FromTicks(CreditTimes.RetryDelay))
         {
-            try
+            Work = (parts.Tasks.Health, LimitWork.Holds, Subject),
+            IsTransient = _ => true,
+        }.RunAsync(async () =>
+        {
+            if (NextCommit(repeats: isUnsaved && !parts.Tasks.IsStopping) is not { } commit)
             {
-                var result = await parts.Engine.CommitAsync(
-                    Partition,
-                    commit,
-                    CancellationToken.None
-                );
-                error = result.IsCommitted ? null : result.Reason ?? "The commit was rejected.";
-            }
-            catch (Exception failure) when (failure is not OutOfMemoryException)
-            {
-                error = failure.Message;
+                return Round.Done;
             }
 
-            parts.Tasks.Health.Report(WorkKind.Holds, Subject, error);
-            if (error is not null)
-            {
-                await parts.Tasks.DelayAsync(TimeSpan.FromTicks(CreditTimes.RetryDelay));
-            }
-        }
+            isUnsaved = true;
+            var result = await parts.Engine.CommitAsync(Partition, commit, CancellationToken.None);
+            isUnsaved = !result.IsCommitted;
+            return isUnsaved
+                ? Round.Failed(result.Reason ?? "The commit was rejected.")
+                : Round.Again;
+        });
     }
 
     private Commit? NextCommit(bool repeats)

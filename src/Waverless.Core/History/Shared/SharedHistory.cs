@@ -95,7 +95,7 @@ internal sealed class SharedHistory(
             flushed = (_flush ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
         }
 
-        return await Task.WhenAny(flushed, tasks.DelayAsync(FlushTimeout)) == flushed;
+        return await flushed.EndsWithinAsync(FlushTimeout, tasks.Delays);
     }
 
     public async Task StopAsync()
@@ -153,11 +153,11 @@ internal sealed class SharedHistory(
                 await StoreAsync(batch);
                 flush?.SetResult();
                 flush = null;
-                tasks.Health.Clear(WorkKind.History, Subject);
+                tasks.Health.Clear(HistoryWork.History, Subject);
             }
             catch (StorageException failure)
             {
-                tasks.Health.Fail(WorkKind.History, Subject, failure.Message);
+                tasks.Health.Fail(HistoryWork.History, Subject, failure.Message);
                 isAbandoned = tasks.IsStopping;
                 await tasks.DelayAsync(isAbandoned ? TimeSpan.Zero : RetryDelay);
             }

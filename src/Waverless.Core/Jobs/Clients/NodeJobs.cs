@@ -210,22 +210,20 @@ internal sealed class NodeJobs(
     {
         try
         {
-            for (var pause = JobRuns.FirstPollDelay / 4; pause < MaxPollDelay / 2; pause *= 2)
+            await new Poll(runs.Tasks.Delays, Backoff.From(JobRuns.FirstPollDelay / 4))
+            {
+                AttemptsMax = 6,
+            }.UntilAsync(async () =>
             {
                 await sweeps.RunAsync(
                     JobRecords.SweepOf(id, job.Function.Function, job.DueAt, enqueued)
                 );
-                if ((await runs.ReadAsync(id, CancellationToken.None)).Number != cancelled)
-                {
-                    return;
-                }
-
-                await runs.Tasks.DelayAsync(pause);
-            }
+                return (await runs.ReadAsync(id, CancellationToken.None)).Number != cancelled;
+            });
         }
         catch (StorageException failure)
         {
-            runs.Tasks.Health.Fail(WorkKind.Sweep, id.Home.App, failure.Message);
+            runs.Tasks.Health.Fail(QueueWork.Sweep, id.Home.App, failure.Message);
         }
     }
 

@@ -190,11 +190,8 @@ internal sealed class JobRuns(
     {
         try
         {
-            for (
-                var pause = FirstPollDelay;
-                ;
-                pause = pause * 2 < longestPause ? pause * 2 : longestPause
-            )
+            var delays = new Backoff(FirstPollDelay, longestPause);
+            for (var reads = 1L; ; reads++)
             {
                 // The task completes only for changes that are made on this node, so the loop also
                 // polls the status.
@@ -217,7 +214,9 @@ internal sealed class JobRuns(
                     );
                 }
 
-                await Task.WhenAny(changed, tasks.DelayAsync(pause)).OrCancelledAsync(ct);
+                await changed
+                    .EndsWithinAsync(delays.After(reads), tasks.Delays, CancellationToken.None)
+                    .OrCancelledAsync(ct);
             }
         }
         finally

@@ -15,6 +15,12 @@ namespace Waverless.Kv;
 /// </remarks>
 internal sealed class BlobCollector : IDisposable
 {
+    private static readonly WorkKind Work = new(
+        "blob_purge",
+        "Deleting the unused blobs of",
+        "The blobs use space."
+    );
+
     private const int ChunksPerCommit = 64;
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
@@ -184,30 +190,31 @@ internal sealed class BlobCollector : IDisposable
 
     private async Task RunAsync(PartitionId partition)
     {
-        while (_states.TryGetValue(partition, out var seen))
+        var loop = new BackgroundLoop(_tasks.Delays, RetryDelay)
         {
+            Work = (_tasks.Health, Work, partition),
+            IsTransient = failure => failure is StorageException,
+        };
+        await loop.RunAsync(async () =>
+        {
+            if (!_states.TryGetValue(partition, out var seen))
+            {
+                return Round.Done;
+            }
+
             try
             {
                 await CollectAsync(partition);
             }
-            catch (StorageException failure)
+            catch (StorageException) when (_tasks.IsStopping || !_isLocal(partition))
             {
-                if (!_tasks.IsStopping && _isLocal(partition))
-                {
-                    _tasks.Health.Fail(WorkKind.BlobPurge, partition, failure.Message);
-                    await _tasks.DelayAsync(RetryDelay);
-                    continue;
-                }
-
                 // The next owner of the partition, or the next start of the node, checks it again.
             }
 
-            _tasks.Health.Clear(WorkKind.BlobPurge, partition);
-            if (_states.TryRemove(new KeyValuePair<PartitionId, int>(partition, seen)))
-            {
-                return;
-            }
-        }
+            return _states.TryRemove(KeyValuePair.Create(partition, seen))
+                ? Round.Done
+                : Round.Again;
+        });
     }
 
     private async Task CollectAsync(PartitionId partition)

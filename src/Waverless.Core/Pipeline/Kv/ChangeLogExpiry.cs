@@ -5,6 +5,12 @@ namespace Waverless.Kv;
 /// <summary>Periodically removes old commits from the change logs of this node's partitions.</summary>
 internal sealed class ChangeLogExpiry : IDisposable
 {
+    private static readonly WorkKind Work = new(
+        "change_log_expiry",
+        "Removing old commits from",
+        "Earlier values of keys stay longer."
+    );
+
     private const int PassesPerRetention = 8;
 
     private static readonly TimeSpan FirstDelay = TimeSpan.FromMinutes(1);
@@ -63,7 +69,7 @@ internal sealed class ChangeLogExpiry : IDisposable
                 }
             }
 
-            _tasks.Health.Report(WorkKind.ChangeLogExpiry, "the change log", failure);
+            _tasks.Health.Report(Work, "the change log", failure);
         }
         finally
         {

@@ -222,23 +222,14 @@ internal sealed class KeyEraser(
     ) => commits.CommitQuietlyAsync(partition, erasure.ToCommit(), ct);
 
     /// <summary>Waits for a condition. Returns false after the timeout.</summary>
-    private async ValueTask<bool> PollAsync(
+    private ValueTask<bool> PollAsync(
         Func<ValueTask<bool>> isDone,
         TimeSpan timeout,
         CancellationToken ct
-    )
-    {
-        for (var delay = FirstPollDelay; !await isDone(); delay *= 2)
-        {
-            if (timeout <= TimeSpan.Zero || tasks.IsStopping)
-            {
-                return false;
-            }
-
-            await tasks.DelayAsync(delay < timeout ? delay : timeout).OrCancelledAsync(ct);
-            timeout -= delay;
-        }
-
-        return true;
-    }
+    ) =>
+        new Poll(tasks.Delays, Backoff.From(FirstPollDelay)) { Timeout = timeout }.RepeatAsync(
+            isDone,
+            done => done || tasks.IsStopping,
+            ct
+        );
 }

@@ -341,11 +341,11 @@ internal sealed class LockLeases
     /// <summary>Waits for the next renewal, which is due at once if a debugger attaches.</summary>
     private async Task WaitForRenewalAsync()
     {
-        var (began, wasDebugging) = (_time.GetTimestamp(), IsDebugging);
-        while (_time.GetElapsedTime(began) < RenewInterval && IsDebugging == wasDebugging)
-        {
-            await Task.Delay(DebuggerPollInterval, _time, _stopping);
-        }
+        var wasDebugging = IsDebugging;
+        await new Poll(_time, DebuggerPollInterval) { Timeout = RenewInterval }.UntilAsync(
+            () => IsDebugging != wasDebugging,
+            _stopping
+        );
     }
 
     private void Start(Func<Task> work)

@@ -8,6 +8,12 @@ namespace Waverless.Scheduling.Warming;
 /// </summary>
 internal sealed class KeptApp(DeployedApp app, BackgroundHealth health)
 {
+    private static readonly WorkKind Work = new(
+        "warming",
+        "Warming app",
+        "Calls wait for the app to start, or fail if it cannot start."
+    );
+
     private const long MeasureIntervalMs = 5_000;
     private const long FirstRetryDelayMs = 5_000;
 
@@ -179,18 +185,18 @@ internal sealed class KeptApp(DeployedApp app, BackgroundHealth health)
         Conclude(WarmOutcome.Failed);
         if (_failures < WarmLimits.FailuresMax)
         {
-            health.Fail(WorkKind.Warming, app.Manifest.Name, reason);
+            health.Fail(Work, app.Manifest.Name, reason);
         }
         else
         {
-            health.GiveUp(WorkKind.Warming, app.Manifest.Name, reason);
+            health.GiveUp(Work, app.Manifest.Name, reason);
         }
     }
 
     public void ForgetFailures()
     {
         _failures = 0;
-        health.Clear(WorkKind.Warming, app.Manifest.Name);
+        health.Clear(Work, app.Manifest.Name);
     }
 
     private void Conclude(WarmOutcome outcome)

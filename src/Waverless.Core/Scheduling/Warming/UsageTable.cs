@@ -30,6 +30,12 @@ internal sealed class UsageTable(
     ILogger logger
 )
 {
+    private static readonly WorkKind Work = new(
+        "usage_save",
+        "Saving the idle times in",
+        "More calls wait for a cold start after a restart."
+    );
+
     private const byte Format = 1;
 
     private readonly Lock _lock = new();
@@ -89,12 +95,12 @@ internal sealed class UsageTable(
             {
                 HasChanged = false;
                 store.Write(Encode());
-                health.Clear(WorkKind.UsageSave, store.Location);
+                health.Clear(Work, store.Location);
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
                 HasChanged = true;
-                health.Fail(WorkKind.UsageSave, store.Location, failure.Message);
+                health.Fail(Work, store.Location, failure.Message);
             }
         }
     }

@@ -154,26 +154,15 @@ public static class KvStoreBulkExtensions
     }
 
     /// <summary>Commits a batch, and waits while the app has too many pending events.</summary>
-    internal static async ValueTask<CommitResult> CommitWhenAcceptedAsync(
+    internal static ValueTask<CommitResult> CommitWhenAcceptedAsync(
         Func<ValueTask<CommitResult>> commit,
         CancellationToken ct
-    )
-    {
-        for (
-            var delay = MinRetryDelay;
-            ;
-            delay = delay * 2 < MaxRetryDelay ? delay * 2 : MaxRetryDelay
-        )
-        {
-            var result = await commit();
-            if (result.Rejection != CommitRejection.Overloaded)
-            {
-                return result;
-            }
-
-            // Use the system clock, because a test clock may be stopped while the triggered functions
-            // process the waiting events.
-            await Task.Delay(delay, TimeProvider.System, ct);
-        }
-    }
+    ) =>
+        // Use the system clock, because a test clock may be stopped while the triggered functions
+        // process the waiting events.
+        new Poll(TimeProvider.System, new(MinRetryDelay, MaxRetryDelay)).RepeatAsync(
+            commit,
+            result => result.Rejection != CommitRejection.Overloaded,
+            ct
+        );
 }

@@ -172,20 +172,13 @@ internal sealed class ClockGuard : IDisposable
         }
     }
 
-    private async Task CorrectAsync(PartitionId partition)
-    {
-        while (!_parts.Tasks.IsStopping && !await TryCorrectAsync(partition))
-        {
-            _parts.Tasks.Health.Fail(
-                WorkKind.ClockCorrection,
-                partition,
-                "The store rejected a read or a commit"
-            );
-            await _parts.Tasks.DelayAsync(RetryDelay);
-        }
-
-        _parts.Tasks.Health.Clear(WorkKind.ClockCorrection, partition);
-    }
+    private Task<bool> CorrectAsync(PartitionId partition) =>
+        new BackgroundLoop(_parts.Tasks, RetryDelay, TimerWork.ClockCorrection, partition).RunAsync(
+            async () =>
+                await TryCorrectAsync(partition)
+                    ? Round.Done
+                    : Round.Failed("The store rejected a read or a commit")
+        );
 
     private async Task<bool> TryCorrectAsync(PartitionId partition)
     {

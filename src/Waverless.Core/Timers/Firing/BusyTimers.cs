@@ -175,7 +175,7 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
 
     private void Fail(PartitionId partition, KvKey key, string reason)
     {
-        parts.Tasks.Health.Fail(WorkKind.Deadlines, partition, reason);
+        parts.Tasks.Health.Fail(TimerWork.Deadlines, partition, reason);
         Hold(partition, key, key);
     }
 

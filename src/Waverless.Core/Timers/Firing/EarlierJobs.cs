@@ -72,11 +72,11 @@ internal sealed class EarlierJobs(DeadlineParts parts) : IDisposable
                 await SearchAsync(partition);
             }
 
-            parts.Tasks.Health.Clear(WorkKind.EarlierJobs, partition);
+            parts.Tasks.Health.Clear(TimerWork.EarlierJobs, partition);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            parts.Tasks.Health.Fail(WorkKind.EarlierJobs, partition, failure.Message);
+            parts.Tasks.Health.Fail(TimerWork.EarlierJobs, partition, failure.Message);
             Plan(partition, TimeSpan.FromMinutes(1));
         }
     }

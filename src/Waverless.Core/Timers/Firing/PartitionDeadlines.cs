@@ -262,7 +262,7 @@ internal sealed class PartitionDeadlines : IDisposable
 
     private void Report(string? failure) =>
         _driver.Parts.Tasks.Health.Report(
-            WorkKind.Deadlines,
+            TimerWork.Deadlines,
             _id,
             Volatile.Read(ref _disposed) ? null : failure
         );

@@ -81,15 +81,10 @@ internal sealed class TimerSetup(DeadlineParts parts)
         !parts.Catalog.Current.Apps.TryGetValue(app, out var deployed)
         || deployed.Manifest.Functions.Any(function => function.Timer is not null);
 
-    private async Task RetryAsync(string app)
-    {
-        while (!parts.Tasks.IsStopping && !await TrySetUpAsync(app, stored: null))
-        {
-            await parts.Tasks.DelayAsync(RetryDelay);
-        }
-
-        parts.Tasks.Health.Clear(WorkKind.TimerSetup, app);
-    }
+    private Task<bool> RetryAsync(string app) =>
+        new BackgroundLoop(parts.Tasks, RetryDelay, TimerWork.TimerSetup, app).RunAsync(async () =>
+            await TrySetUpAsync(app, stored: null) ? Round.Done : Round.Retry
+        );
 
     /// <param name="app">Name of the app.</param>
     /// <param name="stored">The app's partitions that this node serves. Null to find them.</param>
@@ -125,7 +120,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
             if (!parts.Tasks.IsStopping)
             {
                 Log.SetupFailed(parts.Logger, failure, app);
-                parts.Tasks.Health.Fail(WorkKind.TimerSetup, app, failure.Message);
+                parts.Tasks.Health.Fail(TimerWork.TimerSetup, app, failure.Message);
             }
 
             return false;
@@ -314,7 +309,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
         {
             Log.SetupRefused(parts.Logger, partition, result.Reason);
             parts.Tasks.Health.Fail(
-                WorkKind.TimerSetup,
+                TimerWork.TimerSetup,
                 partition.App,
                 result.Reason ?? $"{result.Status}"
             );

@@ -100,7 +100,7 @@ internal sealed class UnreadableTimers(DeadlineParts parts)
         )
         {
             parts.Tasks.Health.GiveUp(
-                WorkKind.TimerRead,
+                TimerWork.TimerRead,
                 partition,
                 $"Timer '{TimerKeys.NameOf(key)}' waits until you update this node or its time zone data, "
                     + $"or replace or delete the timer. {reason}"
@@ -108,7 +108,7 @@ internal sealed class UnreadableTimers(DeadlineParts parts)
         }
         else
         {
-            parts.Tasks.Health.Clear(WorkKind.TimerRead, partition);
+            parts.Tasks.Health.Clear(TimerWork.TimerRead, partition);
         }
     }
 }

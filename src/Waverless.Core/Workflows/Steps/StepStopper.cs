@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Jobs;
 
 namespace Waverless.Workflows;
@@ -23,16 +24,11 @@ internal sealed class StepStopper(
     {
         var signal = progress.Running.WaitAsync(orForMessage: true);
         return run.Open.Stopping.Exists(step => step.IsDropped) && !progress.IsEnding
-            ? LimitAsync()
+            ? signal.EndsWithinAsync(
+                TimeSpan.FromMilliseconds(Math.Max(0, Grace.TotalMilliseconds) + 1),
+                turn.Host.Time
+            )
             : signal;
-
-        async Task LimitAsync()
-        {
-            using var ended = new CancellationTokenSource();
-            var time = TimeSpan.FromMilliseconds(Math.Max(0, Grace.TotalMilliseconds) + 1);
-            await Task.WhenAny(signal, Task.Delay(time, turn.Host.Time, ended.Token));
-            ended.Cancel();
-        }
     }
 
     public async ValueTask StopAsync()

@@ -103,13 +103,13 @@ internal sealed class WaitMonitor(
         try
         {
             var hasResolved = !_isDisposed && await CheckAsync(ageMs);
-            health.Clear(WorkKind.LockWatch, "the database");
+            health.Clear(PostgresWork.LockWatch, "the database");
             return hasResolved;
         }
         catch (Exception e) when (e is StorageException || _isDisposed)
         {
             Replace([]);
-            health.Fail(WorkKind.LockWatch, "the database", e.Message);
+            health.Fail(PostgresWork.LockWatch, "the database", e.Message);
             return false;
         }
     }
@@ -310,12 +310,12 @@ internal sealed class WaitMonitor(
         try
         {
             await _server.EndLostAsync(default);
-            health.Clear(WorkKind.LockWatch, "lost nodes");
+            health.Clear(PostgresWork.LockWatch, "lost nodes");
         }
         catch (StorageException e)
         {
             // The lost node can have another role. The waits for its locks must stay visible.
-            health.Fail(WorkKind.LockWatch, "lost nodes", e.Message);
+            health.Fail(PostgresWork.LockWatch, "lost nodes", e.Message);
         }
     }
 }

@@ -124,7 +124,8 @@ public sealed class PreloadingTests
                     : Task.CompletedTask;
             var next = await _hosts.StartAsync(Shop("2"));
             var failures = 0;
-            next.Node.Health.AttemptFailed += kind => failures += kind == WorkKind.Follow ? 1 : 0;
+            next.Node.Health.AttemptFailed += kind =>
+                failures += kind == ClusterWork.Follow ? 1 : 0;
 
             await UseAsync(next, seconds: 20);
             Assert.Equal([next.Id], _hosts.OwnersOf("shop"));

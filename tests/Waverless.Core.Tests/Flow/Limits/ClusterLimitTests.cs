@@ -208,7 +208,7 @@ public sealed class ClusterLimitTests(ITestOutputHelper output)
                 await _sim.Loop.DelayAsync(5);
                 var (runs, health) = (work.Runs, _sim.Nodes[2].Node.Health);
                 await _sim.UntilAsync(() =>
-                    health.Failing.Any(failing => failing.Kind == WorkKind.Credit)
+                    health.Failing.Any(failing => failing.Kind == LimitWork.Credit)
                 );
                 Assert.Equal(runs, work.Runs);
                 await _sim.BootAsync(1);

@@ -302,7 +302,7 @@ public sealed class LimiterTests
                     RunTime = FromHours(1),
                 }.Start();
                 await _sim.DelayAsync(700_000);
-                Assert.Equal(WorkKind.Limit, Assert.Single(_node.Node.Health.Failing).Kind);
+                Assert.Equal(LimitWork.Limit, Assert.Single(_node.Node.Health.Failing).Kind);
                 Assert.Equal(2, await limiter.BurstAsync(3));
                 _rules.Limits = _rules.Limits.Add(name, new() { Concurrency = 6 });
                 _rules.NotifyChanged();

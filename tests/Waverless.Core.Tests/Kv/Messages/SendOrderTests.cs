@@ -38,7 +38,7 @@ public sealed class SendOrderTests
             Assert.InRange(_sim.Time.GetElapsedTime(since) / SendOrder.DeliveryTimeout, 1, 1.1);
             await AssertReceivedAsync("b", 300);
             await _sim.UntilAsync(() =>
-                node.Node.Health.Failing.Any(work => work.Kind == WorkKind.Outbox)
+                node.Node.Health.Failing.Any(work => work.Kind == QueueWork.Outbox)
             );
 
             node.Engine.Fault = null;

@@ -42,7 +42,7 @@ public sealed class CheckpointCatchUpTests
             await WriteAsync();
             await _sim.Loop.DelayAsync(20);
             var health = _sim.Nodes[1].Node.Health;
-            Assert.Equal(WorkKind.Checkpoint, Assert.Single(health.Failing).Kind);
+            Assert.Equal("checkpoint", Assert.Single(health.Failing).Kind.Name);
             Assert.True(LogLength > Keys);
 
             _isFailing = false;

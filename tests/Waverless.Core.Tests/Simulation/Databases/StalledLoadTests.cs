@@ -1,3 +1,4 @@
+using Waverless.Cluster;
 using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
@@ -81,7 +82,7 @@ public sealed class StalledLoadTests
 
             Assert.InRange((_sim.Loop.Clock.Elapsed - before).TotalSeconds, 0, 15);
             await AssertServedAsync(node, Apps[1..]);
-            Assert.Equal(WorkKind.Load, Assert.Single(node.Node.Health.Failing).Kind);
+            Assert.Equal(ClusterWork.Load, Assert.Single(node.Node.Health.Failing).Kind);
             Assert.Single(reads, "shop");
 
             Database.BeforeRead = null;

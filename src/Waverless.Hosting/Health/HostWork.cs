@@ -1,0 +1,38 @@
+using Waverless.Concurrency;
+
+namespace Waverless.Hosting.Health;
+
+/// <summary>The kinds of background work for a host.</summary>
+internal static class HostWork
+{
+    public static WorkKind Runtime { get; } =
+        new("runtime", "The runtime", "Its apps can be unavailable, or keep threads and memory.")
+        {
+            IsUrgent = true,
+        };
+
+    public static WorkKind Scheduler { get; } =
+        new("scheduler", "The scheduler", "Invocations are placed by hash instead.")
+        {
+            IsUrgent = true,
+        };
+
+    public static WorkKind IndexBuild { get; } =
+        new("index_build", "Indexing or migrating", "Queries that need a new index fail.");
+
+    public static WorkKind StartupRead { get; } =
+        new("startup_read", "Reading", "Apps or their removals are missing until the next start.");
+
+    public static WorkKind Certificate { get; } =
+        new(
+            "certificate",
+            "Renewing the certificate of node",
+            "Other nodes reject the node when its certificate has expired."
+        )
+        {
+            IsUrgent = true,
+        };
+
+    public static WorkKind Replay { get; } =
+        new("replay", "Replaying the workflows of", "These workflows stop at their next event.");
+}

@@ -1,0 +1,28 @@
+using Waverless.Concurrency;
+
+namespace Waverless.Storage.Postgres;
+
+/// <summary>The kinds of background work for PostgreSQL.</summary>
+internal static class PostgresWork
+{
+    public static WorkKind LockWatch { get; } =
+        new(
+            "lock_watch",
+            "Watching the locks of",
+            "Deadlocks and the transactions of lost nodes can block functions."
+        );
+
+    public static WorkKind HostOutbox { get; } =
+        new(
+            "host_outbox",
+            "Delivering the messages of",
+            "Work that host code has enqueued in its transactions is delayed."
+        );
+
+    public static WorkKind EntityTable { get; } =
+        new(
+            "entity_table",
+            "Updating the table",
+            "SQL reads outdated entities, and erasures can fail."
+        );
+}
