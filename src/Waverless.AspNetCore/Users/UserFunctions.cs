@@ -4,6 +4,7 @@ using Waverless.Apps;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
 using Waverless.AspNetCore.Tenancy;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Hosting;
 using Waverless.Invocations;
@@ -147,9 +148,7 @@ public sealed class UserFunctions
         }
 
         // As for a call, the user may learn why the arguments were rejected.
-        var isRejected =
-            job.Error?.StartsWith($"{InvocationStatus.BadPayload}: ", StringComparison.Ordinal)
-            == true;
+        var isRejected = ErrorTexts.IsBadPayload(job.Error);
         job = JobStatusRoute.ForCaller(job, rules.Details.AreShownToAll || isRejected);
         return job.Result is { } result
             ? job with

@@ -3,8 +3,10 @@ using System.Collections.Immutable;
 using Google.Protobuf;
 using Waverless.Apps;
 using Waverless.Cluster.Messages.Wire;
+using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Invocations;
+using Waverless.Kv;
 
 namespace Waverless.Cluster.Calls;
 
@@ -244,6 +246,24 @@ internal static class CallCodec
         }
 
         return wire;
+    }
+
+    /// <summary>Decodes the result of a call with its <see cref="FailureCode"/>.</summary>
+    public static InvocationResult Decode(
+        CallReply wire,
+        ReadOnlyMemory<byte> body,
+        FunctionAddress called
+    )
+    {
+        var result = Decode(wire, body);
+        var code = ErrorTexts.OfCall(result.Status, wire.Error, called);
+        return result with
+        {
+            Code = code,
+            Rejected = code is FailureCode.NotDeployed or FailureCode.Stopping
+                ? called
+                : default(FunctionAddress?),
+        };
     }
 
     public static InvocationResult Decode(CallReply wire, ReadOnlyMemory<byte> body) =>

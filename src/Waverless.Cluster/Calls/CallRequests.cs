@@ -29,10 +29,6 @@ internal sealed class CallRequests(
         requests.OnStream(ClusterMessages.FetchResult, SendResultAsync);
     }
 
-    /// <summary>Returns the reason for refusing a call to an app that a node does not have.</summary>
-    public static string NotDeployed(string app, NodeId node) =>
-        $"'{app}' is not deployed on node {node} yet.";
-
     private async ValueTask<TransportReply> CallAsync(
         NodeId from,
         CallRequest wire,
@@ -43,7 +39,10 @@ internal sealed class CallRequests(
         var app = inService(wire.App);
         if (app is null)
         {
-            return PeerCodec.Refuse(Refusal.Types.Code.NotReady, NotDeployed(wire.App, self));
+            return PeerCodec.Refuse(
+                Refusal.Types.Code.NotReady,
+                $"'{wire.App}' is not deployed on node {self} yet."
+            );
         }
 
         if (!TryEnter(wire, app, out var version))

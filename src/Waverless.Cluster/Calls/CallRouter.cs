@@ -4,6 +4,7 @@ using Waverless.Cluster.Exchanges;
 using Waverless.Cluster.Routing;
 using Waverless.Cluster.Updates;
 using Waverless.Invocations;
+using Waverless.Kv;
 
 namespace Waverless.Cluster.Calls;
 
@@ -194,14 +195,14 @@ internal sealed class CallRouter(
                 || (
                     apps is not null
                     && request is { Payload.Reader: null, Exchange: null }
-                    && MixedVersionCalls.IsMissing(outcome, function.Address, node)
+                    && outcome.Result.Code == FailureCode.NotDeployed
                 )
             )
             {
                 return new ForwardedCall(null, doubt);
             }
 
-            if (picker.Apps is not null && MixedVersionCalls.IsStopping(outcome, function.Address))
+            if (picker.Apps is not null && outcome.Result.Code == FailureCode.Stopping)
             {
                 outcome = outcome with { Failure = CallFailure.NotBegun };
             }

@@ -8,6 +8,7 @@ using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Peers;
 using Waverless.Events;
 using Waverless.Invocations;
+using Waverless.Kv;
 using Waverless.Messaging;
 using Waverless.Runtime;
 
@@ -138,7 +139,7 @@ internal sealed class RemoteCalls(
             }
 
             return response.Reply is { } reply
-                    ? Responded(CallCodec.Decode(reply, reply.Body.Memory))
+                    ? Responded(CallCodec.Decode(reply, reply.Body.Memory, request.Function))
                 : response.Error is { } error ? Failed(request, error)
                 : Refused(request, response.Refusal);
         }
@@ -170,7 +171,7 @@ internal sealed class RemoteCalls(
         PeerFrames.Write(stream.Output, 0, call);
         await CopyAsync(payload, stream.Output, ct);
         await stream.Output.CompleteAsync();
-        var (result, isOther) = await ReadResponseAsync(stream, ct);
+        var (result, isOther) = await ReadResponseAsync(stream, new(call.App, call.Function), ct);
         return !isOther ? Responded(result)
             // A payload stream that was partly read cannot be used for another attempt.
             : payload.Reader is not null ? VersionMismatch(node, call, CallFailure.None)
@@ -207,7 +208,7 @@ internal sealed class RemoteCalls(
                 }
             }
 
-            return Responded((await ReadResponseAsync(stream, ct, reply)).Result);
+            return Responded((await ReadResponseAsync(stream, request.Function, ct, reply)).Result);
         }
         catch (Exception broken) when (hasStarted && broken is IOException or InvalidDataException)
         {
@@ -264,7 +265,7 @@ internal sealed class RemoteCalls(
         await using var stream = await peers.ConnectAsync(node, ClusterMessages.FetchResult, ct);
         PeerFrames.Write(stream.Output, 0, new ResponseRequest { Id = kept.ResponseId });
         await stream.Output.CompleteAsync();
-        return (await ReadResponseAsync(stream, ct)).Result;
+        return (await ReadResponseAsync(stream, default, ct)).Result;
     }
 
     private static async ValueTask CopyAsync(
@@ -291,6 +292,7 @@ internal sealed class RemoteCalls(
 
     private static async ValueTask<(InvocationResult Result, bool IsOther)> ReadResponseAsync(
         TransportStream stream,
+        FunctionAddress called,
         CancellationToken ct,
         CallReply? reply = null
     )
@@ -305,7 +307,7 @@ internal sealed class RemoteCalls(
             throw new InvalidDataException(refusal.Error);
         }
 
-        return (CallCodec.Decode(reply, read.Payload.Bytes.ToArray()), reply.OtherVersion);
+        return (CallCodec.Decode(reply, read.Payload.Bytes.ToArray(), called), reply.OtherVersion);
     }
 
     public static CallOutcome Responded(in InvocationResult result) =>
@@ -339,9 +341,11 @@ internal sealed class RemoteCalls(
     private static CallOutcome Refused(InvocationRequest request, Refusal? refusal)
     {
         var message = $"'{request.Function}': {refusal?.Message ?? "the node did not respond."}";
-        return new CallOutcome(
-            InvocationResult.Fail(InvocationStatus.Unavailable, message),
-            refusal?.Code == Refusal.Types.Code.NotReady ? CallFailure.NotBegun : CallFailure.None
-        );
+        var result = InvocationResult.Fail(InvocationStatus.Unavailable, message);
+
+        // In all releases, a node is not ready for a call only if it lacks the app.
+        return refusal?.Code == Refusal.Types.Code.NotReady
+            ? new(result with { Code = FailureCode.NotDeployed }, CallFailure.NotBegun)
+            : Responded(result);
     }
 }

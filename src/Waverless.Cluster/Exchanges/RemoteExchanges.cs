@@ -88,7 +88,9 @@ internal sealed class RemoteExchanges(PeerClient peers, TimeProvider time)
             ?? throw new InvalidDataException("The stream ended before the response.");
         if (reply.ResponseId == 0)
         {
-            return RemoteCalls.Responded(CallCodec.Decode(reply, default));
+            return RemoteCalls.Responded(
+                CallCodec.Decode(reply, default, new(wire.App, wire.Function))
+            );
         }
 
         var isUsed = 0;

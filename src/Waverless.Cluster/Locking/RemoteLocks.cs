@@ -76,10 +76,7 @@ internal sealed class RemoteLocks(OwnerClient client, ulong bootId, ClusterDeadl
                     holder.HeldBy = response.Reply.HeldBy is { Length: > 0 } by ? by : null;
                     continue;
                 case LockReply.Types.State.Refused:
-                    throw new InvocationRefusedException(
-                        (InvocationStatus)response.Reply.Status,
-                        response.Reply.Message
-                    );
+                    throw PartitionCodec.Failure(response.Reply);
             }
 
             if (!response.MayHaveBegun || ++lost == OwnerRequestLimits.TriesMax)
@@ -87,7 +84,12 @@ internal sealed class RemoteLocks(OwnerClient client, ulong bootId, ClusterDeadl
                 throw new InvocationRefusedException(
                     InvocationStatus.Unavailable,
                     $"'{key}' cannot be locked: {response.Reason ?? response.Failure?.Message}"
-                );
+                )
+                {
+                    Code = response.Failure is { } failure
+                        ? PartitionCodec.Failure(failure).Code
+                        : FailureCode.None,
+                };
             }
         }
     }

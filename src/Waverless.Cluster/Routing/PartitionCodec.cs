@@ -1,4 +1,6 @@
 using Waverless.Cluster.Messages.Wire;
+using Waverless.Compatibility;
+using Waverless.Invocations;
 using Waverless.Kv;
 
 namespace Waverless.Cluster.Routing;
@@ -27,18 +29,46 @@ internal static class PartitionCodec
             Reason = result.Reason ?? "",
         };
 
-    public static CommitResult Result(CommitReply reply) =>
-        new(
+    public static CommitResult Result(CommitReply reply)
+    {
+        var code = (CommitRejection)reply.Rejection switch
+        {
+            CommitRejection.Unavailable => ErrorTexts.OfUnavailable(reply.Reason),
+            CommitRejection.Overloaded => ErrorTexts.OfOverloaded(reply.Reason),
+            _ => FailureCode.None,
+        };
+        return new(
             (CommitStatus)reply.Status,
             Revision(reply.Revision),
             reply.FailedCondition,
             (CommitRejection)reply.Rejection,
-            reply.Reason.Length == 0 ? null : reply.Reason
-        );
+            reply.Reason.Length == 0 ? null : CopiedErrors.Track(reply.Reason, code)
+        )
+        {
+            Code = code,
+        };
+    }
 
     public static StorageFailure Failure(StorageException failure) =>
         new() { Error = (uint)failure.Error, Message = failure.Message };
 
-    public static StorageException Failure(StorageFailure failure) =>
-        new((StorageError)failure.Error, failure.Message);
+    public static StorageException Failure(StorageFailure failure)
+    {
+        var error = (StorageError)failure.Error;
+        var code =
+            error == StorageError.Unavailable
+                ? ErrorTexts.OfUnavailable(failure.Message)
+                : FailureCode.None;
+        return new(error, CopiedErrors.Track(failure.Message, code)) { Code = code };
+    }
+
+    public static InvocationRefusedException Failure(LockReply reply)
+    {
+        var status = (InvocationStatus)reply.Status;
+        var code =
+            status == InvocationStatus.Unavailable
+                ? ErrorTexts.OfUnavailable(reply.Message)
+                : FailureCode.None;
+        return new(status, CopiedErrors.Track(reply.Message, code)) { Code = code };
+    }
 }

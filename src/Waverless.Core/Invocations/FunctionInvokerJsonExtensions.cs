@@ -123,6 +123,7 @@ public static class FunctionInvokerJsonExtensions
             )
             {
                 Throttle = result.Throttle,
+                Code = result.Code,
             };
         }
 

@@ -118,8 +118,8 @@ public static class FunctionContextMessageExtensions
         var result = await context.CommitAsync(batch);
         if (!result.IsCommitted)
         {
-            throw new InvocationRefusedException(
-                CommitFailures.StatusOf(result),
+            throw CommitFailures.ToException(
+                result,
                 $"A message from '{context.Address}' could not be enqueued: "
                     + (result.Reason ?? "the result of the commit is unknown.")
             );

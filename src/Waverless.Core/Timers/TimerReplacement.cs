@@ -9,9 +9,6 @@ namespace Waverless.Timers;
 /// <summary>Compares the timers that code sets or deletes with the stored timers.</summary>
 internal static class TimerReplacement
 {
-    public const string ConflictReason =
-        "A timer fired or changed while it was being set. Try again.";
-
     /// <summary>Time that the commit of a database transaction is assumed not to exceed.</summary>
     private const long CommitMsMax = 5 * TimeSpan.MillisecondsPerMinute;
 
@@ -116,7 +113,11 @@ internal static class TimerReplacement
             commit.SetCommandId(id);
         } while (commit.Transaction is null);
 
-        return CommitResult.Rejected(CommitRejection.Unavailable, ConflictReason);
+        return CommitResult.Rejected(
+            CommitRejection.Unavailable,
+            "A timer fired or changed while it was being set. Try again.",
+            FailureCode.Contended
+        );
     }
 
     /// <summary>Lets the id of a timer's last workflow expire only while the timer is deleted.</summary>

@@ -158,8 +158,8 @@ public static class FunctionContextWorkflowExtensions
         var result = await context.CommitAsync(batch);
         if (!result.IsCommitted)
         {
-            throw new InvocationRefusedException(
-                CommitFailures.StatusOf(result),
+            throw CommitFailures.ToException(
+                result,
                 $"A message from '{context.Address}' to a workflow could not be sent: "
                     + (result.Reason ?? "the result of the commit is unknown.")
             );

@@ -224,7 +224,7 @@ internal sealed class GuardedApp : ILoadedApp
         }
         catch (InvocationRefusedException refused)
         {
-            return InvocationResult.Fail(refused.Status, refused.Message);
+            return InvocationResult.Fail(refused.Status, refused.Message, refused.Code);
         }
         catch (OperationCanceledException)
             when (ct.IsCancellationRequested

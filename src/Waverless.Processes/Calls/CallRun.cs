@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Waverless.Invocations;
+using Waverless.Kv;
 using Waverless.Processes.Connections;
 using Waverless.Processes.Wire;
 using Waverless.Runtime;
@@ -167,14 +168,13 @@ internal sealed class CallRun(
         }
 
         var error = result.Error.Length == 0 ? "the function returned no reason." : result.Error;
+        var rejection = running.Requests.FindRejection(result.Status);
         return result.Status == Status.BadPayload
             ? Fail(InvocationStatus.BadPayload, error)
-            : Fail(
-                running.Requests.FindRejection(result.Status) ?? InvocationStatus.Failed,
-                error
-            ) with
+            : Fail(rejection?.Status ?? InvocationStatus.Failed, error) with
             {
                 Throttle = running.Requests.Throttle,
+                Code = rejection?.Code ?? FailureCode.None,
             };
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Waverless.Invocations;
+using Waverless.Kv;
 using Waverless.Processes.Connections;
 using Waverless.Processes.Wire;
 
@@ -16,7 +17,7 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
     // The first request in the list is being executed. Most calls send no requests, so the list is
     // created on demand.
     private List<PendingRequest>? _requests;
-    private List<InvocationStatus>? _rejections;
+    private List<(InvocationStatus Status, FailureCode Code)>? _rejections;
     private TaskCompletionSource? _idle;
     private Refusal? _lateRefusal;
     private bool _isClosed;
@@ -29,11 +30,13 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
     /// Returns the original <see cref="InvocationStatus"/> of the rejection, or null if there is
     /// none.
     /// </summary>
-    public InvocationStatus? FindRejection(Status status)
+    public (InvocationStatus Status, FailureCode Code)? FindRejection(Status status)
     {
         lock (_gate)
         {
-            var index = _rejections?.FindLastIndex(refusal => StatusMap.ToWire(refusal) == status);
+            var index = _rejections?.FindLastIndex(refusal =>
+                StatusMap.ToWire(refusal.Status) == status
+            );
             return index >= 0 ? _rejections![index.Value] : null;
         }
     }
@@ -189,7 +192,7 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
         catch (InvocationRefusedException e)
         {
             Throttle = e.Throttle ?? Throttle;
-            RecordRejection(e.Status);
+            RecordRejection(e.Status, e.Code);
             return CreateRejection(StatusMap.ToWire(e.Status), e.Message);
         }
         catch (Exception e) when (e is ArgumentException or FormatException or OverflowException)
@@ -209,13 +212,13 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
         }
     }
 
-    private void RecordRejection(InvocationStatus refusal)
+    private void RecordRejection(InvocationStatus refusal, FailureCode code = FailureCode.None)
     {
         lock (_gate)
         {
             _rejections ??= [];
-            _rejections.Remove(refusal);
-            _rejections.Add(refusal);
+            _rejections.Remove((refusal, code));
+            _rejections.Add((refusal, code));
         }
     }
 

@@ -13,6 +13,7 @@ internal sealed class OperationErrors(OperationContext context)
     private const int ComparedChars = 200;
 
     private PlatformFailure? _latest;
+    private bool _isStopping;
 
     /// <summary>The first failure that rules out a commit. Null if there is none.</summary>
     public InvocationRefusedException? Fatal { get; private set; }
@@ -74,7 +75,11 @@ internal sealed class OperationErrors(OperationContext context)
         if (Fatal is { } fatal)
         {
             return fatal.Throttle?.ToResult(fatal.Message)
-                ?? InvocationResult.Fail(fatal.Status, fatal.Message);
+                ?? (
+                    _isStopping
+                        ? CallRejection.Stopping(context.Call.Address)
+                        : InvocationResult.Fail(fatal.Status, fatal.Message, fatal.Code)
+                );
         }
 
         if (
@@ -107,6 +112,7 @@ internal sealed class OperationErrors(OperationContext context)
         var (call, functions) = (context.Call, context.App.Catalog.Functions);
         if (exception is ObjectDisposedException && functions.AreServicesDisposed())
         {
+            _isStopping = true;
             return new(InvocationStatus.Unavailable, CallRejection.Stopping(call.Address).Error!);
         }
 

@@ -65,7 +65,7 @@ internal static class ScriptOutcome
                 .Fail(fault.Status, Shorten(fault.Message))
                 .WithFunction(call.Address),
             InvocationRefusedException refused => InvocationResult
-                .Fail(refused.Status, Shorten(refused.Message))
+                .Fail(refused.Status, Shorten(refused.Message), refused.Code)
                 .WithFunction(call.Address) with
             {
                 Throttle = refused.Throttle,

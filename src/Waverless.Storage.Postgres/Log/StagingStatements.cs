@@ -39,9 +39,12 @@ internal sealed class StagingStatements
         _check = Check("AND current_setting('transaction_isolation') = 'read committed'");
         _checkInSnapshot = Check("FOR KEY SHARE OF p");
 
+        // Each condition raises its own SQLSTATE.
         string Check(string fence) =>
             $"""
-                SELECT (CASE WHEN NOT {TransactionMarks.IsIntact} THEN '{Ended}' WHEN NOT EXISTS (
+                SELECT current_setting(
+                    CASE WHEN NOT {TransactionMarks.IsIntact} THEN '{Ended}' END
+                ), (CASE WHEN NOT EXISTS (
                     SELECT FROM {tables}.wv_partition p
                     WHERE p.id = $1 AND p.epoch = $2 AND (p.revision >= $3 OR EXISTS (
                         SELECT FROM {tables}.wv_log l WHERE l.partition = $1 AND l.revision = $3
@@ -51,12 +54,13 @@ internal sealed class StagingStatements
     }
 
     /// <summary>Returns whether an error comes from the conditions of <see cref="Check"/>.</summary>
-    public static bool IsRefusal(PostgresException error) =>
-        error.MessageText.Contains(Refusal, StringComparison.Ordinal);
+    /// <remarks>A deferred trigger can raise any state, but only after the check has returned a row.</remarks>
+    public static bool IsRefusal(PostgresException error, NpgsqlBatchCommand check) =>
+        check.Rows == 0 && error.SqlState == PostgresErrorCodes.InvalidTextRepresentation;
 
     /// <summary>Returns whether <see cref="Check"/> has run in another transaction.</summary>
-    public static bool HasEnded(PostgresException error) =>
-        error.MessageText.Contains(Ended, StringComparison.Ordinal);
+    public static bool HasEnded(PostgresException error, NpgsqlBatchCommand check) =>
+        check.Rows == 0 && error.SqlState == PostgresErrorCodes.UndefinedObject;
 
     /// <summary>Returns the statement that stores the commit and takes the fence's lock.</summary>
     public NpgsqlBatchCommand Insert(LogHead head, StagedCommit commit, bool isChecked) =>

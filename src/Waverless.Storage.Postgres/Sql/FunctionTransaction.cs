@@ -222,9 +222,10 @@ internal sealed class FunctionTransaction(
         }
 
         var revision = _began.Epoch == head.Epoch ? _began.Revision : 0;
+        var check = connections.Staging.Check(head, revision, _hasSnapshot);
         try
         {
-            WhenIdle = SendAsync(head, commit, revision);
+            WhenIdle = SendAsync(head, commit, check);
             await WhenIdle
                 .WaitAsync(
                     connections.Node.Deadlines.CommitTimeout
@@ -232,12 +233,12 @@ internal sealed class FunctionTransaction(
                 )
                 .ConfigureAwait(false);
         }
-        catch (PostgresException e) when (StagingStatements.HasEnded(e))
+        catch (PostgresException e) when (StagingStatements.HasEnded(e, check))
         {
             Fail(Ended);
             return LogOutcome.TransactionFailed;
         }
-        catch (PostgresException e) when (IsRolledBack(e) && !StagingStatements.IsRefusal(e))
+        catch (PostgresException e) when (IsRolledBack(e) && !StagingStatements.IsRefusal(e, check))
         {
             if (!IsChecked && IsPreventedByCheck(e))
             {
@@ -389,11 +390,11 @@ internal sealed class FunctionTransaction(
         return append.RecordsAffected;
     }
 
-    private async Task SendAsync(LogHead head, StagedCommit commit, long revision)
+    private async Task SendAsync(LogHead head, StagedCommit commit, NpgsqlBatchCommand check)
     {
         await using var batch = new NpgsqlBatch(slot.Connection, transaction) { Timeout = 0 };
         batch.BatchCommands.Add(connections.Staging.Insert(head, commit, IsChecked));
-        batch.BatchCommands.Add(connections.Staging.Check(head, revision, _hasSnapshot));
+        batch.BatchCommands.Add(check);
         batch.BatchCommands.Add(Statement.Of("COMMIT"));
         if (!connections.Node.Server.IsPooled)
         {

@@ -45,7 +45,7 @@ internal sealed class FenceKeeper(PartitionKeys keys, OldValues old, RecordBatch
             || commit.Ownership is { HasEnded: true }
             || ((fence.IsMoving || commit.IsRelocation) && !Allows(fence, commit))
         )
-            ? ApplyDecision.Reject(CommitRejection.Unavailable, PartitionFence.ReasonFor(app))
+            ? ApplyDecision.FromResult(PartitionFence.Rejection(app))
         : null;
 
     /// <summary>Applies the effects that the fence has on a commit. Returns its revision number.</summary>

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Waverless.Invocations;
+using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Wasm.Engine;
 using Waverless.Wasm.Loading;
@@ -219,6 +220,9 @@ internal sealed unsafe class GuestContext : IDisposable
         return status != InvocationStatus.Completed;
     }
 
+    /// <summary>Code of the failure that <see cref="TryGetFailure"/> returns.</summary>
+    internal FailureCode FailureCode { get; private set; }
+
     /// <summary>Records the reason of a failure. Only the first reason is kept.</summary>
     internal void Fail(Exception reason)
     {
@@ -227,6 +231,7 @@ internal sealed unsafe class GuestContext : IDisposable
             return;
         }
 
+        FailureCode = (reason as InvocationRefusedException)?.Code ?? FailureCode.None;
         (_failureStatus, _failureMessage) = reason switch
         {
             GuestFaultException fault => (fault.Status, fault.Message),
@@ -287,6 +292,7 @@ internal sealed unsafe class GuestContext : IDisposable
     internal void FailWithoutReason()
     {
         (_failureStatus, _failureMessage) = (InvocationStatus.Failed, "A host call failed.");
+        FailureCode = FailureCode.None;
         _failed = true;
     }
 

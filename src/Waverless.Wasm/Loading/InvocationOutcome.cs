@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Invocations;
+using Waverless.Kv;
 using Waverless.Wasm.Binary;
 using Waverless.Wasm.Engine;
 using Waverless.Wasm.Http;
@@ -56,7 +57,7 @@ internal static class InvocationOutcome
         }
 
         var result = guest.TryGetFailure(out var status, out var message)
-            ? InvocationResult.Fail(status, message)
+            ? InvocationResult.Fail(status, message, guest.FailureCode)
             : Describe(guest, instance, function, failure);
         return Explain(guest, instance, function, result);
     }

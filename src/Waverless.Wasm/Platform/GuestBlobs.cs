@@ -70,10 +70,7 @@ internal sealed class GuestBlobs : IGuestState
         }
         catch (KvWriteException failure)
         {
-            throw new InvocationRefusedException(
-                CommitFailures.StatusOf(failure.Result),
-                failure.Message
-            );
+            throw CommitFailures.ToException(failure.Result, failure.Message);
         }
         catch (StorageException failure)
         {

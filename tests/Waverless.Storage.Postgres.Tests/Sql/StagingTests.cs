@@ -303,7 +303,7 @@ public sealed class StagingTests
             (await held.FinishAsync()).Revision.Number + 1,
             (await fencing).Revision.Number
         );
-        Assert.True(PartitionFence.IsReason((await late).Reason));
+        Assert.Equal(FailureCode.Repartitioned, (await late).Code);
         Assert.Equal(1, await rig.CountAsync("orders"));
     }
 

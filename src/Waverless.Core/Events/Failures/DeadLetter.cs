@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Jobs;
 using Waverless.Kv;
 
@@ -45,7 +46,7 @@ public sealed record DeadLetter(DeadLetterId Id, EventRecord Record, bool IsPark
     public ErrorClass Error =>
         LastError?.Class
         ?? (
-            Record.LastError?.StartsWith("DepthExceeded", StringComparison.Ordinal) == true
+            ErrorTexts.IsDepthExceeded(Record.LastError)
                 ? ErrorClass.DepthExceeded
                 : ErrorClass.Other
         );

@@ -50,7 +50,7 @@ internal sealed class EventRecords(
             // A failed condition means that the update is no longer needed.
             if (
                 result.Status is not (CommitStatus.Committed or CommitStatus.ConditionFailed)
-                && !PartitionFence.IsReason(result.Reason)
+                && result.Code != FailureCode.Repartitioned
             )
             {
                 Log.BookkeepingRefused(logger, partition, result.Reason);

@@ -73,7 +73,10 @@ internal sealed class SetTracker(
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             error =
-                lane.Partition.IsStopped || PartitionFence.IsReason(failure.Message)
+                lane.Partition.IsStopped
+                || failure
+                    is StorageException { Code: FailureCode.Repartitioned }
+                        or KvWriteException { Result.Code: FailureCode.Repartitioned }
                     ? null
                     : failure.Message;
             return false;

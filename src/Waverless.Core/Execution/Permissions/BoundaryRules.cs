@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Invocations;
+using Waverless.Kv;
 
 namespace Waverless.Permissions;
 
@@ -61,6 +62,7 @@ internal static class BoundaryRules
             {
                 Error = $"The call of '{target}' ended with {result.Status}.",
                 StackTrace = null,
+                Code = FailureCode.None,
             };
     }
 

@@ -162,8 +162,8 @@ internal sealed class CallRecorder(
         );
         if (!committed.IsCommitted)
         {
-            throw new InvocationRefusedException(
-                CommitFailures.StatusOf(committed),
+            throw CommitFailures.ToException(
+                committed,
                 $"The result of a call by '{caller.Address}' could not be recorded: "
                     + (committed.Reason ?? "the store did not respond.")
             );

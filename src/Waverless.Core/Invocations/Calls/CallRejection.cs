@@ -12,8 +12,7 @@ internal static class CallRejection
         InvocationResult.Fail(
             InvocationStatus.NotFound,
             snapshot.Apps.TryGetValue(address.App, out var app)
-                ? NoFunction(address)
-                    + " available: "
+                ? $"The app '{address.App}' has no function '{address.Function}'; available: "
                     + string.Join(", ", app.Manifest.Functions.Take(ListedMax).Select(f => f.Name))
                     + (
                         app.Manifest.Functions.Length - ListedMax is > 0 and var rest
@@ -21,12 +20,12 @@ internal static class CallRejection
                             : "."
                     )
                     + FunctionSpelling.Hint(app.Manifest, address.Function)
-                : KvRejection.UnknownApp(address.App)
-        );
-
-    /// <summary>Returns the start of the error for a function that a deployed app does not have.</summary>
-    public static string NoFunction(FunctionAddress address) =>
-        $"The app '{address.App}' has no function '{address.Function}';";
+                : KvRejection.UnknownApp(address.App),
+            FailureCode.NotDeployed
+        ) with
+        {
+            Rejected = address,
+        };
 
     public static InvocationResult QueueFull(DeployedFunction function) =>
         InvocationResult.Fail(
@@ -38,8 +37,12 @@ internal static class CallRejection
     public static InvocationResult Stopping(FunctionAddress function) =>
         InvocationResult.Fail(
             InvocationStatus.Unavailable,
-            $"The node is stopping; '{function}' was not started."
-        );
+            $"The node is stopping; '{function}' was not started.",
+            FailureCode.Stopping
+        ) with
+        {
+            Rejected = function,
+        };
 
     public static InvocationResult Cancelled(FunctionAddress function) =>
         InvocationResult.Fail(

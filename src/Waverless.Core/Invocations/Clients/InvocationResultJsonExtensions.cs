@@ -26,6 +26,7 @@ public static class InvocationResultJsonExtensions
             )
             {
                 Throttle = result.Throttle,
+                Code = result.Code,
             };
 
     /// <inheritdoc cref="ReadJson{T}(InvocationResult, JsonTypeInfo{T})"/>

@@ -14,7 +14,7 @@ internal static class CommitFailures
             _ => result.Rejection switch
             {
                 CommitRejection.StorageFull => InvocationStatus.StorageFull,
-                CommitRejection.Overloaded when KvRejection.IsOverQuota(result.Reason) =>
+                CommitRejection.Overloaded when result.Code == FailureCode.BacklogQuota =>
                     InvocationStatus.QueueFull,
                 CommitRejection.Overloaded => InvocationStatus.Overloaded,
                 CommitRejection.TooLarge => InvocationStatus.TooLarge,
@@ -41,7 +41,8 @@ internal static class CommitFailures
             StatusOf(result),
             result.Status == CommitStatus.ConditionFailed
                 ? $"Condition {result.FailedCondition} of '{function}' was not met at commit time."
-                : result.Reason ?? $"The result of the commit of '{function}' is unknown."
+                : result.Reason ?? $"The result of the commit of '{function}' is unknown.",
+            result.Code
         );
 
     /// <summary>Returns a conflict whose head shows that a retry does not resolve it.</summary>
@@ -53,5 +54,8 @@ internal static class CommitFailures
 
     /// <summary>Converts a failure of the store to the error of an invocation.</summary>
     public static InvocationRefusedException ToException(StorageException failure) =>
-        new(StatusOf(failure), failure.Message);
+        new(StatusOf(failure), failure.Message) { Code = failure.Code };
+
+    public static InvocationRefusedException ToException(in CommitResult result, string message) =>
+        new(StatusOf(result), message) { Code = result.Code };
 }

@@ -89,8 +89,8 @@ internal sealed class IdempotentJobs(InvocationRun run)
     private static string IdOf(QueuedJob queued, Message job) =>
         queued.Result.IsCommitted
             ? queued.Id?.ToString() ?? throw Reused(job)
-            : throw new InvocationRefusedException(
-                CommitFailures.StatusOf(queued.Result),
+            : throw CommitFailures.ToException(
+                queued.Result,
                 $"A job of '{job.Target}' was not enqueued. {queued.Result.Reason}"
             );
 

@@ -191,7 +191,7 @@ internal sealed class NodeJobs(
                 return true;
             }
 
-            if (PartitionFence.IsReason(result.Reason))
+            if (result.Code == FailureCode.Repartitioned)
             {
                 await runs.Tasks.DelayAsync(JobRuns.FirstPollDelay).OrCancelledAsync(ct);
                 await commits.OpenAsync(ready, home.App, ct);

@@ -1,3 +1,5 @@
+using Waverless.Compatibility;
+
 namespace Waverless.Kv;
 
 /// <summary>Status of a commit.</summary>
@@ -117,6 +119,12 @@ public readonly record struct CommitResult(
     /// <summary>Whether the commit took effect.</summary>
     public bool IsCommitted => Status == CommitStatus.Committed;
 
+    internal FailureCode Code
+    {
+        get => CopiedErrors.CodeOf(field, Reason);
+        init;
+    }
+
     /// <summary>Creates the result of a commit that took effect.</summary>
     /// <param name="revision">Revision of the commit.</param>
     public static CommitResult Committed(Revision revision) =>
@@ -136,4 +144,10 @@ public readonly record struct CommitResult(
     /// </param>
     public static CommitResult Rejected(CommitRejection rejection, string reason) =>
         new(CommitStatus.Rejected, default, -1, rejection, reason);
+
+    internal static CommitResult Rejected(
+        CommitRejection rejection,
+        string reason,
+        FailureCode code
+    ) => new(CommitStatus.Rejected, default, -1, rejection, reason) { Code = code };
 }

@@ -56,19 +56,17 @@ internal static class KvRejection
         CommitResult.Rejected(
             CommitRejection.Overloaded,
             $"{OverQuota} the key '{key}' has {count} events for '{function}', and its quota is {max}. "
-                + "Try again later, or raise the function's BacklogPerKey or the key's own quota."
+                + "Try again later, or raise the function's BacklogPerKey or the key's own quota.",
+            FailureCode.BacklogQuota
         );
 
     public static CommitResult PausedBacklog(FunctionAddress function, long count, long max) =>
         CommitResult.Rejected(
             CommitRejection.Overloaded,
             $"{OverQuota} '{function}' is paused with {count} events, and the limit is {max}. "
-                + "Resume the function, or raise Waverless:BacklogMax."
+                + "Resume the function, or raise Waverless:BacklogMax.",
+            FailureCode.BacklogQuota
         );
-
-    /// <summary>Returns whether an overload affects only one key or function.</summary>
-    public static bool IsOverQuota(string? reason) =>
-        reason?.StartsWith(OverQuota, StringComparison.Ordinal) == true;
 
     public static CommitResult BacklogHard(string app, long backlog, long max) =>
         CommitResult.Rejected(

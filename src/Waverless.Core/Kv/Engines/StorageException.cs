@@ -1,3 +1,5 @@
+using Waverless.Compatibility;
+
 namespace Waverless.Kv;
 
 /// <summary>Reason for a <see cref="StorageException"/>.</summary>
@@ -78,4 +80,10 @@ public sealed class StorageException(StorageError error, string message, Excepti
 {
     /// <summary>Reason for the failure.</summary>
     public StorageError Error { get; } = error;
+
+    internal FailureCode Code
+    {
+        get => CopiedErrors.CodeOf(field, Message);
+        init;
+    } = inner is StorageException cause && cause.Error == error ? cause.Code : FailureCode.None;
 }

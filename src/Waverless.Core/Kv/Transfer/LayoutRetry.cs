@@ -28,7 +28,7 @@ internal static class LayoutRetry
             {
                 return await operation(state);
             }
-            catch (StorageException failure) when (PartitionFence.IsReason(failure.Message))
+            catch (StorageException failure) when (failure.Code == FailureCode.Repartitioned)
             {
                 if (!await gate.TryDelayAsync(since ??= gate.Time!.GetTimestamp()))
                 {

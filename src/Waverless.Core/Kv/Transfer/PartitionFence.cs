@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Waverless.Compatibility;
 
 namespace Waverless.Kv.Transfer;
 
@@ -44,9 +45,6 @@ internal sealed record PartitionFence(uint Epoch, FencePhase Phase)
 
     public const int Bytes = sizeof(uint) + 1;
 
-    private const string Moved =
-        " is being repartitioned, or is not deployed on this host. Nothing was written; try again.";
-
     public static ReadOnlySpan<byte> Key => "layout/fence"u8;
 
     public bool IsMoving => Phase != FencePhase.Stable;
@@ -58,11 +56,19 @@ internal sealed record PartitionFence(uint Epoch, FencePhase Phase)
     public static PartitionFence Decode(ReadOnlySpan<byte> value) =>
         new(BinaryPrimitives.ReadUInt32LittleEndian(value), (FencePhase)value[sizeof(uint)]);
 
-    public static string ReasonFor(string app) => $"App '{app}'{Moved}";
+    public static string ReasonFor(string app) =>
+        CopiedErrors.Track(
+            $"App '{app}' is being repartitioned, or is not deployed on this host. Nothing was written; "
+                + "try again.",
+            FailureCode.Repartitioned
+        );
 
-    /// <summary>Returns whether an error message comes from <see cref="ReasonFor"/>.</summary>
-    public static bool IsReason(string? message) =>
-        message?.EndsWith(Moved, StringComparison.Ordinal) == true;
+    public static CommitResult Rejection(string app) =>
+        CommitResult.Rejected(
+            CommitRejection.Unavailable,
+            ReasonFor(app),
+            FailureCode.Repartitioned
+        );
 
     /// <summary>Returns whether the layout with the given epoch has been replaced.</summary>
     public bool Rejects(uint epoch) => epoch == Assumed || (epoch != 0 && epoch < Epoch);
@@ -71,7 +77,10 @@ internal sealed record PartitionFence(uint Epoch, FencePhase Phase)
     {
         if (Rejects(partition.Epoch))
         {
-            throw new StorageException(StorageError.Unavailable, ReasonFor(partition.App));
+            throw new StorageException(StorageError.Unavailable, ReasonFor(partition.App))
+            {
+                Code = FailureCode.Repartitioned,
+            };
         }
     }
 

@@ -54,10 +54,7 @@ internal static class CommitKeys
                 && owner.Epoch > PartitionId.PlainEpoch
             )
             {
-                return CommitResult.Rejected(
-                    CommitRejection.Unavailable,
-                    PartitionFence.ReasonFor(app)
-                );
+                return PartitionFence.Rejection(app);
             }
 
             if (known && owner != partition)

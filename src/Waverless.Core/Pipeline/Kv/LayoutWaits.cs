@@ -108,7 +108,7 @@ internal static class LayoutWaits
             if (
                 gate is null
                 || result.Status != CommitStatus.Rejected
-                || !PartitionFence.IsReason(result.Reason)
+                || result.Code != FailureCode.Repartitioned
                 || !await gate.TryDelayAsync(since)
                 || await gate.WaitAsync(null, ct) is not null
             )

@@ -224,8 +224,8 @@ internal sealed class LockLeases
             var result = await _records.CommitAsync(partition, commit);
             if (!result.IsCommitted)
             {
-                throw new InvocationRefusedException(
-                    CommitFailures.StatusOf(result),
+                throw CommitFailures.ToException(
+                    result,
                     $"The lock on '{key}' could not be recorded: "
                         + (result.Reason ?? "the store did not respond.")
                 );

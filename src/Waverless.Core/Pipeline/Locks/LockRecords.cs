@@ -28,6 +28,7 @@ internal sealed class LockRecords(CommitPipeline commits, ulong bootId)
         }
 
         var reason = "the store did not respond.";
+        var code = FailureCode.None;
         try
         {
             if (await RemoveAsync(partition, LockRecord.MatchesBoot(bootId)))
@@ -38,13 +39,16 @@ internal sealed class LockRecords(CommitPipeline commits, ulong bootId)
         }
         catch (StorageException failure)
         {
-            reason = failure.Message;
+            (reason, code) = (failure.Message, failure.Code);
         }
 
         throw new InvocationRefusedException(
             InvocationStatus.Unavailable,
             $"Could not release the locks held in {partition} before the node restarted: {reason}"
-        );
+        )
+        {
+            Code = code,
+        };
     }
 
     /// <summary>
@@ -105,7 +109,8 @@ internal sealed class LockRecords(CommitPipeline commits, ulong bootId)
                 failure.Error == StorageError.Unavailable
                     ? CommitRejection.Unavailable
                     : CommitRejection.StorageFailed,
-                failure.Message
+                failure.Message,
+                failure.Code
             );
         }
     }

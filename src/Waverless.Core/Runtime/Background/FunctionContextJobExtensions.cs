@@ -66,8 +66,8 @@ public static class FunctionContextJobExtensions
         var result = await context.CommitAsync(batch);
         return result.IsCommitted
             ? id
-            : throw new InvocationRefusedException(
-                CommitFailures.StatusOf(result),
+            : throw CommitFailures.ToException(
+                result,
                 $"A job of '{context.Address}' could not be enqueued: "
                     + (result.Reason ?? "the result of the commit is unknown.")
             );

@@ -42,8 +42,8 @@ public static class FunctionContextTimerExtensions
         var result = await context.CommitAsync(batch);
         if (!result.IsCommitted)
         {
-            throw new InvocationRefusedException(
-                CommitFailures.StatusOf(result),
+            throw CommitFailures.ToException(
+                result,
                 $"'{context.Address}' could not {what}: "
                     + (result.Reason ?? "the result of the commit is unknown.")
             );

@@ -86,7 +86,7 @@ internal static class InvocationOutcome
         switch (exception)
         {
             case InvocationRefusedException refused:
-                return InvocationResult.Fail(refused.Status, refused.Message) with
+                return InvocationResult.Fail(refused.Status, refused.Message, refused.Code) with
                 {
                     Invalid = refused.Invalid,
                 };
@@ -95,8 +95,12 @@ internal static class InvocationOutcome
                 return CommitFailures.ToResult(refusal);
             case KvWriteException refused:
                 return CommitFailures.ToResult(refused.Result, call.Address);
-            case StorageException { Error: StorageError.Unavailable }:
-                return InvocationResult.Fail(InvocationStatus.Unavailable, exception.Message);
+            case StorageException { Error: StorageError.Unavailable } failure:
+                return InvocationResult.Fail(
+                    InvocationStatus.Unavailable,
+                    failure.Message,
+                    failure.Code
+                );
             case StorageException { Error: StorageError.TokenInvalid }:
                 return InvalidCursor.ToResult(call.Trigger, exception.Message);
             default:

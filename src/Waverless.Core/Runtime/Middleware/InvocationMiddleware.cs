@@ -187,7 +187,8 @@ internal sealed class InvocationMiddleware(
             null => failure.Result,
             InvocationRefusedException refused => InvocationResult.Fail(
                 refused.Status,
-                refused.Message
+                refused.Message,
+                refused.Code
             ),
 
             // FailureOf marks a conflict of the SQL transaction, after which the function runs again.

@@ -39,7 +39,7 @@ internal sealed class KeyExpiry(DeadlineParts parts)
             new(null, default, new() { FollowsEvent = true }),
             CancellationToken.None
         );
-        if (!result.IsCommitted && !PartitionFence.IsReason(result.Reason))
+        if (!result.IsCommitted && result.Code != FailureCode.Repartitioned)
         {
             Log.ExpiryRefused(parts.Logger, partition, result.Reason);
         }

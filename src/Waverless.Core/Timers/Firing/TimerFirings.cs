@@ -101,7 +101,7 @@ internal sealed class TimerFirings(
 
             if (result.Status != CommitStatus.ConditionFailed)
             {
-                if (!result.IsCommitted && !PartitionFence.IsReason(result.Reason))
+                if (!result.IsCommitted && result.Code != FailureCode.Repartitioned)
                 {
                     Log.FiringRefused(parts.Logger, partition, result.Reason);
                 }

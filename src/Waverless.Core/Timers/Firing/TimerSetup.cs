@@ -304,7 +304,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
         );
         if (
             result.Status is not (CommitStatus.Committed or CommitStatus.ConditionFailed)
-            && !PartitionFence.IsReason(result.Reason)
+            && result.Code != FailureCode.Repartitioned
         )
         {
             Log.SetupRefused(parts.Logger, partition, result.Reason);

@@ -1,3 +1,6 @@
+using Waverless.Compatibility;
+using Waverless.Kv;
+
 namespace Waverless.Invocations;
 
 /// <summary>Thrown when the platform refuses a call that a function makes.</summary>
@@ -10,6 +13,12 @@ public sealed class InvocationRefusedException(InvocationStatus status, string m
 {
     /// <summary>Status of the invocation if the function does not handle the exception.</summary>
     public InvocationStatus Status { get; } = status;
+
+    internal FailureCode Code
+    {
+        get => CopiedErrors.CodeOf(field, Message);
+        init;
+    }
 
     /// <inheritdoc cref="InvocationResult.RetryAfter"/>
     public TimeSpan? RetryAfter => Throttle?.Delay;

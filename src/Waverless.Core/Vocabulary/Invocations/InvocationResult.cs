@@ -1,6 +1,8 @@
 using System.Text;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Events;
+using Waverless.Kv;
 
 namespace Waverless.Invocations;
 
@@ -20,9 +22,12 @@ public readonly record struct InvocationResult(
     CascadeReport? Cascade = null
 )
 {
-    // Holds Head, Invalid, StackTrace or Throttle. A result has at most one, and sharing a field keeps this
-    // frequently copied struct small. Setting such a property to null leaves the field unchanged.
+    // Holds Head, Invalid, Rejected, StackTrace or Throttle. A result has at most one, and sharing a field
+    // keeps this frequently copied struct small. Setting such a property to null leaves the field unchanged.
     private readonly object? _details = null;
+
+    // The flags share a byte, so that they and the code fit beside the status.
+    private readonly Marks _marks = Marks.None;
 
     /// <summary>Whether the function succeeded and its writes are committed.</summary>
     public bool IsCompleted => Status == InvocationStatus.Completed;
@@ -39,6 +44,19 @@ public readonly record struct InvocationResult(
 
     /// <summary>Time to wait before a retry. Null unless the call was throttled.</summary>
     public TimeSpan? RetryAfter => Throttle?.Delay;
+
+    internal FailureCode Code
+    {
+        get => CopiedErrors.CodeOf(field, Error);
+        init;
+    }
+
+    /// <summary>The function that the node lacks, or has not started because it stops. Else null.</summary>
+    internal FunctionAddress? Rejected
+    {
+        get => Details as FunctionAddress?;
+        init => Details = value;
+    }
 
     /// <summary>Null unless the status is <see cref="InvocationStatus.Throttled"/>.</summary>
     internal Throttle? Throttle
@@ -97,16 +115,32 @@ public readonly record struct InvocationResult(
     /// Whether the invocation ended without effects because its partition moved to another node. The call
     /// can be retried on that node.
     /// </summary>
-    internal bool HasMoved { get; init; }
+    internal bool HasMoved
+    {
+        get => (_marks & Marks.HasMoved) != 0;
+        init => _marks = With(Marks.HasMoved, value);
+    }
 
     /// <summary>Whether the input names another partition key than the user's claim.</summary>
-    internal bool IsDenied { get; init; }
+    internal bool IsDenied
+    {
+        get => (_marks & Marks.IsDenied) != 0;
+        init => _marks = With(Marks.IsDenied, value);
+    }
 
     /// <summary>Whether the body is read by the rules for JavaScript. Set on the caller's node.</summary>
-    internal bool IsFromTypedScript { get; init; }
+    internal bool IsFromTypedScript
+    {
+        get => (_marks & Marks.IsFromTypedScript) != 0;
+        init => _marks = With(Marks.IsFromTypedScript, value);
+    }
 
     /// <summary>Whether the function did not run, because a tool has started the host.</summary>
-    internal bool IsSkipped { get; init; }
+    internal bool IsSkipped
+    {
+        get => (_marks & Marks.IsSkipped) != 0;
+        init => _marks = With(Marks.IsSkipped, value);
+    }
 
     /// <summary>Body of the response as UTF-8 text.</summary>
     public string Text => Encoding.UTF8.GetString(Body.Span);
@@ -131,6 +165,7 @@ public readonly record struct InvocationResult(
             : this with
             {
                 Error = $"'{address}': {Error}",
+                Code = Code,
             };
     }
 
@@ -139,6 +174,31 @@ public readonly record struct InvocationResult(
     /// <param name="error">What failed and what was expected.</param>
     public static InvocationResult Fail(InvocationStatus status, string error) =>
         new(status, default, null, error);
+
+    internal static InvocationResult Fail(
+        InvocationStatus status,
+        string error,
+        FailureCode code
+    ) => new(status, default, null, error) { Code = code };
+
+    /// <summary>Returns the code that applies to a call of a function.</summary>
+    /// <remarks>A function that passes on the rejection of another call was not rejected itself.</remarks>
+    internal FailureCode CodeFor(FunctionAddress called) =>
+        Code is FailureCode.NotDeployed or FailureCode.Stopping && Rejected != called
+            ? FailureCode.None
+            : Code;
+
+    private Marks With(Marks mark, bool isSet) => isSet ? _marks | mark : _marks & ~mark;
+
+    [Flags]
+    private enum Marks : byte
+    {
+        None = 0,
+        HasMoved = 1,
+        IsDenied = 2,
+        IsFromTypedScript = 4,
+        IsSkipped = 8,
+    }
 
     private sealed record Thrown(Exception Exception, object? Details);
 }

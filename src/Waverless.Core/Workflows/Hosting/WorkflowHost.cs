@@ -100,8 +100,8 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node) : IW
         );
         return result.IsCommitted || result.Status == CommitStatus.ConditionFailed
             ? result.IsCommitted
-            : throw new InvocationRefusedException(
-                CommitFailures.StatusOf(result),
+            : throw CommitFailures.ToException(
+                result,
                 result.Reason ?? $"The status of '{run.Call.Address}' could not be recorded."
             );
     }
@@ -192,7 +192,10 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node) : IW
                 transaction?.Failure?.Reason
                     ?? result.Reason
                     ?? $"The progress of '{run.Call.Address}' could not be recorded."
-            );
+            )
+            {
+                Code = transaction?.Failure is null ? result.Code : FailureCode.None,
+            };
         }
     }
 

@@ -49,6 +49,7 @@ internal sealed class StepMiddleware(
             throw new InvocationRefusedException(result.Status, result.Error ?? $"{result.Status}")
             {
                 Throttle = result.Throttle,
+                Code = result.Code,
             };
         }
 

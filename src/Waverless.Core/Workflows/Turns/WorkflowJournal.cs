@@ -272,7 +272,8 @@ internal sealed class WorkflowJournal(
             ? InvocationResult.Completed()
             : InvocationResult.Fail(
                 CommitFailures.StatusOf(result),
-                result.Reason ?? "The progress of the workflow was not committed."
+                result.Reason ?? "The progress of the workflow was not committed.",
+                result.Code
             );
     }
 

@@ -271,9 +271,9 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
                 when committed.Rejection == CommitRejection.TransactionFailed
                     && shared?.Failure is { } failure:
                 return Rejected(failure);
-            case CommitStatus.Rejected when committed.Reason is TimerReplacement.ConflictReason:
-                return Conflicted(committed.Reason);
-            case CommitStatus.Rejected when PartitionFence.IsReason(committed.Reason):
+            case CommitStatus.Rejected when committed.Code == FailureCode.Contended:
+                return Conflicted(committed.Reason!);
+            case CommitStatus.Rejected when committed.Code == FailureCode.Repartitioned:
                 return new FunctionOutcome(run.Repartitioned(), false);
             case CommitStatus.Rejected
                 when committed.Rejection == CommitRejection.Unavailable

@@ -339,8 +339,8 @@ internal readonly struct InvocationWrites(InvocationRun run)
         }
         else
         {
-            throw new InvocationRefusedException(
-                CommitFailures.StatusOf(result),
+            throw CommitFailures.ToException(
+                result,
                 result.Reason ?? "The result of the commit is unknown; it may have taken effect."
             );
         }

@@ -1,3 +1,4 @@
+using Waverless.Kv;
 using Waverless.Kv.Transfer;
 
 namespace Waverless.Invocations;
@@ -13,7 +14,7 @@ internal static class OutdatedRuns
             (run.Call.Home.Epoch != 0 && run.Call.Home.Epoch < run.Function.App.LayoutGate.Epoch)
             || (
                 result.Status == InvocationStatus.Unavailable
-                && PartitionFence.IsReason(result.Error)
+                && result.Code == FailureCode.Repartitioned
             )
         );
 
@@ -21,7 +22,8 @@ internal static class OutdatedRuns
     public static InvocationResult Repartitioned(this InvocationRun run) =>
         InvocationResult.Fail(
             InvocationStatus.Unavailable,
-            PartitionFence.ReasonFor(run.Call.Address.App)
+            PartitionFence.ReasonFor(run.Call.Address.App),
+            FailureCode.Repartitioned
         ) with
         {
             HasMoved = run.Calls is null && run.Call.CanRunAgain,

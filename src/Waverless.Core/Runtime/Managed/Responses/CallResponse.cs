@@ -118,6 +118,7 @@ internal static class CallResponse
             )
             {
                 Throttle = result.Throttle,
+                Code = result.Code,
             };
         }
     }

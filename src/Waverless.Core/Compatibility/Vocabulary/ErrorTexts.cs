@@ -1,0 +1,55 @@
+using Waverless.Apps;
+using Waverless.Invocations;
+using Waverless.Kv;
+
+namespace Waverless.Compatibility;
+
+/// <summary>Decodes errors without a code: those of nodes up to 1.2.0, and those in stored records.</summary>
+/// <remarks>The texts are those of the releases, and must not follow changes of the messages.</remarks>
+internal static class ErrorTexts
+{
+    /// <summary>Decodes the error of an operation whose status is <c>Unavailable</c>.</summary>
+    public static FailureCode OfUnavailable(string text) =>
+        text.EndsWith(
+            " is being repartitioned, or is not deployed on this host. Nothing was written; try again.",
+            StringComparison.Ordinal
+        )
+            ? FailureCode.Repartitioned
+        : text == "A timer fired or changed while it was being set. Try again."
+            ? FailureCode.Contended
+        : FailureCode.None;
+
+    /// <summary>Decodes the error of a commit whose status is <c>Overloaded</c>.</summary>
+    public static FailureCode OfOverloaded(string text) =>
+        HasPrefix(text, "Backlog quota reached:") ? FailureCode.BacklogQuota : FailureCode.None;
+
+    public static FailureCode OfCall(
+        InvocationStatus status,
+        string text,
+        FunctionAddress called
+    ) =>
+        status switch
+        {
+            InvocationStatus.NotFound
+                when text == $"App '{called.App}' is not deployed."
+                    || HasPrefix(
+                        text,
+                        $"The app '{called.App}' has no function '{called.Function}';"
+                    ) => FailureCode.NotDeployed,
+            InvocationStatus.Unavailable
+                when text == $"The node is stopping; '{called}' was not started." =>
+                FailureCode.Stopping,
+            InvocationStatus.Unavailable => OfUnavailable(text),
+            _ => FailureCode.None,
+        };
+
+    /// <summary>Returns whether the stored error of an event is about the depth of its cascade.</summary>
+    /// <remarks>The node writes the first word of a stored error. A function's text follows it.</remarks>
+    public static bool IsDepthExceeded(string? stored) => HasPrefix(stored, "DepthExceeded");
+
+    /// <summary>Returns whether the stored error of a job has the status <c>BadPayload</c>.</summary>
+    public static bool IsBadPayload(string? stored) => HasPrefix(stored, "BadPayload: ");
+
+    private static bool HasPrefix(string? text, string prefix) =>
+        text?.StartsWith(prefix, StringComparison.Ordinal) == true;
+}

@@ -1,0 +1,25 @@
+namespace Waverless.Kv;
+
+/// <summary>
+/// Cause of a failure that the node handles differently from others with the same public status. The values
+/// are part of the wire format.
+/// </summary>
+internal enum FailureCode : byte
+{
+    None = 0,
+
+    /// <summary>The partition's fence rejected the operation. It can be repeated in the new layout.</summary>
+    Repartitioned = 1,
+
+    /// <summary>An overload affects only one key or function.</summary>
+    BacklogQuota = 2,
+
+    /// <summary>A record changed while the commit was prepared. The function can run again.</summary>
+    Contended = 3,
+
+    /// <summary>The node lacks the called function or its app.</summary>
+    NotDeployed = 4,
+
+    /// <summary>The node is stopping, so another node can run the call.</summary>
+    Stopping = 5,
+}

@@ -1,0 +1,140 @@
+using System.Runtime.CompilerServices;
+using Waverless.Apps;
+using Waverless.Cluster.Calls;
+using Waverless.Cluster.Messages.Wire;
+using Waverless.Cluster.Routing;
+using Waverless.Compatibility;
+using Waverless.Events;
+using Waverless.Invocations;
+using Waverless.Kv;
+using Waverless.Kv.Transfer;
+
+namespace Waverless.Cluster.Updates;
+
+/// <summary>Codes decide retries and statuses. The literal texts are those of the releases.</summary>
+public sealed class FailureCodeTests
+{
+    private const string Fenced =
+        "App 'shop' is being repartitioned, or is not deployed on this host. Nothing was written; try again.";
+    private const string OverQuota =
+        "Backlog quota reached: 'shop/buy' is paused with 9 events, and the limit is 9. "
+        + "Resume the function, or raise Waverless:BacklogMax.";
+    private const string Stopping = "The node is stopping; 'shop/buy' was not started.";
+
+    private static readonly FunctionAddress Buy = new("shop", "buy");
+
+    [Theory]
+    [InlineData(CommitRejection.Unavailable, Fenced, "Repartitioned")]
+    [InlineData(CommitRejection.Overloaded, OverQuota, "BacklogQuota")]
+    [InlineData(
+        CommitRejection.Unavailable,
+        "A timer fired or changed while it was being set. Try again.",
+        "Contended"
+    )]
+    [InlineData(CommitRejection.TransactionFailed, Fenced, "None")]
+    public void A_commit_on_an_earlier_node_gets_its_code(
+        CommitRejection rejection,
+        string text,
+        string code
+    )
+    {
+        var reply = new CommitReply
+        {
+            Status = (uint)CommitStatus.Rejected,
+            Rejection = (uint)rejection,
+            Reason = text,
+        };
+
+        Assert.Equal(code, $"{PartitionCodec.Result(reply).Code}");
+    }
+
+    [Theory]
+    [InlineData(InvocationStatus.NotFound, "App 'shop' is not deployed.", "NotDeployed")]
+    [InlineData(
+        InvocationStatus.NotFound,
+        "The app 'shop' has no function 'buy'; available: pay.",
+        "NotDeployed"
+    )]
+    [InlineData(
+        InvocationStatus.NotFound,
+        "The app 'shop' has no function 'pay'; available: buy.",
+        "None"
+    )]
+    [InlineData(InvocationStatus.Unavailable, Stopping, "Stopping")]
+    [InlineData(InvocationStatus.Unavailable, "'shop/buy': " + Fenced, "Repartitioned")]
+    [InlineData(InvocationStatus.Failed, Stopping, "None")]
+    public void A_call_on_an_earlier_node_gets_its_code(
+        InvocationStatus status,
+        string text,
+        string code
+    )
+    {
+        var reply = new CallReply { Status = (uint)status, Error = text };
+
+        Assert.Equal(code, $"{CallCodec.Decode(reply, default, Buy).Code}");
+    }
+
+    [Fact]
+    public void Earlier_nodes_still_get_the_texts_that_they_compare()
+    {
+        Assert.Equal(Fenced, PartitionFence.ReasonFor("shop"));
+        Assert.Equal(OverQuota, KvRejection.PausedBacklog(Buy, 9, 9).Reason);
+        Assert.Equal(Stopping, CallRejection.Stopping(Buy).Error);
+        Assert.Equal("App 'shop' is not deployed.", KvRejection.UnknownApp("shop"));
+    }
+
+    [Fact]
+    public void Only_the_first_word_of_a_stored_error_is_decoded()
+    {
+        Assert.True(
+            ErrorTexts.IsDepthExceeded("DepthExceeded: the cascade is deeper than 10,000 events.")
+        );
+        Assert.True(ErrorTexts.IsBadPayload("BadPayload: The input of 'shop/buy' is not valid."));
+        Assert.False(ErrorTexts.IsDepthExceeded("Failed: DepthExceeded"));
+        Assert.False(ErrorTexts.IsBadPayload("Failed: BadPayload: x"));
+    }
+
+    [Fact]
+    public void An_error_that_a_decorator_copies_or_wraps_keeps_its_code()
+    {
+        var result = PartitionFence.Rejection("shop");
+        var read = PartitionCodec.Failure(
+            new StorageFailure { Error = (uint)StorageError.Unavailable, Message = Fenced }
+        );
+
+        FailureCode[] codes =
+        [
+            (result with { Reason = "Mine." }).Code,
+            CommitResult.Rejected(result.Rejection, result.Reason!).Code,
+            new StorageException(read.Error, "Mine.", read).Code,
+            new StorageException(read.Error, read.Message).Code,
+            InvocationResult
+                .Fail(InvocationStatus.Unavailable, read.Message)
+                .WithFunction(Buy)
+                .Code,
+        ];
+
+        Assert.All(codes, code => Assert.Equal(FailureCode.Repartitioned, code));
+    }
+
+    [Fact]
+    public void An_equal_text_of_a_user_decides_nothing()
+    {
+        Assert.Equal(FailureCode.None, new StorageException(StorageError.Unavailable, Fenced).Code);
+        Assert.Equal(
+            FailureCode.None,
+            InvocationResult.Fail(InvocationStatus.Unavailable, Fenced).Code
+        );
+        Assert.Equal(
+            InvocationStatus.Overloaded,
+            CommitFailures.StatusOf(CommitResult.Rejected(CommitRejection.Overloaded, OverQuota))
+        );
+    }
+
+    [Fact]
+    public void Codes_do_not_enlarge_the_results()
+    {
+        Assert.Equal(Unsafe.SizeOf<Revision>() + 24, Unsafe.SizeOf<CommitResult>());
+        Assert.Equal(Unsafe.SizeOf<CascadeReport?>() + 48, Unsafe.SizeOf<InvocationResult>());
+    }
+}
