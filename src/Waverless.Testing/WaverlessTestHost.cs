@@ -68,7 +68,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
 
     /// <summary>Events that have failed and will not be retried.</summary>
     public IDeadLetters DeadLetters =>
-        AmbientTenant.Current.Key is null
+        AmbientCompartment.Current.Key is null
             ? _node.DeadLetters
             : Services.GetRequiredService<IDeadLetters>();
 

@@ -50,7 +50,7 @@ internal sealed class ViewRoutes(NodeAccess node)
         // These views read records that an import replaces.
         var response = await (
             name.Split('/') is ["timers" or "counts", ..]
-                ? node.Commits.Closures.ReadWholeAsync(
+                ? node.Commits.Lockouts.ReadWholeAsync(
                     query["app"] is "" ? null : query["app"],
                     TenantRows.Selected,
                     ReadAsync

@@ -23,7 +23,7 @@ internal static class RequestTenants
         }
 
         // The callback can use a service that asks for the tenant again.
-        var without = AmbientContext.BeginWithoutTenant();
+        var without = AmbientContext.BeginWithoutCompartment();
         try
         {
             return read(http) is { Length: > 0 } text ? tenants.ParseOnly([text]) : default;
@@ -38,14 +38,17 @@ internal static class RequestTenants
     /// <exception cref="InvocationRefusedException">The calling code has another tenant.</exception>
     public static void Enter(this TenantSettings tenants, HttpContext http)
     {
-        var key = TenantRule.ForUser(tenants.OfRequest(http), AmbientTenant.As(tenants.IdType).Key);
-        AmbientContext.BeginTenant(new(key, TenantAccess.Denied));
+        var key = TenantRule.ForUser(
+            tenants.OfRequest(http),
+            AmbientCompartment.As(tenants.IdType).Key
+        );
+        AmbientContext.BeginTenant(new(key, CompartmentAccess.Denied));
     }
 
     /// <summary>Responds to a request without a tenant. Returns null if there is a tenant.</summary>
     public static Task? RejectMissing(HttpContext http)
     {
-        if (AmbientTenant.Current.Key is not null)
+        if (AmbientCompartment.Current.Key is not null)
         {
             return null;
         }

@@ -48,7 +48,7 @@ internal sealed class TenantCachePolicy(NodeAccess node) : IOutputCachePolicy
     {
         if (node.Tenants is not null)
         {
-            yield return new(Name, AmbientTenant.Current.Key ?? "");
+            yield return new(Name, AmbientCompartment.Current.Key ?? "");
         }
 
         var function = FunctionOf(http)?.Manifest;

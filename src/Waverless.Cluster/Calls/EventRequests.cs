@@ -164,7 +164,7 @@ internal sealed class EventRequests(
 
             if (jobs.IsErasable(pending, function))
             {
-                var tenant = TenantRule.Of(catalog.Current, wire.App, pending.Record);
+                var tenant = catalog.Current.CompartmentOf(wire.App, pending.Record);
                 jobs.BindToTenant(pending, tenant, caller.Token);
             }
 

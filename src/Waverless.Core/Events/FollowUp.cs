@@ -37,9 +37,9 @@ internal static class FollowUp
             source.App != target.App ? null
             : function.App.TryFind(source.Function, out var ended) ? WorkKeys.Of(ended, cause)
             : cause.PartitionKey;
-        if (function.App.Manifest.Tenancy is not null)
+        if (function.App.Manifest.HasCompartments)
         {
-            inherited ??= cause.Context.Baggage.TenantKey;
+            inherited ??= cause.Context.Baggage.Compartment;
         }
 
         var (key, layout) = (WorkKeys.Of(function, payload, inherited), function.App.Partitions);

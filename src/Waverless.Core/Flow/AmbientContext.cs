@@ -14,7 +14,7 @@ internal sealed class AmbientContext
 
     // Null for the context of an invocation or a request.
     private readonly string? _key;
-    private AmbientTenant? _selected;
+    private AmbientCompartment? _selected;
     private WorkContext _context;
     private AmbientSender? _sender;
 
@@ -34,24 +34,24 @@ internal sealed class AmbientContext
                 Baggage = Sender?.Baggage?.Invoke() ?? _root._context.Baggage,
                 Access = tenant.Access,
             };
-            return context.WithTenant(tenant.Key);
+            return context.InCompartment(tenant.Key);
         }
     }
 
     /// <summary>The tenant of the innermost <c>TenantScope</c>, or else of the function or request.</summary>
-    public AmbientTenant Tenant =>
+    public AmbientCompartment Tenant =>
         _selected
         ?? (
             Sender?.Tenant is { } ofRequest
-                ? new(ofRequest(), TenantAccess.Denied)
-                : new(_root._context.Baggage.TenantKey, _root._context.Access)
+                ? new(ofRequest(), CompartmentAccess.Denied)
+                : new(_root._context.Baggage.Compartment, _root._context.Access)
         );
 
     /// <summary>Like <see cref="Tenant"/>, but reads no request and calls no code of the host.</summary>
-    public string? KnownTenant =>
-        _selected is { } scope ? scope.Key : _root._context.Baggage.TenantKey;
+    public string? KnownCompartment =>
+        _selected is { } scope ? scope.Key : _root._context.Baggage.Compartment;
 
-    public bool HasTenantScope => _selected is not null;
+    public bool HasSelection => _selected is not null;
 
     public AmbientSender? Sender => _root._sender;
 
@@ -65,8 +65,8 @@ internal sealed class AmbientContext
     public static AmbientContext BeginKey(string key) => Running.Value = new(key, Running.Value);
 
     /// <exception cref="InvalidOperationException">The caller is a function of another tenant.</exception>
-    public static AmbientContext BeginTenant(AmbientTenant tenant) =>
-        Current?._root._context.Baggage.TenantKey is { } own && own != tenant.Key
+    public static AmbientContext BeginTenant(AmbientCompartment tenant) =>
+        Current?._root._context.Baggage.Compartment is { } own && own != tenant.Key
             ? throw new InvalidOperationException(
                 $"The function runs for the tenant '{FairnessKeys.Of(own)}', and cannot leave that tenant. "
                     + "Send a message to a function with [AcrossTenants]."
@@ -74,11 +74,11 @@ internal sealed class AmbientContext
             : BeginUnchecked(tenant);
 
     /// <summary>Selects a tenant for the node's own code, whichever function has called it.</summary>
-    public static AmbientContext BeginUnchecked(AmbientTenant tenant) =>
+    public static AmbientContext BeginUnchecked(AmbientCompartment tenant) =>
         Running.Value = new(Current?._key, Current) { _selected = tenant };
 
-    public static AmbientContext BeginWithoutTenant() =>
-        BeginUnchecked(new(null, TenantAccess.Denied));
+    public static AmbientContext BeginWithoutCompartment() =>
+        BeginUnchecked(new(null, CompartmentAccess.Denied));
 
     /// <summary>Applies to the calling asynchronous method, and to the code that it calls.</summary>
     public static void Enter(in WorkContext context, AmbientSender? sender = null) =>
@@ -100,10 +100,10 @@ internal sealed class AmbientContext
     public static void End() =>
         Replace(
             Current?._root
-                is { _context.Baggage.TenantKey: not null }
-                    or { _context.Access: TenantAccess.Denied }
+                is { _context.Baggage.Compartment: not null }
+                    or { _context.Access: CompartmentAccess.Denied }
                     or { _sender.Tenant: not null }
-                ? new WorkContext { Access = TenantAccess.Denied }
+                ? new WorkContext { Access = CompartmentAccess.Denied }
                 : default
         );
 
@@ -134,16 +134,16 @@ internal sealed class AmbientContext
 /// <summary>The tenant of the calling code.</summary>
 /// <param name="Key">The tenant in the normal form of partition keys. Null if there is none.</param>
 /// <param name="Access">The rights of the code if it has no tenant.</param>
-internal readonly record struct AmbientTenant(string? Key, TenantAccess Access = default)
+internal readonly record struct AmbientCompartment(string? Key, CompartmentAccess Access = default)
 {
     /// <summary>The tenant as a <c>TenantScope</c> has spelled it. See <see cref="As"/>.</summary>
-    public static AmbientTenant Current => AmbientContext.Current?.Tenant ?? default;
+    public static AmbientCompartment Current => AmbientContext.Current?.Tenant ?? default;
 
-    public bool IsAcross => Access == TenantAccess.Across;
+    public bool IsAcross => Access == CompartmentAccess.Across;
 
     /// <summary>Returns the tenant of the calling code in the standard spelling of the host's ids.</summary>
     /// <exception cref="ArgumentException">The id is no value of the type.</exception>
-    public static AmbientTenant As(Type? idType)
+    public static AmbientCompartment As(Type? idType)
     {
         var current = Current;
         return current with { Key = TenantSettings.Respell(current.Key, idType) };
@@ -161,7 +161,7 @@ internal readonly record struct AmbientTenant(string? Key, TenantAccess Access =
             )
         : IsAcross ? given
         : Key
-            ?? (Access == TenantAccess.Denied ? null : given)
+            ?? (Access == CompartmentAccess.Denied ? null : given)
             ?? throw new InvalidOperationException(
                 $"{service} needs a tenant, but the calling code has none. Use TenantScope.Begin or "
                     + "TenantScope.BeginAcross."

@@ -94,7 +94,7 @@ internal sealed record HistoryEntry
 
     /// <summary>Returns the tenant, or null. An entry from before the tenants has only its key.</summary>
     public string? TenantIn(TenantSettings? tenants) =>
-        Context.Baggage.TenantKey
+        Context.Baggage.Compartment
         ?? (tenants?.Excluded.Contains(Function.App) == false ? PartitionKey : null);
 
     /// <summary>Returns whether the entry can be any tenant's, as one from before the tenants.</summary>

@@ -27,7 +27,7 @@ internal sealed class HistoryRecorder(
     public required RecentErasures Erasures { get; init; }
 
     /// <summary>The invocations of a closed tenant are not recorded.</summary>
-    public Closures? Closures { get; init; }
+    public Lockouts? Lockouts { get; init; }
 
     public LastFirings Firings { get; } = new();
 
@@ -95,7 +95,7 @@ internal sealed class HistoryRecorder(
             record = Erasures.Apply(record, end.Call.Id);
             if (
                 record is []
-                || Closures?.FindRefusal(null, entry.Context.Baggage.TenantKey) is not null
+                || Lockouts?.FindRefusal(null, entry.Context.Baggage.Compartment) is not null
             )
             {
                 return;
@@ -158,7 +158,7 @@ internal sealed class HistoryRecorder(
 
         var key = isFull && sensitive is null ? RecordedCaller.KeyOf(function, call) : null;
         var context = RecordedCaller.ContextOf(call, RecordsContext);
-        var tenant = RecordedCaller.TenantOf(function, call);
+        var tenant = RecordedCaller.CompartmentOf(function, call);
         var ended = failure ?? result;
         return new HistoryEntry
         {
@@ -175,9 +175,9 @@ internal sealed class HistoryRecorder(
             Context = isFull
                 ? context with
                 {
-                    Baggage = context.Baggage.With(BaggageTag.Tenant, tenant),
+                    Baggage = context.Baggage.With(BaggageTag.Compartment, tenant),
                 }
-                : RecordedCaller.OnlyTenant(tenant),
+                : RecordedCaller.OnlyCompartment(tenant),
             Attempt = call.Attempt,
             StartedMicros = nowMicros - micros,
             DurationMicros = micros,

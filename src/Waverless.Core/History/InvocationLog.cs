@@ -154,7 +154,7 @@ internal sealed class InvocationLog(
     private void WriteToHost(LogLevel level, string text)
     {
         // The lines of a guest arrive on a thread without the invocation's tenant.
-        var scope = call.TenantKey is { } tenant
+        var scope = call.Compartment is { } tenant
             ? AmbientContext.BeginUnchecked(new(tenant))
             : null;
         try

@@ -52,7 +52,7 @@ internal static class FormerRecords
 
         var current = (
             message.PartitionIn(commits.Catalog, app),
-            RecordScope.In(target.Partitions, message.PartitionKey, message.KeyTenant)
+            RecordScope.In(target.Partitions, message.PartitionKey, message.KeyCompartment)
         );
         var places = PlacesOf(
             commits,
@@ -62,7 +62,9 @@ internal static class FormerRecords
             layout => message.PartitionIn(target, layout)
         );
         places = KeySpellings.OtherOf(target, message) is { } other
-            ? places.Union(PlacesOfSpelling(commits, target.Partitions, other, message.KeyTenant))
+            ? places.Union(
+                PlacesOfSpelling(commits, target.Partitions, other, message.KeyCompartment)
+            )
             : places;
         return target.OtherNamesOf(message.Target.Function) is [_, ..] names
             ? WithNames(places.Prepend(current), names).Skip(1)
@@ -159,7 +161,7 @@ internal static class FormerRecords
             commits,
             target.App,
             function,
-            message.KeyTenant,
+            message.KeyCompartment,
             scope => IdempotencyScope.OfMessage(message, app, scope),
             ct
         );

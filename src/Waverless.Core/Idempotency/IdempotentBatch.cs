@@ -144,7 +144,7 @@ internal static class IdempotentBatch
                     one => one.IdOfValue(key).Number
                 )
                 : FormerRecords
-                    .PlacesOf(commits, app, first with { KeyTenant = scope.Tenant })
+                    .PlacesOf(commits, app, first with { KeyCompartment = scope.Tenant })
                     .Where(at => at.Scope.Function is null)
         );
     }

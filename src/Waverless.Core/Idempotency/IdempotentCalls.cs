@@ -36,9 +36,9 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
 
         var (layout, key) = (function.App.Partitions, request.PartitionKey);
         if (
-            commits.Closures.FindRefusal(
+            commits.Lockouts.FindRefusal(
                 function.Address.App,
-                function.NeedsTenant() ? key : request.Baggage.TenantKey
+                function.NeedsTenant() ? key : request.Baggage.Compartment
             ) is
             { } closed
         )
@@ -80,7 +80,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
             )
             {
                 WithoutMethod = withoutMethod,
-                Tenant = function.NeedsTenant() ? null : request.Baggage.TenantKey,
+                Tenant = function.NeedsTenant() ? null : request.Baggage.Compartment,
                 JobKey = mayBeJob
                     ? IdempotencyScope.OfMessage(principal, function.Address, request.Key, at.Scope)
                     : null,

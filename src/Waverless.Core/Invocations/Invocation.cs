@@ -175,28 +175,28 @@ public sealed class Invocation
     /// <summary>The context of work that the invocation starts.</summary>
     internal WorkContext Inherited =>
         (
-            App?.Manifest.Tenancy is null && TenantKey is null
+            App?.Manifest.HasCompartments != true && Compartment is null
                 ? Context.OrImplied(
                     App?.Manifest.Confinement is { HasScheduling: false }
                         ? Address.App
                         : PartitionKey
                 )
                 : (Context with { FairnessKey = null, Baggage = Own(Context.Baggage) }).OrImplied(
-                    TenantKey
+                    Compartment
                 )
         ) with
         {
-            Access = Function.Tenants == TenantMode.Across ? TenantAccess.Across : default,
+            Access = Function.SpansCompartments ? CompartmentAccess.Across : default,
             Priority = HasOwnPriority ? EventPosition.NormalPriority : Context.Priority,
             FollowsEvent = Context.FollowsEvent || Event is not null,
         };
 
     /// <summary>The tenant in normal form. Null if there is none, and across tenants.</summary>
-    internal string? TenantKey =>
-        App?.Manifest.Tenancy is null ? Context.Baggage.TenantKey : PartitionKey;
+    internal string? Compartment =>
+        App?.Manifest.HasCompartments != true ? Context.Baggage.Compartment : PartitionKey;
 
     /// <summary>Replaces the sender's tenant in received baggage with that of the invocation.</summary>
-    internal Baggage Own(Baggage received) => received.With(BaggageTag.Tenant, TenantKey);
+    internal Baggage Own(Baggage received) => received.With(BaggageTag.Compartment, Compartment);
 
     /// <summary>Whether the call came from another process. Used for tracing.</summary>
     internal bool IsFromOutside { get; init; }

@@ -13,7 +13,7 @@ internal static class JobAdoption
         {
             if (
                 EventRecord.Decode(bytes.Span)
-                    is { PartitionKey: { } tenant, Context.Baggage.TenantKey: null } record
+                    is { PartitionKey: { } tenant, Context.Baggage.Compartment: null } record
                 && JobTag.Of(record) is { } tag
                 && await store.GetRecordAsync(home.Number, JobRecords.StoreKeyOf(tag.Key))
                     is { } status

@@ -52,7 +52,10 @@ internal static class JobMessage
         }
 
         message = message.Bind(catalog, app ?? target.App, inherited, sender);
-        key = JobId.KeyFor(message.ContextWith(catalog, target.App, sender).Baggage.TenantKey, key);
+        key = JobId.KeyFor(
+            message.ContextWith(catalog, target.App, sender).Baggage.Compartment,
+            key
+        );
         return new JobId(key, (message with { Spread = key }).PartitionIn(catalog, target.App));
     }
 

@@ -476,7 +476,7 @@ internal sealed class JobRecords(
             Error = record.LastError is { } error ? JobLimits.Truncate(error) : null,
             StackTrace = record.StackTrace,
             User = tag.User,
-            Tenant = TenantRule.Of(catalog.Current, home.App, record),
+            Tenant = catalog.Current.CompartmentOf(home.App, record),
         };
 
     private static DateTimeOffset Time(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(ms);

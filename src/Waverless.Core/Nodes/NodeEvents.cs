@@ -43,7 +43,7 @@ internal sealed class NodeEvents
             Backlog = node.Backlog,
             Rules = node.Rules,
             Limiter = node.Limiter,
-            SeparatesTenants = node.Parts.Settings.Behaviors.PropagateContext,
+            SeparatesContexts = node.Parts.Settings.Behaviors.PropagateContext,
             PrefersStops = settings.Behaviors.StrictCancellation,
             Starts = new(
                 node.Catalog,

@@ -206,7 +206,7 @@ internal sealed class NodeExecution
             {
                 Shared = shared,
                 Erasures = new(Ids.Next),
-                Closures = node.Rules.Closures,
+                Lockouts = node.Rules.Lockouts,
                 RecordsContext = parts.Settings.Behaviors.PropagateContext,
                 RecordsKeys = parts.Settings.Behaviors.EraseHistory,
             };

@@ -40,7 +40,7 @@ internal sealed class NodeFoundation
         );
         Spans = new InvocationSpans(settings.NodeId);
         Tasks = new BackgroundTasks(local.Time, local.Scheduler, Health, delays, local.Activity);
-        Rules.Closures.Changed += (closure, hasBegun) => Alerts.OnChanged(closure, hasBegun);
+        Rules.Lockouts.Changed += (lockout, hasBegun) => Alerts.OnChanged(lockout, hasBegun);
         var connection = Connection = local.Cluster?.Connect(
             local,
             Catalog,
@@ -94,7 +94,7 @@ internal sealed class NodeFoundation
 
     public RuleStore RuleStore { get; }
 
-    public ClosureAlerts Alerts => field ??= new(Rules, Tasks);
+    public LockoutAlerts Alerts => field ??= new(Rules, Tasks);
 
     public LimitCatalog Limits { get; }
 

@@ -2,7 +2,7 @@ using Waverless.Concurrency;
 
 namespace Waverless.Nodes;
 
-/// <summary>The kinds of background work for removals and closures.</summary>
+/// <summary>The kinds of background work for removals and lockouts.</summary>
 internal static class NodeWork
 {
     public static WorkKind Removal { get; } =
@@ -12,6 +12,6 @@ internal static class NodeWork
             "The app's data uses space, and its name cannot be deployed."
         );
 
-    public static WorkKind Closure { get; } =
+    public static WorkKind Lockout { get; } =
         new("closure", "Opening the", "Its calls get status 503, and its events wait.");
 }

@@ -19,7 +19,7 @@ internal sealed class NodeWrites
         var isBuiltIn = node.LocalEngine.As<IRepartitionable>() is not null;
         var system = new SystemCommits(parts.Engine, node.Catalog, parts.Time, settings.Quota)
         {
-            Closures = node.Rules.Closures,
+            Lockouts = node.Rules.Lockouts,
             Tenants =
                 isBuiltIn && parts.Contexts.Tenants is { } tenants
                     ? new(tenants, parts.Contexts.Services, settings.Quota)
@@ -70,7 +70,7 @@ internal sealed class NodeWrites
             isShared: node.Connection is not null
         )
         {
-            Tenants = parts.Contexts.Tenants is null ? null : new(node.Rules.Closures, node.Tasks),
+            Tenants = parts.Contexts.Tenants is null ? null : new(node.Rules.Lockouts, node.Tasks),
         };
         Owners = new EventOwners(
             Jobs,

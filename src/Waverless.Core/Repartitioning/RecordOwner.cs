@@ -81,9 +81,9 @@ internal sealed class RecordOwner(string? tenant, KeyPartitioner? rules)
     /// <summary>Decides an event of a function.</summary>
     public RecordClaim Of(string function, EventRecord record) =>
         TenantsIn(record).FirstOrDefault() is { } named ? Is(named)
-        : record.Context.Baggage.TenantKey is null && WorkflowInput.Of(record) is not null
+        : record.Context.Baggage.Compartment is null && WorkflowInput.Of(record) is not null
             ? OfId(function, Encoding.UTF8.GetString(record.OrderingKey.Span))
-        : Is(record.Context.Baggage.TenantKey);
+        : Is(record.Context.Baggage.Compartment);
 
     /// <summary>Returns the tenants whose data or workflow an event addresses.</summary>
     public IEnumerable<string> TenantsIn(EventRecord record) =>
@@ -104,7 +104,7 @@ internal sealed class RecordOwner(string? tenant, KeyPartitioner? rules)
     private RecordClaim Is(string? found) => new(tenant is null || found == tenant);
 
     private RecordClaim Is(string? partitionKey, WorkContext? context) =>
-        Is((rules is null ? null : partitionKey) ?? context?.Baggage.TenantKey);
+        Is((rules is null ? null : partitionKey) ?? context?.Baggage.Compartment);
 
     private RecordClaim OfTimer(ReadOnlySpan<byte> key, TimerRecord? timer) =>
         !TimerKeys.IsTimer(key) || TimerKeys.IsDeclared(key) ? default

@@ -219,12 +219,12 @@ internal sealed class EachTenantStage(
                 continue;
             }
 
-            var closure = parts.Rules.Closures.Active.FirstOrDefault(one =>
-                one.Scope.Tenant == tenant
+            var lockout = parts.Rules.Lockouts.Active.FirstOrDefault(one =>
+                one.Scope.Compartment == tenant
             );
-            if (closure is null or { Kind: ClosureKind.Erasure })
+            if (lockout is null or { Kind: LockoutKind.Erasure })
             {
-                (closure is null ? reopened : erasing).Add(tenant);
+                (lockout is null ? reopened : erasing).Add(tenant);
             }
         }
 

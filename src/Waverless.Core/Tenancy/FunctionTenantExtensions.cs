@@ -20,7 +20,7 @@ public static class FunctionTenantExtensions
     public static string? GetSenderTenant(this FunctionContext context)
     {
         ArgumentNullException.ThrowIfNull(context);
-        return FairnessKeys.Of(context.Call.TenantKey ?? context.Call.CurrentBaggage.TenantKey);
+        return FairnessKeys.Of(context.Call.Compartment ?? context.Call.CurrentBaggage.Compartment);
     }
 
     internal static void Apply(SettingTarget target, TenantMode mode)

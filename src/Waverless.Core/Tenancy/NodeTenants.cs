@@ -43,16 +43,16 @@ internal sealed class NodeTenants(
         }
 
         await commits.OpenAsync(ready, app: null, ct);
-        var began = commits.Closures.Version;
+        var began = commits.Lockouts.Version;
         var found = await TenantDirectory.ListAsync(commits.Engine, TenantApps(), ct);
 
         // An import deletes the keys before it writes them.
-        foreach (var import in commits.Closures.ImportsSince(began))
+        foreach (var import in commits.Lockouts.ImportsSince(began))
         {
             if (TenantApps().Any(app => import.Scope.Matches(app.Manifest.Name, null)))
             {
                 found.Add(
-                    import.Scope.Tenant
+                    import.Scope.Compartment
                         ?? throw new StorageException(StorageError.Unavailable, import.Reason)
                 );
             }
@@ -68,7 +68,7 @@ internal sealed class NodeTenants(
     {
         CallerContext.Leave();
         var key = Respell(TenantIds.Encode(tenant))!;
-        if (Respell(AmbientTenant.Current.Key) != key)
+        if (Respell(AmbientCompartment.Current.Key) != key)
         {
             RequireAcross($"The usage of the tenant '{tenant}'");
         }
@@ -78,7 +78,7 @@ internal sealed class NodeTenants(
         foreach (var app in TenantApps())
         {
             all.Add(
-                await commits.Closures.ReadWholeAsync(
+                await commits.Lockouts.ReadWholeAsync(
                     app.Manifest.Name,
                     key,
                     () => MeasureAsync(app, key, ct)
@@ -98,7 +98,7 @@ internal sealed class NodeTenants(
 
     public static void RequireAcross(string subject)
     {
-        if (!AmbientTenant.Current.IsAcross)
+        if (!AmbientCompartment.Current.IsAcross)
         {
             throw new InvalidOperationException(
                 $"{subject} is not available to this code. "

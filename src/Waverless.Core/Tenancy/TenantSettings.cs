@@ -88,7 +88,7 @@ internal sealed class TenantSettings
             {
                 IsKeyed = true,
                 KeyType = IdType,
-                Rules = [.. app.Rules, AppTenancy.Rule],
+                Rules = [.. app.Rules, PartitionRule.OfCompartments],
                 Tenancy = new([
                     .. Shared.Where(one => one.App == app.Name).Select(one => one.Pattern),
                 ]),

@@ -129,9 +129,9 @@ internal sealed class AppTimers(
                 : [home];
         if (Respelled is not { } respelled || (after is not null && after.Scope == scope))
         {
-            return await commits.Closures.ReadWholeAsync(
+            return await commits.Lockouts.ReadWholeAsync(
                 app,
-                AmbientTenant.As(commits.Contexts.Tenants?.IdType).Key ?? scope,
+                AmbientCompartment.As(commits.Contexts.Tenants?.IdType).Key ?? scope,
                 () => ListAsync(homes, scope, tenant, after, limit, ct)
             );
         }
@@ -250,7 +250,7 @@ internal sealed class AppTimers(
         if (
             TimerRecord.Decode(into.WrittenSpan) is not { } timer
             || timer.Function != function
-            || (AmbientTenant.Current.Key is { } tenant && timer.PartitionKey != tenant)
+            || (AmbientCompartment.Current.Key is { } tenant && timer.PartitionKey != tenant)
         )
         {
             return null;
@@ -288,7 +288,7 @@ internal sealed class AppTimers(
                 Scope = TimerKeys.ScopeOf(key),
                 Tenant = TimerNames.IsShared(name) ? null : tenant,
                 FairnessKey = record.FairnessKey,
-                SenderTenant = record.Context.Baggage.TenantKey,
+                SenderTenant = record.Context.Baggage.Compartment,
             }
             : null;
 

@@ -44,7 +44,7 @@ internal readonly record struct TimerChange(string Name, NamedTimer? Timer)
             ? key
             : null;
         var hasTenants = catalog.Apps.GetValueOrDefault(app)?.Manifest.Tenancy is not null;
-        if (hasTenants && (context.Baggage.TenantKey ?? key) != key)
+        if (hasTenants && (context.Baggage.Compartment ?? key) != key)
         {
             return CommitResult.Rejected(
                 CommitRejection.NotDeliverable,

@@ -34,7 +34,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
 
     public WorkflowStarter Starter => new(this, commits, ready, _markers);
 
-    private AmbientTenant Caller => AmbientTenant.As(commits.Contexts.Tenants?.IdType);
+    private AmbientCompartment Caller => AmbientCompartment.As(commits.Contexts.Tenants?.IdType);
 
     public async ValueTask<string> StartAsync(
         string function,
@@ -213,7 +213,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         ArgumentOutOfRangeException.ThrowIfLessThan(wanted.Limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(wanted.Limit, WorkflowQuery.PageMax);
         await commits.OpenAsync(ready, wanted.App, ct);
-        return await commits.Closures.ReadWholeAsync(
+        return await commits.Lockouts.ReadWholeAsync(
             wanted.App,
             Caller.Key,
             () => new WorkflowScan(commits.Engine, wanted, Caller).ReadAsync(commits.Catalog, ct)

@@ -17,14 +17,14 @@ internal sealed class ErasedTenants(Connector source, Node node, ILogger logger)
     /// <exception cref="StorageException">The tenant is closed, or the store failed.</exception>
     public async ValueTask<List<Message>> CheckAsync(List<Message> messages, CancellationToken ct)
     {
-        if (messages[0].Sender!.Value.Baggage.TenantKey is not { } tenant)
+        if (messages[0].Sender!.Value.Baggage.Compartment is not { } tenant)
         {
             return messages;
         }
 
         var (commits, scope) = (node.Commits, new DataScope(null, tenant));
         var home = messages[0].PartitionIn(commits.Catalog, source.Function.App);
-        commits.Closures.ThrowIfClosed(null, tenant);
+        commits.Lockouts.ThrowIfClosed(null, tenant);
         var stored = await new RecordReader(commits.Engine, home).ReadEntryAsync(
             scope.FenceKey,
             ct

@@ -89,7 +89,7 @@ public sealed class SourceInbox
                 .GroupBy(one =>
                     (
                         one.Message.PartitionIn(catalog, app),
-                        one.Message.Sender!.Value.Baggage.TenantKey
+                        one.Message.Sender!.Value.Baggage.Compartment
                     )
                 )
                 .Select(group => StoreInOrderAsync(group, ct))

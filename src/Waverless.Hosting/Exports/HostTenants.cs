@@ -72,7 +72,7 @@ internal sealed class HostTenants(Node node, IServiceProvider services) : ITenan
     private DataScope Select(string tenant, bool isRead)
     {
         var key = node.Tenants.Respell(TenantIds.Encode(tenant));
-        if (!isRead || node.Tenants.Respell(AmbientTenant.Current.Key) != key)
+        if (!isRead || node.Tenants.Respell(AmbientCompartment.Current.Key) != key)
         {
             NodeTenants.RequireAcross(
                 $"The {(isRead ? "export" : "import or erasure")} of the tenant '{tenant}'"
@@ -95,8 +95,8 @@ internal sealed class HostTenants(Node node, IServiceProvider services) : ITenan
     private static bool IsStartedBy(string? tenant, Invocation? call) =>
         call is not null
         && (
-            call.Context.Baggage.TenantKey == tenant
-            || call.CurrentBaggage.TenantKey == tenant
+            call.Context.Baggage.Compartment == tenant
+            || call.CurrentBaggage.Compartment == tenant
             || IsStartedBy(tenant, call.Parent)
         );
 }

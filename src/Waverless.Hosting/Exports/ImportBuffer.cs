@@ -31,7 +31,7 @@ internal sealed class ImportBuffer(ScopeStore store)
         }
 
         return _commits.GetValueOrDefault(partition)
-            ?? (_commits[partition] = store.Closure!.NewCommit());
+            ?? (_commits[partition] = store.Lockout!.NewCommit());
     }
 
     public async Task FlushAsync()

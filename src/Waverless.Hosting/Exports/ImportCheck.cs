@@ -213,7 +213,7 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
     /// <summary>Returns the partition of a tenant's work in another layout. Null if unknown.</summary>
     private int? Relocate(StoredApp app, WorkItem item)
     {
-        if (store.Scope.Tenant is not { } tenant)
+        if (store.Scope.Compartment is not { } tenant)
         {
             return null;
         }
@@ -266,7 +266,7 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
                 && store.FindExpiryTriggers(app.Name, key.Entry.Key) is [_, ..] functions
             )
             {
-                functions.ForEach(one => Pauses.Add(one, FairnessKeys.Of(store.Scope.Tenant)));
+                functions.ForEach(one => Pauses.Add(one, FairnessKeys.Of(store.Scope.Compartment)));
                 Expired.Add((line.Offset, line.Number));
                 _quotas.Add(line, app, key with { Kind = null, Indexes = [] }, bytes);
             }
@@ -285,7 +285,7 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
         }
 
         if (
-            store.Scope.Tenant is not null
+            store.Scope.Compartment is not null
             && key is { Kind: null, Prefix.Utf8.IsEmpty: true }
             && (await FindUnknownIndexesAsync(app, key.Partition)).Find(one =>
                 one.Pattern.Matches(key.Entry.Key.Span)
@@ -401,7 +401,7 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
 
     private async ValueTask<bool> IsOwnedAsync(ImportLine line, WorkItem item)
     {
-        var (partition, tenant) = (item.Target.Partition, store.Scope.Tenant);
+        var (partition, tenant) = (item.Target.Partition, store.Scope.Compartment);
         var owner = await store.OwnerInAsync(partition.App);
         if (item.Event is { } record)
         {

@@ -44,12 +44,12 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
         await check.RunAsync();
         return await store.ChangeAsync(async () =>
         {
-            var isResumed = store.Node.Commits.Closures.Active.Any(one =>
-                one.Scope == store.Scope && one.Kind != ClosureKind.Check
+            var isResumed = store.Node.Commits.Lockouts.Active.Any(one =>
+                one.Scope == store.Scope && one.Kind != LockoutKind.Check
             );
             await (options.Replace || isResumed ? Task.CompletedTask : DemandEmptyAsync(store));
             await check.Ids.ReserveAsync();
-            await store.CloseAsync(ClosureKind.Import);
+            await store.CloseAsync(LockoutKind.Import);
             await check.Pauses.StoreAsync();
             await new ScopeEraser(store).ClearAsync();
             await new Importer(store, file, check).WriteAsync(options.DataOnly);
@@ -60,13 +60,13 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
     private static async Task DemandEmptyAsync(ScopeStore store)
     {
         // The first search keeps a mistaken call from disturbing the target.
-        var isClosed = store.Node.Commits.Closures.Active.Any(one => one.Scope == store.Scope);
+        var isClosed = store.Node.Commits.Lockouts.Active.Any(one => one.Scope == store.Scope);
         var used =
             (isClosed ? null : await FindUsedAsync(store, await store.ListPartitionsAsync()))
-            ?? await FindUsedAsync(store, await store.CloseAsync(ClosureKind.Check));
+            ?? await FindUsedAsync(store, await store.CloseAsync(LockoutKind.Check));
         if (used is not null)
         {
-            await (store.Closure is null ? Task.CompletedTask : store.ReopenAsync());
+            await (store.Lockout is null ? Task.CompletedTask : store.ReopenAsync());
             throw new InvalidOperationException(
                 $"Nothing was imported, because the {store.Scope} has {used}. "
                     + "To delete its data and work, use Replace or --replace."
@@ -81,7 +81,7 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
             using var snapshot = await ScopeSnapshot.OpenAsync(store, partition);
             var found = await snapshot
                 .KeysAsync()
-                .Where(one => !DerivedKeys.Contains(TenantKeys.Local(one.Key.Span)))
+                .Where(one => !DerivedKeys.Contains(CompartmentKeys.Local(one.Key.Span)))
                 .Select(_ => "keys")
                 .Concat(
                     snapshot
@@ -207,7 +207,7 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
             first.Prefixed(kind.Area + IndexKeys.State),
             await _buffer.CommitOfAsync(first.Partition)
         );
-        if (store.Scope.Tenant is null || !first.Prefix.Span.IsEmpty)
+        if (store.Scope.Compartment is null || !first.Prefix.Span.IsEmpty)
         {
             commit.Put(key.Span, kind.CompleteState);
             return;

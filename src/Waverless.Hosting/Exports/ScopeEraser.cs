@@ -15,9 +15,9 @@ internal sealed partial class ScopeEraser(ScopeStore store)
 {
     private const int PassesMax = 16;
 
-    private Commit _commit = store.Closure!.NewCommit();
+    private Commit _commit = store.Lockout!.NewCommit();
 
-    private bool IsCounted => store.Closure!.Kind == ClosureKind.Erasure;
+    private bool IsCounted => store.Lockout!.Kind == LockoutKind.Erasure;
 
     /// <param name="store">The tenant.</param>
     /// <param name="retention">Time for which the history of an absent node keeps its entries.</param>
@@ -25,7 +25,7 @@ internal sealed partial class ScopeEraser(ScopeStore store)
         store.ChangeAsync(async () =>
         {
             await store.OpenAsync();
-            await store.CloseAsync(ClosureKind.Erasure);
+            await store.CloseAsync(LockoutKind.Erasure);
             await EraseHistoryAsync(store, retention);
             await EraseRulesAsync(store);
             foreach (var partition in await new ScopeEraser(store).ClearAsync())
@@ -37,7 +37,7 @@ internal sealed partial class ScopeEraser(ScopeStore store)
                 );
                 await store.CommitAsync(
                     partition,
-                    store.Scope.ToFence(store.Closure!.Version, isClosed: true, isErased: true)
+                    store.Scope.ToFence(store.Lockout!.Version, isClosed: true, isErased: true)
                 );
                 await store.CommitAsync(partition, Erasure.Purge.ToCommit());
                 store.Report();
@@ -49,7 +49,7 @@ internal sealed partial class ScopeEraser(ScopeStore store)
                 LogIncomplete(logger, reason);
             }
 
-            // The closure itself contains the tenant's id.
+            // The lockout itself contains the tenant's id.
             await store.ReopenAsync();
             await store.CommitAsync(RulePage.Partition, Erasure.Purge.ToCommit());
         });
@@ -88,7 +88,7 @@ internal sealed partial class ScopeEraser(ScopeStore store)
 
     private static async Task EraseHistoryAsync(ScopeStore store, TimeSpan retention)
     {
-        var (node, tenant) = (store.Node, store.Scope.Tenant!);
+        var (node, tenant) = (store.Node, store.Scope.Compartment!);
         await store.AskNodesAsync("history");
         if (node.Cluster is { } cluster)
         {
@@ -117,7 +117,7 @@ internal sealed partial class ScopeEraser(ScopeStore store)
         var rules = store.Node.RuleStore;
         foreach (
             var (scope, _) in rules
-                .Rules.All.Where(one => one.Key.Key == store.Scope.Tenant)
+                .Rules.All.Where(one => one.Key.Key == store.Scope.Compartment)
                 .ToList()
         )
         {
@@ -170,7 +170,7 @@ internal sealed partial class ScopeEraser(ScopeStore store)
         {
             isFound = true;
             _commit.Delete(entry.Key.Span);
-            if (IsCounted && !DerivedKeys.Contains(TenantKeys.Local(entry.Key.Span)))
+            if (IsCounted && !DerivedKeys.Contains(CompartmentKeys.Local(entry.Key.Span)))
             {
                 store.CountKey(entry.Value);
             }
@@ -220,7 +220,7 @@ internal sealed partial class ScopeEraser(ScopeStore store)
         if (isDue && _commit.MutationCount > 0)
         {
             await store.CommitAsync(partition, _commit);
-            _commit = store.Closure!.NewCommit();
+            _commit = store.Lockout!.NewCommit();
             store.Report();
         }
     }

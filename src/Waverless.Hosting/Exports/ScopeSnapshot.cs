@@ -40,7 +40,8 @@ internal sealed class ScopeSnapshot(ScopeStore store, PartitionId id, IReadSnaps
     public async IAsyncEnumerable<KvEntry> KeysAsync()
     {
         var entries =
-            store.Scope.Tenant is not { } tenant ? ScanAsync(KvRange.Prefix(default), KeyArea.Data)
+            store.Scope.Compartment is not { } tenant
+                ? ScanAsync(KvRange.Prefix(default), KeyArea.Data)
             : (await store.FindAppAsync(id.App)).Rules is { } rules
                 ? TenantDirectory.ReadAsync(
                     rules,
@@ -114,7 +115,7 @@ internal sealed class ScopeSnapshot(ScopeStore store, PartitionId id, IReadSnaps
     public async IAsyncEnumerable<KvEntry> EarlierJobsAsync()
     {
         if (
-            store.Scope.Tenant is not { } tenant
+            store.Scope.Compartment is not { } tenant
             || (await store.FindAppAsync(id.App)).Rules is null
         )
         {
@@ -263,7 +264,7 @@ internal sealed class ScopeSnapshot(ScopeStore store, PartitionId id, IReadSnaps
             return claim.IsOwned;
         }
 
-        var marks = IdempotencyScope.MarkOf(store.Scope.Tenant!, []);
+        var marks = IdempotencyScope.MarkOf(store.Scope.Compartment!, []);
         if (
             key.StartsWith(marks)
             && !(_hasMarks ??= await ScanAsync(KvRange.Prefix(new(marks), 1)).AnyAsync())

@@ -43,8 +43,8 @@ internal sealed class ScopeStore(
 
     public CancellationToken Token => ct;
 
-    /// <summary>The closure that this operation holds. Null before the operation changes data.</summary>
-    public Closure? Closure { get; set; }
+    /// <summary>The lockout that this operation holds. Null before the operation changes data.</summary>
+    public Lockout? Lockout { get; set; }
 
     /// <summary>The nodes that have answered the last request.</summary>
     public NodeId[] Nodes { get; private set; } = [];
@@ -98,7 +98,7 @@ internal sealed class ScopeStore(
         _apps.TryGetValue(name, out var app) ? app : _apps[name] = await ReadAppAsync(name);
 
     public async ValueTask<RecordOwner> OwnerInAsync(string app) =>
-        new(Scope.Tenant, (await FindAppAsync(app)).Rules);
+        new(Scope.Compartment, (await FindAppAsync(app)).Rules);
 
     public bool Owns(Kv.Messages.OutboxEntry entry)
     {
@@ -110,7 +110,7 @@ internal sealed class ScopeStore(
                     == entry
                         .Message.Bind(catalog, entry.App, null)
                         .ContextWith(catalog, entry.App, default)
-                        .Baggage.TenantKey
+                        .Baggage.Compartment
             );
     }
 
@@ -166,9 +166,10 @@ internal sealed class ScopeStore(
                 using var snapshot = await Node.Engine.SnapshotAsync(app.IdOf(number), default, ct);
                 if (
                     snapshot.Number > 0
-                    || Scope.Tenant is null
+                    || Scope.Compartment is null
                     || (
-                        app.Rules is not null && number == app.Layout.IdOfValue(Scope.Tenant).Number
+                        app.Rules is not null
+                        && number == app.Layout.IdOfValue(Scope.Compartment).Number
                     )
                 )
                 {
@@ -187,8 +188,8 @@ internal sealed class ScopeStore(
             .Empty.With("step", step)
             .With("id", id)
             .With("app", Scope.App)
-            .With("tenant", Scope.Tenant)
-            .With("version", $"{Closure?.Version ?? 0}");
+            .With("tenant", Scope.Compartment)
+            .With("version", $"{Lockout?.Version ?? 0}");
         var views = services.GetRequiredService<NodeViews>();
         Nodes = Node.Cluster is { } cluster
             ? [.. cluster.PresentNodes().Union([cluster.Self])]
@@ -224,19 +225,19 @@ internal sealed class ScopeStore(
             >= Math.Min(LayoutStore.PageMax, Node.Commits.Limits.BatchOperationsMax / 2)
         || commit.EncodedBytes >= Node.Commits.Limits.BatchBytesMax / 16;
 
-    /// <summary>Closes the scope on all nodes and partitions. Takes over an earlier closure.</summary>
+    /// <summary>Closes the scope on all nodes and partitions. Takes over an earlier lockout.</summary>
     /// <returns>The partitions of the scope.</returns>
-    public async Task<List<PartitionId>> CloseAsync(ClosureKind kind)
+    public async Task<List<PartitionId>> CloseAsync(LockoutKind kind)
     {
         // A scope that cannot be reached stays open.
         await ListPartitionsAsync();
-        var held = Closure;
+        var held = Lockout;
         var silent = await Node.RuleStore.ChangeAsync(
-            RulePage.OfClosures,
+            RulePage.OfLockouts,
             page =>
             {
                 if (
-                    page.Closures.Find(other =>
+                    page.Lockouts.Find(other =>
                         other.Scope.Overlaps(Scope) && other != held && !CanTake(other)
                     ) is
                     { } busy
@@ -245,13 +246,13 @@ internal sealed class ScopeStore(
                     throw Unavailable(busy.Reason);
                 }
 
-                if (held is not null && !page.Closures.Contains(held))
+                if (held is not null && !page.Lockouts.Contains(held))
                 {
-                    throw Unavailable(Closures.Overtaken);
+                    throw Unavailable(Lockouts.Overtaken);
                 }
 
-                page.Closures.RemoveAll(other => other.Scope.Overlaps(Scope));
-                page.Closures.Add(Closure = new(Scope, kind, page.Version));
+                page.Lockouts.RemoveAll(other => other.Scope.Overlaps(Scope));
+                page.Lockouts.Add(Lockout = new(Scope, kind, page.Version));
             },
             ct
         );
@@ -260,22 +261,22 @@ internal sealed class ScopeStore(
             : await SetFencesAsync(isClosed: true);
 
         // An import would leave the earlier values that an erasure has not reached.
-        bool CanTake(Closure other) => Scope.Covers(other.Scope) && other.Kind <= kind;
+        bool CanTake(Lockout other) => Scope.Covers(other.Scope) && other.Kind <= kind;
     }
 
     public async Task ReopenAsync()
     {
         await CheckLayoutsAsync();
-        await (Scope.Tenant is null ? SetFencesAsync(isClosed: false) : Task.CompletedTask);
+        await (Scope.Compartment is null ? SetFencesAsync(isClosed: false) : Task.CompletedTask);
         await Node.RuleStore.ChangeAsync(
-            RulePage.OfClosures,
-            page => _ = page.Closures.Remove(Closure!) ? 0 : throw Unavailable(Closures.Overtaken),
+            RulePage.OfLockouts,
+            page => _ = page.Lockouts.Remove(Lockout!) ? 0 : throw Unavailable(Lockouts.Overtaken),
             ct
         );
-        Closure = null;
+        Lockout = null;
     }
 
-    /// <summary>Runs a change, and reports a closure that its failure leaves.</summary>
+    /// <summary>Runs a change, and reports a lockout that its failure leaves.</summary>
     public async Task<DataProgress> ChangeAsync(Func<Task> change)
     {
         try
@@ -284,7 +285,7 @@ internal sealed class ScopeStore(
             return Report();
         }
         catch (Exception failure)
-            when (Closure is not null && failure is StorageException or KvWriteException)
+            when (Lockout is not null && failure is StorageException or KvWriteException)
         {
             throw new StorageException(
                 StorageError.Unavailable,
@@ -294,9 +295,9 @@ internal sealed class ScopeStore(
         }
         finally
         {
-            if (Closure is not null)
+            if (Lockout is not null)
             {
-                Node.Foundation.Alerts.Report(Closure);
+                Node.Foundation.Alerts.Report(Lockout);
             }
         }
     }
@@ -309,7 +310,7 @@ internal sealed class ScopeStore(
         var partitions = await ListPartitionsAsync();
         await Concurrently.ForEachAsync(
             partitions,
-            async one => await CommitAsync(one, Scope.ToFence(Closure!.Version, isClosed))
+            async one => await CommitAsync(one, Scope.ToFence(Lockout!.Version, isClosed))
         );
         return partitions;
     }
@@ -329,7 +330,9 @@ internal sealed class ScopeStore(
             ? new(
                 name,
                 layout,
-                rules is not null && layout.Rules.Contains(AppTenancy.Rule) ? layout : rules
+                rules is not null && layout.Rules.Contains(PartitionRule.OfCompartments)
+                    ? layout
+                    : rules
             )
             : throw Repartitioned(name);
     }

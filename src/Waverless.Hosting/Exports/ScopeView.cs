@@ -23,7 +23,7 @@ internal sealed class ScopeView(IServiceProvider services) : INodeView
         var scope = new DataScope(query["app"], query["tenant"]);
         var store = new ScopeStore(services, scope, null, ct)
         {
-            Closure = new(
+            Lockout = new(
                 scope,
                 default,
                 long.Parse(query["version"]!, CultureInfo.InvariantCulture)
@@ -41,7 +41,7 @@ internal sealed class ScopeView(IServiceProvider services) : INodeView
             case "history":
                 services
                     .GetRequiredService<LogRing>()
-                    .Erase(scope.Tenant!, store.Node.Execution.Ids.Last);
+                    .Erase(scope.Compartment!, store.Node.Execution.Ids.Last);
                 break;
             case "resume":
                 return new(
@@ -71,7 +71,7 @@ internal sealed class ScopeView(IServiceProvider services) : INodeView
         return query["step"] == "history" && store.Node.History is { } history
             ? await Views.HistoryErasure.RunAsync(
                 history,
-                () => history.EraseTenantAsync(DataScope.HashOf(scope.Tenant!))
+                () => history.EraseTenantAsync(DataScope.HashOf(scope.Compartment!))
             )
             : new(
                 Encoding.UTF8.GetBytes(
@@ -85,7 +85,7 @@ internal sealed class ScopeView(IServiceProvider services) : INodeView
         using var snapshot = await ScopeSnapshot.OpenAsync(store, partition);
         await foreach (var page in ReadPagesAsync(snapshot))
         {
-            var commit = store.Closure!.NewCommit();
+            var commit = store.Lockout!.NewCommit();
             foreach (var (stored, target) in page)
             {
                 if (stored.State == EventState.Outbox)

@@ -71,7 +71,7 @@ internal sealed class LogRing(TimeProvider time) : ILogTarget
         var line = new LogLine(0, time.GetUtcNow(), level, category, Truncate(text))
         {
             Invocation = call,
-            Tenant = AmbientContext.Current?.KnownTenant,
+            Tenant = AmbientContext.Current?.KnownCompartment,
             Trace = Activity.Current is { IdFormat: ActivityIdFormat.W3C } activity
                 ? activity.TraceId.ToHexString()
                 : null,

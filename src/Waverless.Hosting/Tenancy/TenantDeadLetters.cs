@@ -28,7 +28,7 @@ internal sealed class TenantDeadLetters(Node node, TenantSettings tenants) : IDe
         ArgumentNullException.ThrowIfNull(query);
         if (DemandTenant() is not { } tenant)
         {
-            return await node.Commits.Closures.ReadWholeAsync(
+            return await node.Commits.Lockouts.ReadWholeAsync(
                 query.App,
                 null,
                 () => All.ListAsync(query, ct)
@@ -66,10 +66,11 @@ internal sealed class TenantDeadLetters(Node node, TenantSettings tenants) : IDe
             ? ChangeAllAsync(query, tenant, All.DropAsync, ct)
             : All.DropAllAsync(query, ct);
 
-    private string? DemandTenant() => AmbientTenant.As(tenants.IdType).Demand(nameof(IDeadLetters));
+    private string? DemandTenant() =>
+        AmbientCompartment.As(tenants.IdType).Demand(nameof(IDeadLetters));
 
     private DeadLetter? Own(DeadLetter letter, string tenant) =>
-        TenantRule.Of(node.Catalog.Current, letter.Function.App, letter.Record) == tenant
+        node.Catalog.Current.CompartmentOf(letter.Function.App, letter.Record) == tenant
             ? letter
             : null;
 
@@ -117,7 +118,7 @@ internal sealed class TenantDeadLetters(Node node, TenantSettings tenants) : IDe
         );
         do
         {
-            var page = await node.Commits.Closures.ReadWholeAsync(
+            var page = await node.Commits.Lockouts.ReadWholeAsync(
                 query.App,
                 tenant,
                 () => All.ListAsync(rest, ct)

@@ -68,7 +68,7 @@ internal sealed class DraftRun(Node node, AppVersion version, ILoadedApp loaded)
         {
             var tenant = TenantRule.Select(
                 function,
-                node.Parts.Contexts.TenantContext,
+                node.Parts.Contexts.CompartmentContext,
                 partitionKey
             );
             if (tenant.Error is { } error)
@@ -136,7 +136,7 @@ internal sealed class DraftRun(Node node, AppVersion version, ILoadedApp loaded)
             [
                 .. _preview.Writes.Select(write => new ScriptWrite(
                     Encoding.UTF8.GetString(
-                        Mask(TenantKeys.Local(write.Key.Utf8, run.Call.TenantKey)).Span
+                        Mask(CompartmentKeys.Local(write.Key.Utf8, run.Call.Compartment)).Span
                     ),
                     Mask(write.Value),
                     IsDelete: write.Value is null

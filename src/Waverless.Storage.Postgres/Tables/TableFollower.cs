@@ -113,7 +113,7 @@ internal sealed class TableFollower(EntityTable table, TableStore store)
                 _cursors[feed] = cursor = new(claim, converter, snapshot.Fence);
             }
 
-            var began = _commits.Closures.Version;
+            var began = _commits.Lockouts.Version;
             var comparison = new TableComparison(store, feed.Copy, claim)
             {
                 Skips = key =>
@@ -191,7 +191,7 @@ internal sealed class TableFollower(EntityTable table, TableStore store)
     private List<TableRow> TakeRows(TableFeed feed, Cursor cursor)
     {
         (cursor.Written, cursor.Claim.Revision) = (null, null);
-        var began = _commits.Closures.Version;
+        var began = _commits.Lockouts.Version;
         var (changes, revision) = feed.Take();
         try
         {
@@ -288,7 +288,7 @@ internal sealed class TableFollower(EntityTable table, TableStore store)
     {
         public bool IsFilled { get; set; }
 
-        /// <summary>Version of the closures at which the comparison skipped rows. Otherwise null.</summary>
+        /// <summary>Version of the lockouts at which the comparison skipped rows. Otherwise null.</summary>
         public long? SkippedAt { get; set; }
 
         /// <summary>Revision up to which the last write makes the rows exact. Null if unknown.</summary>

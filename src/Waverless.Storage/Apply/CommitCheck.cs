@@ -100,7 +100,7 @@ internal sealed class CommitCheck(
 
             if (o.Tag == CommitTag.RequireOpen && IsOvertaken(o))
             {
-                return ApplyDecision.Reject(CommitRejection.Unavailable, Closures.Overtaken);
+                return ApplyDecision.Reject(CommitRejection.Unavailable, Lockouts.Overtaken);
             }
 
             if (!o.Tag.IsCondition())

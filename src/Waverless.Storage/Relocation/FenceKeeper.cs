@@ -38,7 +38,7 @@ internal sealed class FenceKeeper(PartitionKeys keys, OldValues old, RecordBatch
         AppGeneration.IsOutdated(commit.Generation, Generation)
             ? ApplyDecision.Reject(CommitRejection.Unavailable, KvRejection.Removed(app))
         : _isClosed && WritesData(commit)
-            ? ApplyDecision.Reject(CommitRejection.Unavailable, Closures.Overtaken)
+            ? ApplyDecision.Reject(CommitRejection.Unavailable, Lockouts.Overtaken)
         : _current is { } fence
         && (
             fence.Rejects(commit.Epoch)
@@ -85,7 +85,7 @@ internal sealed class FenceKeeper(PartitionKeys keys, OldValues old, RecordBatch
         {
             if (o.ChangesData && o.Tag != CommitTag.Expire)
             {
-                return !commit.IsOfClosure && !commit.IsRelocation;
+                return !commit.IsOfLockout && !commit.IsRelocation;
             }
         }
 

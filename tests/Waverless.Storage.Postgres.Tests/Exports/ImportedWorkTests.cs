@@ -136,7 +136,7 @@ public sealed class ImportedWorkTests
             engine.Left = commit;
             if (await Record.ExceptionAsync(ImportAsync) is not null)
             {
-                var isClosed = desk.Node.Commits.Closures.Active.Count > 0;
+                var isClosed = desk.Node.Commits.Lockouts.Active.Count > 0;
                 Assert.True(isClosed || await ReadAsync() is "oldold" or "newnew");
                 await ImportAsync();
             }

@@ -327,7 +327,7 @@ public sealed class MovingWorkTests
         );
 
         Assert.Contains(limit, error.Message);
-        Assert.Empty(desk.Node.Commits.Closures.Active);
+        Assert.Empty(desk.Node.Commits.Lockouts.Active);
     }
 
     private static IWaverlessBuilder AddShop(IWaverlessBuilder waverless) =>

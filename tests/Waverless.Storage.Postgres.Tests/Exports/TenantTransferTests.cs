@@ -187,10 +187,10 @@ public sealed class TenantTransferTests
                 )
         );
         var desk = new BusyTenants(host.Services);
-        var late = new Closure(
+        var late = new Lockout(
             new(null, "acme"),
             default,
-            desk.Node.Commits.Closures.Version
+            desk.Node.Commits.Lockouts.Version
         ).NewCommit();
         late.Put("~tenant/acme/late"u8, []);
         using (TenantScope.Begin("acme"))
@@ -209,7 +209,7 @@ public sealed class TenantTransferTests
             late,
             default
         );
-        Assert.Equal(Closures.Overtaken, result.Reason);
+        Assert.Equal(Lockouts.Overtaken, result.Reason);
         Assert.Equal("", string.Join('\n', await desk.FindAsync("acme")));
     }
 

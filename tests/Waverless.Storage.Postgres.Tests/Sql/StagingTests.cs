@@ -82,7 +82,11 @@ public sealed class StagingTests
                     break;
                 case "tenant":
                     commit.Put(((KvKey)$"~tenant/acme/{key}").Span, default);
-                    commit.LimitTenant("acme", new(1, [Apps.AppTenancy.Rule]), new() { Keys = 1 });
+                    commit.LimitTenant(
+                        "acme",
+                        new(1, [Apps.PartitionRule.OfCompartments]),
+                        new() { Keys = 1 }
+                    );
                     break;
                 case "quota":
                     commit.Quota(1_000, keys: 2);

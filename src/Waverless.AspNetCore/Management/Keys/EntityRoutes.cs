@@ -105,7 +105,7 @@ internal sealed class EntityRoutes(NodeAccess node)
         {
             await ManagementResponse.WriteAsync(
                 context,
-                await node.Commits.Closures.ReadWholeAsync(
+                await node.Commits.Lockouts.ReadWholeAsync(
                     app.Manifest.Name,
                     TenantRows.Selected,
                     () => ReadAsync(app, kind, QueryOf(context, type), context.RequestAborted)

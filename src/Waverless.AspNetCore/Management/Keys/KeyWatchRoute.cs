@@ -65,7 +65,7 @@ internal sealed class KeyWatchRoute(NodeAccess node, EventStreams streams)
         CancellationToken ct
     )
     {
-        var (commits, began) = (node.Commits, node.Commits.Closures.Version);
+        var (commits, began) = (node.Commits, node.Commits.Lockouts.Version);
 
         var now = await node.Engine.RevisionOfAsync(partition, ct);
 

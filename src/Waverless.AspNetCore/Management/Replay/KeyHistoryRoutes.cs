@@ -289,7 +289,7 @@ internal sealed class KeyHistoryRoutes(NodeAccess node)
     {
         var home = node.Cluster?.Owners.OwnerOf(place.Partition).Value;
         var app = place.Partition.App;
-        return node.Commits.Closures.ReadWholeAsync(
+        return node.Commits.Lockouts.ReadWholeAsync(
             app,
             TenantRows.OfKey(node.Catalog.Apps.GetValueOrDefault(app), place.Key) ?? "",
             () =>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Waverless.Tenancy;
 
 namespace Waverless.Apps;
 
@@ -111,6 +112,10 @@ internal sealed class PartitionLayout
 /// </param>
 internal readonly record struct PartitionRule(KeyPattern Pattern, int Placeholder)
 {
+    /// <summary>Gives the keys under <see cref="CompartmentKeys.Prefix"/> their partition key.</summary>
+    public static PartitionRule OfCompartments { get; } =
+        new(KeyPattern.Parse(CompartmentKeys.Prefix + "{}/{*}"), 0);
+
     /// <summary>Returns whether a key can match both rules, and get different partition keys.</summary>
     public bool ConflictsWith(PartitionRule other) =>
         Pattern.Intersects(other.Pattern) && Head() != other.Head();

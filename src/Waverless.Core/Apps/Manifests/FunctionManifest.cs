@@ -112,6 +112,9 @@ public sealed record FunctionManifest
 
     internal TenantMode Tenants { get; init; }
 
+    /// <summary>Whether the function runs in no compartment, and can use all of them.</summary>
+    internal bool SpansCompartments => Tenants == TenantMode.Across;
+
     /// <summary>
     /// Whether an event contains the value that the key had when the event was created (<c>value:
     /// at_event</c>).

@@ -60,7 +60,7 @@ internal sealed class PartitionKeySource(string name)
 
     /// <summary>Returns the key in an event, in normal form. Null if the event has none.</summary>
     public string? InEvent(EventRecord record) =>
-        IsTenant && record is { PartitionKey: { } tenant, Context.Baggage.TenantKey: not null }
+        IsTenant && record is { PartitionKey: { } tenant, Context.Baggage.Compartment: not null }
             ? tenant
             : Find(record).Key;
 

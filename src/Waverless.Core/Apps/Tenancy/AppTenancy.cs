@@ -5,12 +5,7 @@ namespace Waverless.Apps;
 
 /// <summary>The settings of an app whose partition key is the tenant.</summary>
 /// <param name="Shared">Patterns of the keys that belong to no tenant.</param>
-internal sealed record AppTenancy(ImmutableArray<KeyPattern> Shared)
-{
-    /// <summary>Gives the keys under <see cref="TenantKeys.Prefix"/> their partition key.</summary>
-    public static PartitionRule Rule { get; } =
-        new(KeyPattern.Parse(TenantKeys.Prefix + "{}/{*}"), 0);
-}
+internal sealed record AppTenancy(ImmutableArray<KeyPattern> Shared);
 
 /// <summary>How a function in an app with tenants gets its tenant.</summary>
 internal enum TenantMode

@@ -33,11 +33,13 @@ internal sealed class IndexAudit(
     /// <summary>Audits the indexes of each tenant's private entities.</summary>
     public async ValueTask RunForTenantsAsync()
     {
-        foreach (var tenant in await TenantDirectory.ListAsync([AppTenancy.Rule], ScanAsync))
+        foreach (
+            var tenant in await TenantDirectory.ListAsync([PartitionRule.OfCompartments], ScanAsync)
+        )
         {
             await new IndexAudit(snapshot, place, kinds, report, ct)
             {
-                Prefix = $"{TenantKeys.Prefix}{tenant}/",
+                Prefix = $"{CompartmentKeys.Prefix}{tenant}/",
             }.RunAsync();
         }
     }

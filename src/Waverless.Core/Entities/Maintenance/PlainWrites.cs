@@ -88,7 +88,7 @@ internal static class PlainWrites
             var stored = isShared ? rest : operation.Key;
             var key =
                 commits.Contexts.Tenants?.Excluded.Contains(owner) == false
-                    ? TenantKeys.Local(stored)
+                    ? CompartmentKeys.Local(stored)
                     : stored;
             foreach (var kind in (isShared ? catalog.Find(owner) : own)?.Kinds ?? [])
             {

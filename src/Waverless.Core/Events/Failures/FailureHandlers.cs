@@ -30,8 +30,8 @@ internal static class FailureHandlers
 
         failed = failed with
         {
-            Context = failed.Context.WithTenant(
-                TenantRule.Of(catalog, letter.Function.App, failed)
+            Context = failed.Context.InCompartment(
+                catalog.CompartmentOf(letter.Function.App, failed)
             ),
         };
         byte[]? payload = null;

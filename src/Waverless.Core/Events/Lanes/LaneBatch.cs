@@ -106,7 +106,8 @@ internal sealed class LaneBatch(
         }
 
         // The events of other keys have waited too, and must not wait again for each key.
-        var hasKeys = _keyed is not null || TenantOf(first) != default || index.Room.ShareCount > 1;
+        var hasKeys =
+            _keyed is not null || SharedContextOf(first) != default || index.Room.ShareCount > 1;
         _hasElapsed = hasKeys && events.Count < batch.Events && queue.AvailableCount > 0;
         queue.BatchSkips = Math.Clamp(
             queue.BatchSkips - events.Count(pending => !pending.FollowsSameKey),
@@ -168,7 +169,7 @@ internal sealed class LaneBatch(
         return other =>
             (other.Share!.Account == first.Share!.Account || (canMix && CanMix(other)))
             && Equals(PartitionKeyOf(other), key)
-            && TenantOf(other) == TenantOf(first);
+            && SharedContextOf(other) == SharedContextOf(first);
     }
 
     /// <summary>Returns the declared partition key, or the event itself if its key is only on disk.</summary>
@@ -179,10 +180,10 @@ internal sealed class LaneBatch(
         : WorkKeys.Of(_keyed, pending.Record);
 
     // A batch has one tenant, one service scope and one culture.
-    private (string?, string?, string?) TenantOf(PendingEvent pending) =>
+    private (string?, string?, string?) SharedContextOf(PendingEvent pending) =>
         pending.Record.Context.Baggage is { IsEmpty: false } baggage
-        && parts.SeparatesTenants
+        && parts.SeparatesContexts
         && !ReferenceEquals(_batch, KeySet.Batch)
-            ? (baggage.TenantKey, baggage.Scoped, baggage[BaggageTag.Culture])
+            ? (baggage.Compartment, baggage.Scoped, baggage[BaggageTag.Culture])
             : default;
 }

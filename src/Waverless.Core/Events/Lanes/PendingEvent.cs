@@ -108,24 +108,26 @@ internal sealed class PendingEvent
     /// The result must not depend on the app's layout, because a lane can load events before that is known.
     /// Without a declaration, the key of an old message does depend on it.
     /// </remarks>
-    public void ScopeOrder(PartitionKeySource? source, bool hasTenants = false)
+    public void ScopeOrder(PartitionKeySource? source, bool hasCompartments = false)
     {
         if (Record.Kind == EventKind.Message && HeldEvent.IsDebounced(Record))
         {
-            var tenant = source?.InEvent(Record) ?? Record.PartitionKey;
-            OrderingKey = new KvKey(HeldEvent.ScopedKey(Record, tenant));
+            var scope = source?.InEvent(Record) ?? Record.PartitionKey;
+            OrderingKey = new KvKey(HeldEvent.ScopedKey(Record, scope));
             OrderScope = Record.FairnessKey;
             return;
         }
 
         // The ordering key of a workflow is its id, which is unique in the whole app.
         if (
-            (source is not null || hasTenants)
+            (source is not null || hasCompartments)
             && OrderScope is null
             && IsOrdered
             && Record.Kind == EventKind.Message
             && !Record.Has(EventTraits.Addressed)
-            && (source?.InEvent(Record) ?? Record.PartitionKey ?? Record.Context.Baggage.TenantKey)
+            && (
+                source?.InEvent(Record) ?? Record.PartitionKey ?? Record.Context.Baggage.Compartment
+            )
                 is { } key
         )
         {

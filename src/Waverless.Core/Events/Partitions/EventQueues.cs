@@ -281,7 +281,7 @@ internal sealed class EventQueues(
 
             if (skippedOrdinals.BinarySearch(ordinal) < 0)
             {
-                Committed(inbox, revision, ordinal, operation, outbox, commit.IsOfClosure);
+                Committed(inbox, revision, ordinal, operation, outbox, commit.IsOfLockout);
             }
             else if (operation is { Tag: CommitTag.Accept, When: EventCondition.RecordWasAbsent })
             {

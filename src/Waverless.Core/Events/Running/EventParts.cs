@@ -39,7 +39,7 @@ internal sealed record EventParts
     public required StartMarkers Starts { get; init; }
 
     /// <summary>Whether the events of a batch must have the same carried values and culture.</summary>
-    public bool SeparatesTenants { get; init; }
+    public bool SeparatesContexts { get; init; }
 
     public required CascadeRegistry Cascades { get; init; }
 
@@ -114,10 +114,10 @@ internal sealed record EventParts
     /// <summary>Makes an event's commits require its record, which an erasure may have deleted.</summary>
     public void GuardErased(string app, PendingEvent pending) =>
         pending.MayHaveDuplicate |=
-            Rules.Closures.WereUsed
-            && Rules.Closures.FindRefusal(
+            Rules.Lockouts.WereUsed
+            && Rules.Lockouts.FindRefusal(
                 app,
-                TenantRule.Of(Catalog.Current, app, pending.Record),
+                Catalog.Current.CompartmentOf(app, pending.Record),
                 began: 0
             )
                 is not null;

@@ -34,7 +34,7 @@ internal sealed class LaneSpill(
     // The ordering keys of spilled timer events.
     private HashSet<KvKey>? _timers;
 
-    private (ulong Version, PartitionKeySource? Source, bool HasTenants) _scope;
+    private (ulong Version, PartitionKeySource? Source, bool HasCompartments) _scope;
 
     /// <summary>Null until the lane has had a cancellation or termination that passes pauses.</summary>
     public SpilledStops? Stops { get; private set; }
@@ -63,12 +63,12 @@ internal sealed class LaneSpill(
                 catalog.TryFind(address.App, address.Function, out var found)
                     ? found.Manifest.PartitionBy
                     : null,
-                found?.App.Manifest.Tenancy is not null
+                found?.App.Manifest.HasCompartments == true
             );
         }
 
         HasSeenTimer |= pending.Record.Kind == EventKind.Timer;
-        pending.ScopeOrder(_scope.Source, _scope.HasTenants);
+        pending.ScopeOrder(_scope.Source, _scope.HasCompartments);
     }
 
     /// <summary>Adds an event that was just committed, unless a read has already found it.</summary>

@@ -43,7 +43,9 @@ internal static class Backdating
             .Any(pattern =>
                 writes.WrittenKeys.Any(key =>
                     pattern.Matches(
-                        current.KeyClasses is null ? key.Span : TenantKeys.Local(key.Span)
+                        !current.Manifest.HasCompartments
+                            ? key.Span
+                            : CompartmentKeys.Local(key.Span)
                     )
                 )
             );

@@ -160,8 +160,8 @@ internal sealed class ReadSet(InvocationRun run, int? bytesMax = null)
     public bool IsInput(KeyScope scope)
     {
         if (
-            run.Function.App.KeyClasses is not null
-            && TenantKeys.PrefixLength(scope.From.Span) is > 0 and var prefix
+            run.Function.App.Manifest.HasCompartments
+            && CompartmentKeys.PrefixLength(scope.From.Span) is > 0 and var prefix
         )
         {
             var from = new KvKey(scope.From.Utf8[prefix..]);
@@ -177,9 +177,12 @@ internal sealed class ReadSet(InvocationRun run, int? bytesMax = null)
                 );
         }
         else if (
-            run.Function.App.KeyClasses is not null
+            run.Function.App.Manifest.HasCompartments
             && scope.To is { } last
-            && PatternRanges.Overlaps(AppTenancy.Rule.Pattern, new(scope.From, last, 0))
+            && PatternRanges.Overlaps(
+                PartitionRule.OfCompartments.Pattern,
+                new(scope.From, last, 0)
+            )
         )
         {
             // The range can have been merged with any range of the tenant.

@@ -57,7 +57,7 @@ internal sealed class FlowRules(
     public ImmutableDictionary<string, long> Resumes { get; private set; } =
         ImmutableDictionary<string, long>.Empty;
 
-    public Closures Closures { get; } = new();
+    public Lockouts Lockouts { get; } = new();
 
     public int PauseCount => _pauses;
 
@@ -77,13 +77,13 @@ internal sealed class FlowRules(
     /// <summary>Returns whether a function or its app is paused.</summary>
     public bool IsPaused(FunctionAddress function) =>
         CanBePaused(function)
-        && (Find(function, null).IsPaused || Closures.FindRefusal(function.App, null) is not null);
+        && (Find(function, null).IsPaused || Lockouts.FindRefusal(function.App, null) is not null);
 
     /// <summary>Returns whether a fairness key is paused for a function.</summary>
     public bool IsPaused(FunctionAddress function, string key) =>
         CanBePaused(function)
         && RuleScope.Encode(key) is var encoded
-        && (Find(function, encoded).IsPaused || Closures.FindRefusal(null, encoded) is not null);
+        && (Find(function, encoded).IsPaused || Lockouts.FindRefusal(null, encoded) is not null);
 
     /// <summary>Returns whether a function has certainly been paused since a Unix time in ms.</summary>
     public bool IsPausedSince(FunctionAddress function, long timeMs)
@@ -222,9 +222,9 @@ internal sealed class FlowRules(
             rules.TryRemove(scope, out _);
         }
 
-        if (page.Number == RulePage.OfClosures)
+        if (page.Number == RulePage.OfLockouts)
         {
-            Closures.Replace([.. page.Closures], page.Version);
+            Lockouts.Replace([.. page.Lockouts], page.Version);
         }
 
         _rules = rules.IsEmpty ? null : rules;

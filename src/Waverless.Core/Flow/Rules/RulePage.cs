@@ -13,8 +13,8 @@ internal sealed class RulePage(int number)
     /// <summary>Prefix of the records in the system area of <see cref="Partition"/>.</summary>
     public const string Prefix = "flow/";
 
-    /// <summary>Number of the page with the closures.</summary>
-    public const int OfClosures = 0;
+    /// <summary>Number of the page with the lockouts.</summary>
+    public const int OfLockouts = 0;
 
     private const byte Format = 1;
 
@@ -35,14 +35,18 @@ internal sealed class RulePage(int number)
     /// <remarks>Earlier releases ignore these values, and drop them when they change the page.</remarks>
     public Dictionary<string, long> Resumes { get; init; } = [];
 
-    public List<Closure> Closures { get; init; } = [];
+    public List<Lockout> Lockouts { get; init; } = [];
 
     public IEnumerable<RuleScope> Paused =>
         Rules
             .Where(one => one.Value.IsPaused)
             .Select(one => one.Key)
             .Concat(
-                Closures.Select(one => new RuleScope(one.Scope.Closed.App, "", one.Scope.Tenant))
+                Lockouts.Select(one => new RuleScope(
+                    one.Scope.Closed.App,
+                    "",
+                    one.Scope.Compartment
+                ))
             );
 
     public static KvKey KeyOf(int number) => $"{Prefix}{number:D2}";
@@ -141,9 +145,9 @@ internal sealed class RulePage(int number)
                     writer.Write(one.Value);
                 }
             );
-            if (Closures.Count > 0)
+            if (Lockouts.Count > 0)
             {
-                writer.WriteList(Closures, one => Write(writer, one));
+                writer.WriteList(Lockouts, one => Write(writer, one));
             }
         });
 
@@ -159,9 +163,9 @@ internal sealed class RulePage(int number)
                         .ReadList(() => (reader.ReadString(), reader.ReadInt64()))
                         .ToDictionary()
                     : [],
-            Closures =
+            Lockouts =
                 reader.BaseStream.Position < reader.BaseStream.Length
-                    ? [.. reader.ReadList(() => ReadClosure(reader))]
+                    ? [.. reader.ReadList(() => ReadLockout(reader))]
                     : [],
         };
 
@@ -177,18 +181,18 @@ internal sealed class RulePage(int number)
         writer.Write(rule.BacklogMax ?? -1);
     }
 
-    private static void Write(BinaryWriter writer, Closure closure)
+    private static void Write(BinaryWriter writer, Lockout lockout)
     {
-        writer.Write(closure.Scope.App ?? "");
-        writer.Write(closure.Scope.Tenant ?? "");
-        writer.Write((byte)closure.Kind);
-        writer.Write(closure.Version);
+        writer.Write(lockout.Scope.App ?? "");
+        writer.Write(lockout.Scope.Compartment ?? "");
+        writer.Write((byte)lockout.Kind);
+        writer.Write(lockout.Version);
     }
 
-    private static Closure ReadClosure(BinaryReader reader) =>
+    private static Lockout ReadLockout(BinaryReader reader) =>
         new(
             new(ReadText(reader), ReadText(reader)),
-            (ClosureKind)reader.ReadByte(),
+            (LockoutKind)reader.ReadByte(),
             reader.ReadInt64()
         );
 

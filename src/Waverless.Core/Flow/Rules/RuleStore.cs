@@ -155,8 +155,8 @@ internal sealed partial class RuleStore(
                 .Limits.Keys.Union(known.Resumes.Keys)
                 .Where(name => name.StartsWith(app + ":", StringComparison.Ordinal))
                 .ToList();
-            var closure = known.Closures.Find(one => one.Scope == new DataScope(app, null));
-            if (scopes.Count + names.Count > 0 || closure is not null)
+            var lockout = known.Lockouts.Find(one => one.Scope == new DataScope(app, null));
+            if (scopes.Count + names.Count > 0 || lockout is not null)
             {
                 await ChangeAsync(
                     number,
@@ -165,7 +165,7 @@ internal sealed partial class RuleStore(
                         scopes.ForEach(scope => page.Rules.Remove(scope));
                         names.ForEach(name => page.Limits.Remove(name));
                         names.ForEach(name => page.Resumes.Remove(name));
-                        page.Closures.Remove(closure!);
+                        page.Lockouts.Remove(lockout!);
                     },
                     ct
                 );
@@ -270,7 +270,7 @@ internal sealed partial class RuleStore(
                 Rules = new(page.Rules),
                 Limits = new(page.Limits),
                 Resumes = new(page.Resumes),
-                Closures = [.. page.Closures],
+                Lockouts = [.. page.Lockouts],
             };
             change(page);
         }

@@ -28,9 +28,11 @@ internal sealed class ContextRule(Behaviors behaviors)
     public TenantSettings? Tenants { get; init; }
 
     /// <summary>The part of the calling code's context that decides the tenant. Runs no hooks.</summary>
-    public WorkContext TenantContext =>
+    public WorkContext CompartmentContext =>
         Tenants is not null && AmbientContext.Current?.Inherited is { } context
-            ? context.WithTenant(TenantSettings.Respell(context.Baggage.TenantKey, Tenants.IdType))
+            ? context.InCompartment(
+                TenantSettings.Respell(context.Baggage.Compartment, Tenants.IdType)
+            )
             : default;
 
     public HeaderHook[] Hooks { get; init; } = [];
@@ -81,9 +83,9 @@ internal sealed class ContextRule(Behaviors behaviors)
         var ambient = AmbientContext.Current;
         var context = Tenants is null
             ? Narrow(ambient?.Inherited ?? default, "An injected service")
-            : TenantContext;
+            : CompartmentContext;
         var baggage = context.Baggage;
-        if (Tenants is null && baggage.TenantKey is not null && ambient!.HasTenantScope)
+        if (Tenants is null && baggage.Compartment is not null && ambient!.HasSelection)
         {
             throw new InvalidOperationException(
                 "The calling code has a TenantScope, but the host has no tenants. Call UseTenants."
@@ -139,7 +141,7 @@ internal sealed class ContextRule(Behaviors behaviors)
         if (Tenants is not null)
         {
             // The same text as for CarryScoped, whose records therefore stay valid.
-            return Uri.EscapeDataString(FairnessKeys.Of(sender.TenantKey) ?? "");
+            return Uri.EscapeDataString(FairnessKeys.Of(sender.Compartment) ?? "");
         }
 
         if (behaviors.PropagateContext)
@@ -259,11 +261,11 @@ internal sealed class ContextRule(Behaviors behaviors)
     private WorkContext ForUser(in WorkContext sender, InvocationRequest request) =>
         Tenants?.Source?.Claim is not null
         && request is { User: { } user, Trigger: not TriggerKind.Http }
-            ? sender.WithTenant(
-                TenantRule.ForUser(Tenants.OfUser(user), sender.Baggage.TenantKey)
+            ? sender.InCompartment(
+                TenantRule.ForUser(Tenants.OfUser(user), sender.Baggage.Compartment)
             ) with
             {
-                Access = TenantAccess.Denied,
+                Access = CompartmentAccess.Denied,
             }
             : sender;
 

@@ -106,7 +106,7 @@ internal sealed partial class FormatGate
     }
 
     private static string? FeatureOf(Baggage baggage, FormatLevel level) =>
-        baggage.TenantKey is not null ? "tenants (UseTenants)"
+        baggage.Compartment is not null ? "tenants (UseTenants)"
         : baggage.Owner is not null && baggage[BaggageTag.Header] is null
             ? "the owners of jobs (AuthorizeUsers)"
         : baggage.NeedsTags ? "headers"

@@ -18,7 +18,7 @@ internal sealed class IdempotentJobs(InvocationRun run)
     {
         var context = run.Outgoing();
         job = job.Bind(run.Catalog, run.Call.Address.App, run.Call.PartitionKey, context);
-        job = run.Commits.Binder.WithTenant(run.Catalog, run.Call.Address.App, job, context);
+        job = run.Commits.Binder.InCompartment(run.Catalog, run.Call.Address.App, job, context);
         job = job with { SenderSpelling = KeySpellings.OtherOf(run.Call) };
         var batch = new KvBatch();
         batch.Add(job with { IsFromWorkflow = run.IsNested });
@@ -30,7 +30,7 @@ internal sealed class IdempotentJobs(InvocationRun run)
             run.Call.PartitionKey,
             run.Commits.Limits,
             run.Behaviors,
-            run.TenantContext
+            run.CompartmentContext
         );
         try
         {

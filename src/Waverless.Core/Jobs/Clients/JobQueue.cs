@@ -27,7 +27,7 @@ internal sealed class JobQueue(CommitPipeline commits)
     {
         var (catalog, app) = (commits.Catalog, message.Target.App);
         message = Bind(
-            commits.Binder.WithTenant(
+            commits.Binder.InCompartment(
                 catalog,
                 app,
                 message.Bind(catalog, app, null, context),
@@ -139,7 +139,7 @@ internal sealed class JobQueue(CommitPipeline commits)
         scope = RecordScope.In(
             catalog.Apps.GetValueOrDefault(app)?.Partitions,
             bound.PartitionKey,
-            bound.KeyTenant
+            bound.KeyCompartment
         );
         return bound;
     }
@@ -178,7 +178,7 @@ internal sealed class JobQueue(CommitPipeline commits)
             commits,
             target.App,
             function,
-            message.KeyTenant,
+            message.KeyCompartment,
             scope =>
                 IdempotencyScope.OfCall(target, principal, message.Options.IdempotencyKey!, scope),
             ct

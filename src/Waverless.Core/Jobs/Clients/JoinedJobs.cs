@@ -16,10 +16,10 @@ internal sealed class JoinedJobs(NodeJobs jobs, CommitPipeline commits, NodeRead
     private bool _isUnconfined;
 
     /// <summary>The tenant of the calling code. Null if the code sees all jobs.</summary>
-    private AmbientTenant? Tenant =>
+    private AmbientCompartment? Tenant =>
         !_isUnconfined
         && Commits.Contexts.Tenants is { } tenants
-        && AmbientTenant.As(tenants.IdType) is { IsAcross: false } caller
+        && AmbientCompartment.As(tenants.IdType) is { IsAcross: false } caller
             ? caller
             : null;
 
@@ -76,7 +76,7 @@ internal sealed class JoinedJobs(NodeJobs jobs, CommitPipeline commits, NodeRead
             function,
             options ?? JobOptions.Default,
             payload,
-            sender: Commits.Contexts.TenantContext
+            sender: Commits.Contexts.CompartmentContext
         );
         await SendAsync(
             null,

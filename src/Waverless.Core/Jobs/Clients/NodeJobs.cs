@@ -81,7 +81,7 @@ internal sealed class NodeJobs(
                 null,
                 function,
                 options ?? JobOptions.Default,
-                sender: commits.Contexts.TenantContext
+                sender: commits.Contexts.CompartmentContext
             )
             .ToString();
 
@@ -136,9 +136,9 @@ internal sealed class NodeJobs(
         }
 
         await commits.OpenAsync(ready, wanted.App, ct);
-        return await commits.Closures.ReadWholeAsync(
+        return await commits.Lockouts.ReadWholeAsync(
             wanted.App,
-            AmbientTenant.As(commits.Contexts.Tenants?.IdType).Key,
+            AmbientCompartment.As(commits.Contexts.Tenants?.IdType).Key,
             () => new JobScan(commits.Engine, wanted).ReadAsync(commits.Catalog, ct)
         );
     }
@@ -281,7 +281,7 @@ internal sealed class NodeJobs(
                     Tenant = entry
                         .Message.Bind(commits.Catalog, entry.App, null)
                         .ContextWith(commits.Catalog, entry.App, default)
-                        .Baggage.TenantKey,
+                        .Baggage.Compartment,
                     State = JobState.Waiting,
                     CreatedAt = DateTimeOffset.FromUnixTimeMilliseconds(id.CreatedMs),
                 };

@@ -46,7 +46,7 @@ internal sealed class ErasureStage(JobRuns jobs, EventParts parts) : RunStage
 
     public override ValueTask<EarlyEnd?> EnterAsync(EventWork work)
     {
-        var tenant = TenantRule.Of(parts.Catalog.Current, work.Lane.Address.App, work.Event.Record);
+        var tenant = parts.Catalog.Current.CompartmentOf(work.Lane.Address.App, work.Event.Record);
         jobs.BindToTenant(work.Event, tenant, work.Lane.Partition.Ownership.Token);
         return default;
     }

@@ -9,16 +9,18 @@ namespace Waverless.Jobs;
 internal sealed class TenantRuns
 {
     private readonly ConcurrentDictionary<JobRun, string> _tenants = new();
-    private readonly Closures _closures;
+    private readonly Lockouts _lockouts;
 
-    public TenantRuns(Closures closures, BackgroundTasks tasks)
+    public TenantRuns(Lockouts lockouts, BackgroundTasks tasks)
     {
-        _closures = closures;
-        closures.Changed += (closure, hasBegun) =>
+        _lockouts = lockouts;
+        lockouts.Changed += (lockout, hasBegun) =>
         {
-            if (hasBegun && closure.Kind == ClosureKind.Erasure)
+            if (hasBegun && lockout.Kind == LockoutKind.Erasure)
             {
-                foreach (var (run, _) in _tenants.Where(one => one.Value == closure.Scope.Tenant))
+                foreach (
+                    var (run, _) in _tenants.Where(one => one.Value == lockout.Scope.Compartment)
+                )
                 {
                     // The callbacks of a token are user code, which can block.
                     tasks.Start(() =>
@@ -34,9 +36,9 @@ internal sealed class TenantRuns
     public void Add(JobRun run, string tenant)
     {
         _tenants[run] = tenant;
-        foreach (var closure in _closures.Active)
+        foreach (var lockout in _lockouts.Active)
         {
-            if (closure.Kind == ClosureKind.Erasure && closure.Scope.Tenant == tenant)
+            if (lockout.Kind == LockoutKind.Erasure && lockout.Scope.Compartment == tenant)
             {
                 run.Erase();
             }

@@ -78,7 +78,7 @@ internal static class PlatformOperations
             commit.Buffer.Begin(CommitTag.RequireOpen).Bytes(fence).Number((ulong)version);
 
         /// <summary>Whether the commit belongs to an import or an erasure, and triggers nothing.</summary>
-        public bool IsOfClosure =>
+        public bool IsOfLockout =>
             commit.Encoded[Commit.HeaderBytes..].StartsWith((byte)CommitTag.RequireOpen);
 
         /// <summary>Whether the first operation is <see cref="CommitTag.Relocate"/>.</summary>

@@ -22,7 +22,7 @@ internal sealed class SystemCommits(
     /// <summary>Null if the host has no tenants, or a custom storage engine.</summary>
     public TenantQuotas? Tenants { get; init; }
 
-    public required Closures Closures { get; init; }
+    public required Lockouts Lockouts { get; init; }
 
     public ValueTask<CommitResult> CommitAsync(
         PartitionId partition,
@@ -46,7 +46,7 @@ internal sealed class SystemCommits(
         return engine.CommitAsync(partition, commit, ct);
     }
 
-    /// <inheritdoc cref="Closures.Guard" path="/summary"/>
+    /// <inheritdoc cref="Lockouts.Guard" path="/summary"/>
     public CommitResult? Guard(
         Commit commit,
         CatalogSnapshot snapshot,
@@ -58,7 +58,7 @@ internal sealed class SystemCommits(
     {
         var rules = Tenants?.RulesOf(snapshot, app);
         tenant = Tenants is null ? null : (rules is null ? null : partitionKey) ?? tenant;
-        return Closures.Guard(commit, app, rules, tenant, began) is { } reason
+        return Lockouts.Guard(commit, app, rules, tenant, began) is { } reason
             ? CommitResult.Rejected(CommitRejection.Unavailable, reason)
             : null;
     }

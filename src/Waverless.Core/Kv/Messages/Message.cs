@@ -26,7 +26,7 @@ internal sealed record Message(
     public string? Principal { get; init; }
 
     /// <summary>Tenant to which the idempotency key belongs. Null if tenants share their keys.</summary>
-    public string? KeyTenant { get; init; }
+    public string? KeyCompartment { get; init; }
 
     /// <summary>Flags that the platform sets on the event.</summary>
     public EventFlags Flags { get; init; }
@@ -250,7 +250,7 @@ internal sealed record Message(
             return this;
         }
 
-        if (function.App.Manifest.Tenancy is not null && TakesKey && ForwardedFromMs is null)
+        if (function.App.Manifest.HasCompartments && TakesKey && ForwardedFromMs is null)
         {
             return BindTenant(
                 catalog,
@@ -301,7 +301,7 @@ internal sealed record Message(
             ? TenantRule.Select(function, sender, PartitionKeyText.Display(bound))
             : WorkKeys.Find(function, Options.PartitionKey, Payload.Span, inherited, sender);
         var lacksTenant =
-            (found.Key ?? sender.Baggage.TenantKey) is null
+            (found.Key ?? sender.Baggage.Compartment) is null
             && (NeedsTenant(Job?.Then) || NeedsTenant(Job?.OnFailure));
         return this with
         {
@@ -328,11 +328,11 @@ internal sealed record Message(
     {
         var sender = Sender?.Value ?? writer;
         sender = sender with { Baggage = BaggageWith(sender.Baggage) };
-        return sender.WithTenant(
+        return sender.InCompartment(
             PartitionKey is not null
-            && catalog.Apps.GetValueOrDefault(Resolve(app).App)?.Manifest.Tenancy is not null
+            && catalog.Apps.GetValueOrDefault(Resolve(app).App)?.Manifest.HasCompartments == true
                 ? PartitionKey
-                : sender.Baggage.TenantKey
+                : sender.Baggage.Compartment
         );
     }
 

@@ -18,7 +18,7 @@ internal static class WorkKeys
         string? inherited
     ) =>
         (
-            function.App.Manifest.Tenancy is null
+            !function.App.Manifest.HasCompartments
                 ? function.Manifest.PartitionBy?.InPayload(payload)
                 : null
         ) ?? (function.NeedsFirstPartition ? null : inherited);
@@ -37,7 +37,7 @@ internal static class WorkKeys
         in WorkContext sender
     )
     {
-        if (function.App.Manifest.Tenancy is not null)
+        if (function.App.Manifest.HasCompartments)
         {
             var tenant = TenantRule.Select(function, sender, given, inherited);
             return tenant.Key is null
@@ -71,10 +71,10 @@ internal static class WorkKeys
         var app = function.App;
         if (record.Kind.IsKeyChange())
         {
-            if (app.KeyClasses is not null && !function.NeedsFirstPartition)
+            if (app.Manifest.HasCompartments && !function.NeedsFirstPartition)
             {
                 return InDataKey(app.Declared, record.Key.Span)
-                    ?? record.Context.Baggage.TenantKey
+                    ?? record.Context.Baggage.Compartment
                     ?? record.PartitionKey;
             }
 
@@ -87,7 +87,7 @@ internal static class WorkKeys
                 : null;
         }
 
-        if (function.Manifest.Tenants == TenantMode.Across)
+        if (function.Manifest.SpansCompartments)
         {
             return null;
         }
@@ -108,7 +108,7 @@ internal static class WorkKeys
             return null;
         }
 
-        if (app.Manifest.Tenancy is not null)
+        if (app.Manifest.HasCompartments)
         {
             // Work from before UseTenants can have the tenant of CarryScoped, or a key in its input.
             var tenant = TenantRule.OfEarlierWork(app.Manifest, record.Context.Baggage);
@@ -256,14 +256,14 @@ internal static class WorkKeys
 
     /// <summary>Returns the reason for refusing work that lacks the key that its function declares.</summary>
     public static string Missing(DeployedFunction function, string fix) =>
-        function.App.Manifest.Tenancy is not null
+        function.App.Manifest.HasCompartments
             ? TenantRule.Describe(function)
             : $"'{function.Address}' is partitioned by '{function.Manifest.PartitionBy?.Name}', but "
                 + $"neither the payload nor the sender has a partition key. {fix}";
 
     /// <summary>Returns the reason for refusing work with the given <see cref="FoundKey.Error"/>.</summary>
     public static string Invalid(DeployedFunction function, string error) =>
-        function.App.Manifest.Tenancy is not null
+        function.App.Manifest.HasCompartments
             ? TenantRule.Describe(function, error)
             : $"The partition key '{function.Manifest.PartitionBy?.Name}' of "
                 + $"'{function.Address}' {error}.";

@@ -4,25 +4,25 @@ using System.Text;
 
 namespace Waverless.Kv.Transfer;
 
-/// <summary>The data and work of an app, of a tenant, or of a tenant in one app.</summary>
+/// <summary>The data and work of an app, of a compartment, or of a compartment in one app.</summary>
 /// <param name="App">Null for all apps.</param>
-/// <param name="Tenant">The tenant in normal form. Null for the whole app.</param>
-internal readonly record struct DataScope(string? App, string? Tenant)
+/// <param name="Compartment">The compartment in normal form. Null for the whole app.</param>
+internal readonly record struct DataScope(string? App, string? Compartment)
 {
-    /// <summary>Time for which the fence of a tenant outlasts the runs that it rejects.</summary>
+    /// <summary>Time for which the fence of a compartment outlasts the runs that it rejects.</summary>
     private const long FenceLifetimeMs = 30 * TimeSpan.MillisecondsPerDay;
 
     public static ReadOnlySpan<byte> AppFenceKey => "closed/"u8;
 
-    /// <summary>The scope that is closed for this one. A tenant is closed in all apps.</summary>
-    public DataScope Closed => Tenant is null ? this : new(null, Tenant);
+    /// <summary>The scope that is closed for this one. A compartment is closed in all apps.</summary>
+    public DataScope Closed => Compartment is null ? this : new(null, Compartment);
 
     /// <summary>Key of the record with the version of the last closure, and whether it lasts.</summary>
-    public byte[] FenceKey => [.. AppFenceKey, .. Tenant is null ? [] : HashOf(Tenant)];
+    public byte[] FenceKey => [.. AppFenceKey, .. Compartment is null ? [] : HashOf(Compartment)];
 
-    /// <summary>Identifies a tenant in the records that outlast its erasure.</summary>
-    public static byte[] HashOf(string tenant) =>
-        SHA256.HashData(Encoding.UTF8.GetBytes(tenant))[..16];
+    /// <summary>Identifies a compartment in the records that outlast its erasure.</summary>
+    public static byte[] HashOf(string compartment) =>
+        SHA256.HashData(Encoding.UTF8.GetBytes(compartment))[..16];
 
     public static (long Version, bool IsClosed) ReadFence(ReadOnlySpan<byte> value) =>
         value.Length > sizeof(long)
@@ -32,16 +32,17 @@ internal readonly record struct DataScope(string? App, string? Tenant)
     /// <summary>Returns whether a fence has the additional byte that an erasure leaves.</summary>
     public static bool IsErased(ReadOnlySpan<byte> fence) => fence.Length > sizeof(long) + 1;
 
-    /// <summary>Returns whether the scope can have records of an app and a tenant. Null is any.</summary>
-    public bool Matches(string? app, string? tenant) =>
-        (App ?? app) == (app ?? App) && (Tenant ?? tenant) == (tenant ?? Tenant);
+    /// <summary>Returns whether the scope can have records of an app and a compartment. Null is any.</summary>
+    public bool Matches(string? app, string? compartment) =>
+        (App ?? app) == (app ?? App)
+        && (Compartment ?? compartment) == (compartment ?? Compartment);
 
     public bool Covers(DataScope other) =>
-        Tenant == other.Tenant && (App ?? other.App) == other.App;
+        Compartment == other.Compartment && (App ?? other.App) == other.App;
 
     /// <summary>Returns whether both scopes can contain the same record.</summary>
     public bool Overlaps(DataScope other) =>
-        Closed == other.Closed || (Tenant is null) != (other.Tenant is null);
+        Closed == other.Closed || (Compartment is null) != (other.Compartment is null);
 
     /// <summary>Returns the commit after which a partition rejects the work of earlier versions.</summary>
     public Commit ToFence(long version, bool isClosed, bool isErased = false)
@@ -51,7 +52,7 @@ internal readonly record struct DataScope(string? App, string? Tenant)
         value[sizeof(long)] = isClosed ? (byte)1 : (byte)0;
         commit.Relocate(0);
         commit.RequireOpen(FenceKey, version);
-        if (Tenant is null)
+        if (Compartment is null)
         {
             commit.Put(FenceKey, value, KeyArea.System);
         }
@@ -64,7 +65,7 @@ internal readonly record struct DataScope(string? App, string? Tenant)
     }
 
     public override string ToString() =>
-        Tenant is null
+        Compartment is null
             ? $"app '{App}'"
-            : $"tenant '{PartitionKeyText.Display(Tenant)}'{(App is null ? "" : $" in app '{App}'")}";
+            : $"tenant '{PartitionKeyText.Display(Compartment)}'{(App is null ? "" : $" in app '{App}'")}";
 }

@@ -63,9 +63,9 @@ internal sealed class AppKvStore(
     public LayoutGate? ChangingGate => commits.ChangingGateOf(app);
 
     private bool IsClosed =>
-        commits.Closures.WereUsed
+        commits.Lockouts.WereUsed
         && app != PartitionId.MetadataApp
-        && commits.Closures.FindRefusal(app, AmbientTenant.Current.Key) is not null;
+        && commits.Lockouts.FindRefusal(app, AmbientCompartment.Current.Key) is not null;
 
     private bool IsOpen
     {
@@ -177,7 +177,7 @@ internal sealed class AppKvStore(
                 MarkBlobs(
                     StorePartition.ScanAsync(commits, app, Layouts, scan.NamedPartition, range, ct)
                 ),
-            tenant: null,
+            compartment: null,
             ct
         );
     }
@@ -186,7 +186,7 @@ internal sealed class AppKvStore(
     public async ValueTask<KvScanPage> ScanAsync(
         KvScan scan,
         Func<KvRange, ValueTask<KvPage>> read,
-        string? tenant,
+        string? compartment,
         CancellationToken ct
     )
     {
@@ -201,7 +201,7 @@ internal sealed class AppKvStore(
             layouts.IsKeyed && scan.NamedPartition is null
                 ? new PartitionId(app, -1)
                 : IdOf(layouts, scan.Partition);
-        var tokens = await ScanToken.CreateAsync(commits.Engine, partition, tenant, ct);
+        var tokens = await ScanToken.CreateAsync(commits.Engine, partition, compartment, ct);
         var range = scan.Continuation is { } text
             ? tokens.Parse(scan.Range, text, commits.Limits.KeyBytesMax)
             : scan.Range;
@@ -312,7 +312,7 @@ internal sealed class AppKvStore(
     {
         CallerContext.Leave();
         await OpenAsync(ct);
-        var (id, began) = (IdOf(Layouts, partition), commits.Closures.Version);
+        var (id, began) = (IdOf(Layouts, partition), commits.Lockouts.Version);
         await foreach (var change in commits.Engine.WatchAsync(id, after, ct).WithCancellation(ct))
         {
             if (id.Epoch > 0 && Layouts.Stored.Epoch > id.Epoch)

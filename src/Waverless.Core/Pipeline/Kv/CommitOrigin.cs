@@ -85,7 +85,7 @@ internal readonly record struct CommitOrigin(
                 )
             )
             {
-                if (TenantRule.FindFairnessError(Context.Baggage.TenantKey, named) is { } error)
+                if (TenantRule.FindFairnessError(Context.Baggage.Compartment, named) is { } error)
                 {
                     return CommitResult.Rejected(
                         CommitRejection.NotDeliverable,

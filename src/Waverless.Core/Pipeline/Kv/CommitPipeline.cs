@@ -41,7 +41,7 @@ internal sealed class CommitPipeline(
 
     public SystemCommits SystemCommits => system;
 
-    public Closures Closures => system.Closures;
+    public Lockouts Lockouts => system.Lockouts;
 
     public required MessageBinder Binder { get; init; }
 
@@ -222,7 +222,7 @@ internal sealed class CommitPipeline(
     )
     {
         var (commit, _, app, _, partition, snapshot, nowMs, delayed) = built;
-        var tenant = origin.Context.Baggage.TenantKey;
+        var tenant = origin.Context.Baggage.Compartment;
         var closed = system.Guard(commit, snapshot, app, tenant, origin.InheritedKey, origin.Began);
         if (
             (closed ?? system.AddQuota(commit, snapshot, app, origin.Function is not null)) is

@@ -81,9 +81,9 @@ internal readonly ref struct EventMatcher(
     )
     {
         var context = origin.ContextOf(key);
-        return owner?.KeyClasses is null
+        return owner?.Manifest.HasCompartments != true
             ? context
-            : context.WithTenant(WorkKeys.InDataKey(owner.Declared, key));
+            : context.InCompartment(WorkKeys.InDataKey(owner.Declared, key));
     }
 
     private static bool IsTriggered(TriggerTarget target, in CommitOperation operation) =>

@@ -31,9 +31,9 @@ internal static class LayoutWaits
             throw new StorageException(StorageError.Unavailable, loss);
         }
 
-        if (commits.Closures.WereUsed && app != PartitionId.MetadataApp)
+        if (commits.Lockouts.WereUsed && app != PartitionId.MetadataApp)
         {
-            commits.Closures.ThrowIfClosed(app, AmbientTenant.Current.Key);
+            commits.Lockouts.ThrowIfClosed(app, AmbientCompartment.Current.Key);
         }
 
         if (app is null)

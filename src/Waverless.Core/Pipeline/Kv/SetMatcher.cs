@@ -29,7 +29,7 @@ internal sealed class SetMatcher(
         catalog.FindWithKeySets(app) is { } found
         && commit.MutationCount > 0
         && !commit.IsRelocation
-        && !commit.IsOfClosure
+        && !commit.IsOfLockout
             ? new(found, commit, origin, limits, nowMs)
             : null;
 
@@ -96,7 +96,7 @@ internal sealed class SetMatcher(
                 !operation.ChangesData
                 || operation is { Tag: CommitTag.DeleteIfRevision, Number: 0 }
                 || keys.PatternOf(operation.Key) is not { } pattern
-                || (app.KeyClasses is null && keys.TenantLength(operation.Key) > 0)
+                || (!app.Manifest.HasCompartments && keys.CompartmentLength(operation.Key) > 0)
             )
             {
                 continue;

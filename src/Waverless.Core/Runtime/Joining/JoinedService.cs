@@ -93,7 +93,7 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
         messages
             .Where(one => one.Options.OrderingKey is not null)
             .Select(one =>
-                one.Bind(commits.Catalog, app, null, commits.Contexts.TenantContext) with
+                one.Bind(commits.Catalog, app, null, commits.Contexts.CompartmentContext) with
                 {
                     Target = one.Resolve(app),
                 }

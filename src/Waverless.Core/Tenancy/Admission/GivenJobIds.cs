@@ -27,7 +27,7 @@ internal static class GivenJobIds
             )
         )
         {
-            var tenant = message.ContextWith(catalog, app, origin.Context).Baggage.TenantKey;
+            var tenant = message.ContextWith(catalog, app, origin.Context).Baggage.Compartment;
             var id = new JobId(message.Job!.Key, message.PartitionIn(catalog, app));
             if (
                 await new RecordReader(engine, id.Home).ReadEntryAsync(

@@ -14,12 +14,12 @@ internal sealed class TenantQuotas(
     AppQuota? fallback
 )
 {
-    private static readonly KeyPartitioner PrivateKeys = new(1, [AppTenancy.Rule]);
+    private static readonly KeyPartitioner PrivateKeys = new(1, [PartitionRule.OfCompartments]);
 
     /// <summary>Returns the rules that assign an app's keys to tenants.</summary>
     /// <remarks>The stored rules are preferred, because all versions of the app have the same.</remarks>
     public static KeyPartitioner RulesOf(DeployedApp app) =>
-        app.Partitions is var stored && stored.Rules.Contains(AppTenancy.Rule)
+        app.Partitions is var stored && stored.Rules.Contains(PartitionRule.OfCompartments)
             ? stored
             : app.Declared;
 
@@ -94,7 +94,7 @@ internal sealed class TenantQuotas(
             // The build of an index covers several tenants, and must not stop at a full tenant.
             var isExempt = isFromFunction
                 ? DerivedKeys.IsPerPartition(key)
-                : DerivedKeys.Contains(TenantKeys.Local(key));
+                : DerivedKeys.Contains(CompartmentKeys.Local(key));
             if (!key.IsEmpty && !isExempt)
             {
                 tenants.Add(Encoding.UTF8.GetString(rules.ValueIn(key)));

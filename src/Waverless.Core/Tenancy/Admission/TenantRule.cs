@@ -27,9 +27,10 @@ internal static class TenantRule
     )
     {
         var type = function.App.Manifest.KeyType;
-        var own = TenantSettings.Respell(sender.Baggage.TenantKey, type);
+        var own = TenantSettings.Respell(sender.Baggage.Compartment, type);
         var named = given is null ? default : TenantSettings.Parse(given, type);
-        var tenant = own ?? (sender.Access == TenantAccess.Denied ? null : named.Key ?? inherited);
+        var tenant =
+            own ?? (sender.Access == CompartmentAccess.Denied ? null : named.Key ?? inherited);
         var (isAcross, text) = (
             function.Manifest.Tenants == TenantMode.Across,
             FairnessKeys.Of(tenant)
@@ -67,18 +68,11 @@ internal static class TenantRule
             ? null
             : $"is also the fairness key, but the sender names '{named}'. Omit the fairness key";
 
-    /// <summary>Returns the tenant for which an event runs, or else the tenant that has sent it.</summary>
-    public static string? Of(CatalogSnapshot catalog, string app, EventRecord record) =>
-        record.PartitionKey is { } key
-        && catalog.Apps.GetValueOrDefault(app)?.Manifest.Tenancy is not null
-            ? key
-            : record.Context.Baggage.TenantKey;
-
     /// <summary>Returns the tenant that work has carried since before its app had tenants, or null.</summary>
     public static string? OfEarlierWork(AppManifest app, Baggage baggage) =>
         app.Tenancy is null
             ? null
-            : baggage.TenantKey
+            : baggage.Compartment
                 ?? TenantSettings
                     .Parse(Uri.UnescapeDataString(baggage.Tenant ?? ""), app.KeyType)
                     .Key;
@@ -86,7 +80,7 @@ internal static class TenantRule
     /// <summary>Returns why work cannot run with its partition key as the tenant, or null.</summary>
     public static string? FindStoredError(AppManifest app, string? key, EventRecord? record) =>
         key is null ? Missing
-        : record is { Context.Baggage: { TenantKey: null, Scoped: not null } baggage }
+        : record is { Context.Baggage: { Compartment: null, Scoped: not null } baggage }
         && !record.Kind.IsKeyChange()
         && OfEarlierWork(app, baggage) is { } carried
         && carried != PartitionKeyText.Normalize(key)
@@ -95,13 +89,6 @@ internal static class TenantRule
 
     public static bool NeedsTenant(this DeployedFunction function) =>
         function is { App.Manifest.Tenancy: not null, Manifest.Tenants: not TenantMode.Across };
-
-    /// <summary>Returns the context of work whose partition key is known.</summary>
-    public static WorkContext ContextFor(
-        this DeployedFunction function,
-        in WorkContext sender,
-        string? key
-    ) => function.App.Manifest.Tenancy is null ? sender : sender.WithTenant(key);
 
     /// <summary>Returns the sentence for a <see cref="FoundKey.Error"/>.</summary>
     public static string Describe(DeployedFunction function, string error = Missing) =>

@@ -18,10 +18,10 @@ internal static class TenantKeyRules
             .. from rule in classes.Rules
             where
                 rule.Pattern.App is not null
-                || rule.Pattern.Intersects(AppTenancy.Rule.Pattern)
+                || rule.Pattern.Intersects(PartitionRule.OfCompartments.Pattern)
                 || DerivedKeys.Contains(rule.Pattern.LiteralPrefix)
             select $"The pattern '{rule.Pattern}' cannot be shared or partitioned; expected keys that do not "
-                + $"begin with '@', '{TenantKeys.Prefix}' or '{IndexKeys.Prefix}'.",
+                + $"begin with '@', '{CompartmentKeys.Prefix}' or '{IndexKeys.Prefix}'.",
             .. from shared in classes.Shared
             from rule in classes.Named
             where shared.Intersects(rule.Pattern)

@@ -11,14 +11,14 @@ internal static class TenantSequence
             ? new Sequence<T>(items, tenant)
             : items;
 
-    private sealed class Sequence<T>(IAsyncEnumerable<T> items, AmbientTenant tenant)
+    private sealed class Sequence<T>(IAsyncEnumerable<T> items, AmbientCompartment tenant)
         : IAsyncEnumerable<T>
     {
         public IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken cancellationToken) =>
             new Enumerator<T>(items.GetAsyncEnumerator(cancellationToken), tenant);
     }
 
-    private sealed class Enumerator<T>(IAsyncEnumerator<T> items, AmbientTenant tenant)
+    private sealed class Enumerator<T>(IAsyncEnumerator<T> items, AmbientCompartment tenant)
         : IAsyncEnumerator<T>
     {
         public T Current => items.Current;
@@ -26,7 +26,7 @@ internal static class TenantSequence
         public ValueTask<bool> MoveNextAsync()
         {
             var scope =
-                AmbientContext.Current?.KnownTenant == tenant.Key
+                AmbientContext.Current?.KnownCompartment == tenant.Key
                     ? null
                     : AmbientContext.BeginTenant(tenant);
             try

@@ -14,11 +14,11 @@ namespace Waverless.Tenancy;
 /// <summary>Gives host code access to the keys that its tenant has in one app.</summary>
 /// <param name="stored">The stored keys of the app.</param>
 /// <param name="selected">The tenant that the node has selected. Null for that of the calling code.</param>
-internal sealed class TenantStore(AppKvStore stored, AmbientTenant? selected)
+internal sealed class TenantStore(AppKvStore stored, AmbientCompartment? selected)
     : IIndexingStore,
         IHasLossPolicy
 {
-    public static AmbientTenant Across => new(null, TenantAccess.Across);
+    public static AmbientCompartment Across => new(null, CompartmentAccess.Across);
 
     public string App => DecoratedStore.Report(this, stored.App);
 
@@ -37,7 +37,7 @@ internal sealed class TenantStore(AppKvStore stored, AmbientTenant? selected)
             Commits.Contexts.Tenants!,
             Commits.Catalog,
             stored.App,
-            selected ?? AmbientTenant.As(Commits.Contexts.Tenants!.IdType)
+            selected ?? AmbientCompartment.As(Commits.Contexts.Tenants!.IdType)
         )!
             is var view
         && selected is null
@@ -50,7 +50,7 @@ internal sealed class TenantStore(AppKvStore stored, AmbientTenant? selected)
     private CommitPipeline Commits => stored.Commits;
 
     /// <summary>Returns the store itself if its app has no tenants.</summary>
-    public static IIndexingStore Over(AppKvStore stored, AmbientTenant? selected = null) =>
+    public static IIndexingStore Over(AppKvStore stored, AmbientCompartment? selected = null) =>
         stored.Commits.Contexts.Tenants?.Excluded.Contains(stored.App) == false
         && stored.App != PartitionId.MetadataApp
             ? new TenantStore(stored, selected)
@@ -90,11 +90,11 @@ internal sealed class TenantStore(AppKvStore stored, AmbientTenant? selected)
         foreach (var number in view.Layouts.Stored.AllPartitions())
         {
             var tenants = await TenantDirectory.ListAsync(
-                [AppTenancy.Rule],
+                [PartitionRule.OfCompartments],
                 stored.Open(view.Layouts.Stored, number, ct).ScanAsync
             );
             stores.AddRange(
-                tenants.Select(tenant => new TenantStore(stored, new AmbientTenant(tenant)))
+                tenants.Select(tenant => new TenantStore(stored, new AmbientCompartment(tenant)))
             );
         }
 
@@ -306,7 +306,7 @@ internal sealed class TenantStore(AppKvStore stored, AmbientTenant? selected)
     )
     {
         CallerContext.Leave();
-        var began = Commits.Closures.Version;
+        var began = Commits.Lockouts.Version;
         var view = await OpenAsync(ct);
         var changes =
             view.Caller is { Key: null, IsAcross: false }

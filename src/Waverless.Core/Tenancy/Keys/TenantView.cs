@@ -15,7 +15,7 @@ internal sealed record TenantView(
     string App,
     KeyClasses Classes,
     AppLayouts Layouts,
-    AmbientTenant Caller
+    AmbientCompartment Caller
 )
 {
     /// <summary>Whether the caller is a function, which is refused with a status.</summary>
@@ -25,7 +25,8 @@ internal sealed record TenantView(
     public bool AcceptsStored { get; init; }
 
     /// <summary>Prefix of the tenant's private keys. Empty without a tenant.</summary>
-    public byte[] Prefix => field ??= Caller.Key is { } tenant ? TenantKeys.PrefixOf(tenant) : [];
+    public byte[] Prefix =>
+        field ??= Caller.Key is { } tenant ? CompartmentKeys.PrefixOf(tenant) : [];
 
     /// <summary>The layouts for entities and bulk writes. A tenant's keys are like one partition.</summary>
     public AppLayouts VisibleLayouts =>
@@ -39,7 +40,7 @@ internal sealed record TenantView(
         TenantSettings settings,
         CatalogSnapshot catalog,
         string app,
-        AmbientTenant caller,
+        AmbientCompartment caller,
         bool isOfRun = false
     ) =>
         (
@@ -73,7 +74,7 @@ internal sealed record TenantView(
             return AcceptsStored && key.Span.StartsWith(Prefix)
                 ? key
                 : throw Refusal(
-                    $"The key '{key}' is reserved. Omit '{TenantKeys.Prefix}' and the tenant."
+                    $"The key '{key}' is reserved. Omit '{CompartmentKeys.Prefix}' and the tenant."
                 );
         }
 
@@ -132,7 +133,7 @@ internal sealed record TenantView(
 
     /// <summary>Describes a stored key that no tenant would find.</summary>
     public string Unreachable(ReadOnlySpan<byte> key) =>
-        AppTenancy.Rule.Pattern.Matches(key)
+        PartitionRule.OfCompartments.Pattern.Matches(key)
             ? $"The key {KeyText.Format(key)} is shared or names its tenant; expected no prefix."
             : NeedsTenant($"The key {KeyText.Format(key)}");
 

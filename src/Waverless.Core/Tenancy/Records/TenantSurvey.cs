@@ -18,7 +18,7 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
 
     /// <summary>Returns whether a version or the layout of the data has tenants.</summary>
     public static bool IsNeeded(AppManifest version, PartitionLayout? stored) =>
-        version.Tenancy is not null || stored?.Rules.Contains(AppTenancy.Rule) == true;
+        version.Tenancy is not null || stored?.Rules.Contains(PartitionRule.OfCompartments) == true;
 
     /// <param name="known">Layout of the data, for a store without a plan. Null if it is unknown.</param>
     /// <param name="isDeployed">Whether to record the patterns, because the version will write.</param>
@@ -31,7 +31,7 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
             : null;
         var after = _classes
             ?.Rules.Select(rule => rule.Pattern.Text)
-            .Append(TenantKeys.Prefix)
+            .Append(CompartmentKeys.Prefix)
             .ToHashSet();
         if (after?.SetEquals(before ?? []) ?? before is null)
         {
@@ -77,7 +77,7 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
     /// <summary>Returns a key that has no tenant and is not shared, or null.</summary>
     public async Task<string?> FindOrphanAsync(int number)
     {
-        var ofTenants = KvRange.Prefix(TenantKeys.Prefix);
+        var ofTenants = KvRange.Prefix(CompartmentKeys.Prefix);
         return await FindAsync(number, new(default, ofTenants.From, int.MaxValue))
             ?? await FindAsync(number, new(ofTenants.To, default, int.MaxValue));
     }
@@ -122,7 +122,7 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
         {
             foreach (var (pattern, _) in _classes.Rules)
             {
-                byte[] prefix = [.. TenantKeys.PrefixOf(tenant), .. pattern.LiteralPrefix];
+                byte[] prefix = [.. CompartmentKeys.PrefixOf(tenant), .. pattern.LiteralPrefix];
                 if (await FindAsync(number, KvRange.Prefix(new(prefix))) is { } hidden)
                 {
                     return $"The stored key {hidden} would be hidden from its tenant. Remove "
@@ -136,7 +136,7 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
 
     private ValueTask<SortedSet<string>> ListAsync(int number) =>
         TenantDirectory.ListAsync(
-            [AppTenancy.Rule],
+            [PartitionRule.OfCompartments],
             range => store.ScanAsync(number, KeyArea.Data, range)
         );
 
@@ -146,7 +146,7 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
             .AllAsync(number, KeyArea.Data, range)
             .Where(entry =>
                 !_classes!.IsReachable(entry.Key.Span)
-                && !DerivedKeys.Contains(TenantKeys.Local(entry.Key.Span))
+                && !DerivedKeys.Contains(CompartmentKeys.Local(entry.Key.Span))
             )
             .Select(entry => KeyText.Format(entry.Key.Span))
             .FirstOrDefaultAsync();

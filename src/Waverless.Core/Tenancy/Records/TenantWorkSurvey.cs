@@ -33,7 +33,7 @@ internal sealed class TenantWorkSurvey(LayoutStore store, AppManifest version, i
                 TimerRecord.Decode(entry.Value.Span)?.Context.Baggage is { } baggage
                 && (
                     IsRemoval
-                        ? baggage.TenantKey is not null
+                        ? baggage.Compartment is not null
                         : baggage.Tenant is not null && !TimerNames.IsShared(name)
                 )
             )
@@ -84,7 +84,7 @@ internal sealed class TenantWorkSurvey(LayoutStore store, AppManifest version, i
             && (!WorkflowInput.IsIn(record.Key.Span) || WorkflowInput.IsStartIn(record.Key.Span))
             && (
                 IsRemoval
-                    ? record.Context.Baggage.TenantKey is not null
+                    ? record.Context.Baggage.Compartment is not null
                     : !record.Kind.IsKeyChange()
                         && LosesCarried(function, record.Context, record.PartitionKey)
             );

@@ -57,7 +57,7 @@ public sealed record EventRecord
 
     /// <summary>The <see cref="Key"/> as the event's tenant names it.</summary>
     internal ReadOnlyMemory<byte> LocalKey =>
-        TenantKeys.Local(Key, Context.Baggage.TenantKey ?? PartitionKey);
+        CompartmentKeys.Local(Key, Context.Baggage.Compartment ?? PartitionKey);
 
     /// <summary>
     /// The payload of a message, or the value of a key event with <c>value: at_event</c>.

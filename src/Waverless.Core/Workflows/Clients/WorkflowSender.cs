@@ -40,7 +40,7 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
             host.Catalog,
             host.Records,
             call,
-            host.TenantContext
+            host.CompartmentContext
         );
         var target = message.Resolve(call.Address.App);
         return AddAsync();
@@ -160,9 +160,9 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
         }
 
         Demand(host, message, conflict: null);
-        var sender = host.TenantContext;
-        var tenant = new AmbientTenant(
-            message.PartitionKey ?? sender.Baggage.TenantKey,
+        var sender = host.CompartmentContext;
+        var tenant = new AmbientCompartment(
+            message.PartitionKey ?? sender.Baggage.Compartment,
             sender.Access
         );
         try

@@ -45,7 +45,7 @@ internal sealed class WorkflowStarter(
             commits.Catalog,
             commits.Jobs,
             sender: null,
-            commits.Contexts.TenantContext
+            commits.Contexts.CompartmentContext
         );
         var tenants = new TenantWorkflows(commits.Engine, commits.Catalog);
         return options.Id is null || tenants.AppOf(address) is null ? message
@@ -55,7 +55,7 @@ internal sealed class WorkflowStarter(
                 await tenants.FindIdAsync(
                     address,
                     options.Id,
-                    new(message.PartitionKey ?? AmbientTenant.Current.Key),
+                    new(message.PartitionKey ?? AmbientCompartment.Current.Key),
                     ct
                 )
             );

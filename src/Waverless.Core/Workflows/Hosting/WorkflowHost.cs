@@ -87,7 +87,7 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node) : IW
 
     public DeployedFunction Function => run.Function;
 
-    public WorkContext TenantContext => run.TenantContext;
+    public WorkContext CompartmentContext => run.CompartmentContext;
 
     public async ValueTask<bool> TryCommitAsync(PartitionId partition, Commit commit)
     {
@@ -119,7 +119,7 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node) : IW
             run.Call.PartitionKey,
             run.Commits.Limits,
             run.Behaviors,
-            run.TenantContext
+            run.CompartmentContext
         );
         run.EnsureTransaction().Writes.Check(batch.Commit, run.Commits);
     }

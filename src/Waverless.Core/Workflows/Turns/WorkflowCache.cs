@@ -39,14 +39,14 @@ internal sealed class WorkflowCache(int cachedFrom = WorkflowCache.HistoryItemsM
     private readonly LinkedList<(string Id, LoadedWorkflow Workflow)> _byAge = [];
     private readonly Lock _lock = new();
     private long _bytes;
-    private Closures? _watched;
+    private Lockouts? _watched;
 
     /// <summary>Empties the cache whenever an import or an erasure begins or ends.</summary>
-    public void Watch(Closures closures)
+    public void Watch(Lockouts lockouts)
     {
-        if (_watched != closures && Interlocked.Exchange(ref _watched, closures) != closures)
+        if (_watched != lockouts && Interlocked.Exchange(ref _watched, lockouts) != lockouts)
         {
-            closures.Changed += (_, _) =>
+            lockouts.Changed += (_, _) =>
             {
                 lock (_lock)
                 {

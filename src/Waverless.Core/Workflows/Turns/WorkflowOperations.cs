@@ -30,7 +30,8 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
 
     /// <summary>Whether the code of a workflow without a tenant has selected a tenant.</summary>
     private bool HasScope =>
-        turn.Call.TenantKey is null && turn.Host.TenantContext.Baggage.TenantKey is not null;
+        turn.Call.Compartment is null
+        && turn.Host.CompartmentContext.Baggage.Compartment is not null;
 
     /// <summary>Returns the operations for a trial of the same workflow.</summary>
     public WorkflowOperations ForTrial(
@@ -316,7 +317,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
 
     // The commit takes place after the scope has ended.
     private Message WithScope(Message message) =>
-        HasScope ? message with { SenderBaggage = turn.Host.TenantContext.Baggage } : message;
+        HasScope ? message with { SenderBaggage = turn.Host.CompartmentContext.Baggage } : message;
 
     private void RefuseScope(string operation)
     {
@@ -339,7 +340,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                 turn.Host.Catalog,
                 turn.Host.Records,
                 turn.Call,
-                turn.Host.TenantContext
+                turn.Host.CompartmentContext
             );
 
     private string ChildId(long step)

@@ -31,7 +31,7 @@ internal sealed class WorkflowTurn(
         WorkflowDefinition definition
     )
     {
-        definition.Cache.Watch(turn.Host.Rules.Closures);
+        definition.Cache.Watch(turn.Host.Rules.Lockouts);
         WorkflowJournal? journal = null;
         try
         {

@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Letters;
 using Waverless.Cluster.Views;
@@ -19,7 +20,7 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
     /// <summary>Returns a page of the dead letters that match the query.</summary>
     public async ValueTask<ViewResponse> ListAsync(ViewQuery query, CancellationToken ct) =>
         TryRead(query, out var wanted, out var refused)
-            ? await node.Commits.Closures.ReadWholeAsync<ViewResponse>(
+            ? await node.Commits.Lockouts.ReadWholeAsync<ViewResponse>(
                 wanted.App,
                 TenantRows.Selected,
                 async () =>
@@ -138,7 +139,7 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
         {
             Id = letter.Id.ToString(),
             Tenant = TenantRows.IdOf(
-                TenantRule.Of(node.Catalog.Current, letter.Function.App, letter.Record)
+                node.Catalog.Current.CompartmentOf(letter.Function.App, letter.Record)
             ),
             Function = letter.Function.ToString(),
             Event = letter.Event.ToString(),

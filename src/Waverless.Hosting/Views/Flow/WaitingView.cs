@@ -36,7 +36,9 @@ internal sealed class WaitingView(Node node)
 
     // IFlowControl reads this view too, in a scope that can have another spelling of the tenant.
     private string? Caller =>
-        node.Parts.Contexts.Tenants is { } tenants ? AmbientTenant.As(tenants.IdType).Key : null;
+        node.Parts.Contexts.Tenants is { } tenants
+            ? AmbientCompartment.As(tenants.IdType).Key
+            : null;
 
     /// <summary>Returns the value of <c>after</c> that skips all earlier partitions.</summary>
     public static string StartOf(PartitionId partition) =>
@@ -208,7 +210,7 @@ internal sealed class WaitingView(Node node)
         var reason = HeldEvent.IsHeld(at.State, at.Position)
             ? new HeldEvent(at.Position, record).Wait
             : node.FunctionQueues.Explain(partition, function, pending);
-        var tenant = TenantRule.Of(node.Catalog.Current, partition.App, record);
+        var tenant = node.Catalog.Current.CompartmentOf(partition.App, record);
         return reason is { } wait && (Caller ?? tenant) == tenant
             ? new(
                 pending.Id.ToString(),

@@ -153,7 +153,7 @@ internal sealed class UpcomingSearch(Node node, ViewQuery query, ViewPage page)
     private string? TenantOf(string app, StoredEvent message) =>
         node.Parts.Contexts.Tenants is not null
         && EventRecord.Decode(message.Record.Span) is { } record
-            ? TenantRule.Of(node.Catalog.Current, app, record)
+            ? node.Catalog.Current.CompartmentOf(app, record)
             : null;
 
     private void Add(UpcomingRun run)

@@ -79,11 +79,11 @@ internal sealed class ReplayCalls(
     /// <summary>Returns the key in the input, which the user can edit, or else the recorded key.</summary>
     private static string? KeyOf(DeployedFunction function, HistoryEntry entry, in Payload input)
     {
-        if (function.App.Manifest.Tenancy is not null)
+        if (function.App.Manifest.HasCompartments)
         {
             return function.NeedsFirstPartition
                 ? null
-                : entry.PartitionKey ?? entry.Context.Baggage.TenantKey;
+                : entry.PartitionKey ?? entry.Context.Baggage.Compartment;
         }
 
         var source = function.Manifest.PartitionBy;

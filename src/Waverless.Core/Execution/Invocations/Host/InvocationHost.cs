@@ -202,7 +202,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
                 options,
                 payload,
                 run.Call.PartitionKey,
-                run.TenantContext
+                run.CompartmentContext
             )
             .ToString();
 

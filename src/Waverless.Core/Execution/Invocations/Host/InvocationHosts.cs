@@ -165,7 +165,7 @@ internal sealed class InvocationHosts(
         var run = host.Run;
         if (
             run.Function.App.Manifest.Confinement!.Owner is { } owner
-            && (RecordedCaller.TenantOf(run.Function, run.Call) ?? owner) != owner
+            && (RecordedCaller.CompartmentOf(run.Function, run.Call) ?? owner) != owner
         )
         {
             return InvocationResult.Fail(

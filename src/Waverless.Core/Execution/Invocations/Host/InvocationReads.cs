@@ -136,7 +136,7 @@ internal readonly struct InvocationReads(InvocationRun run)
         {
             if (!view.Caller.IsAcross)
             {
-                if (run.Commits.Closures.FindRefusal(view.App, view.Caller.Key) is { } closed)
+                if (run.Commits.Lockouts.FindRefusal(view.App, view.Caller.Key) is { } closed)
                 {
                     throw new InvocationRefusedException(InvocationStatus.Unavailable, closed);
                 }
@@ -152,11 +152,11 @@ internal readonly struct InvocationReads(InvocationRun run)
         var keyed = partition is null ? ScanScope.Find(run, scan) : null;
         var source = keyed?.Partition ?? scan.Partition;
         var isOfHome = source == run.Call.Home && (keyed is null || run.Call.HasKey(keyed.Key));
-        var began = run.Commits.Closures.Version;
+        var began = run.Commits.Lockouts.Version;
         var page = scan.Qualify(
             await ScanStoredAsync(scan, source, scan.Range, isOfHome && !isDetached, keyed, ct)
         );
-        for (var index = 0; run.Commits.Closures.WereUsed && index < page.Entries.Count; index++)
+        for (var index = 0; run.Commits.Lockouts.WereUsed && index < page.Entries.Count; index++)
         {
             run.IfOpen(page.Entries[index].Key);
         }

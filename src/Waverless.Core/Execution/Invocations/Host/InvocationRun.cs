@@ -48,7 +48,7 @@ internal sealed class InvocationRun : IDisposable
         (Commits, Contention, Listeners, Waiter) = (commits, contention, listeners, waiter);
         (_function, _call, _isTraced) = (function, call, activity is not null);
         _ambientActivity = activity ?? Activity.Current;
-        _began = turn?._began ?? commits.Closures.Version;
+        _began = turn?._began ?? commits.Lockouts.Version;
         var trace = activity is null
             ? listeners.Recorder?.TraceOf(Call) ?? Call.Trace
             : TraceRef.From(activity.Context);
@@ -147,13 +147,13 @@ internal sealed class InvocationRun : IDisposable
             : null;
 
     /// <summary>Tenant of a <c>TenantScope</c> in a function without a tenant, or null.</summary>
-    public string? SelectedTenant =>
-        Commits.Contexts.Tenants is { } tenants && Call.TenantKey is null
+    public string? SelectedCompartment =>
+        Commits.Contexts.Tenants is { } tenants && Call.Compartment is null
             ? TenantSettings.Respell(Ambient?.Tenant.Key, tenants.IdType)
             : null;
 
-    /// <inheritdoc cref="ContextRule.TenantContext"/>
-    public WorkContext TenantContext => Context.WithTenant(SelectedTenant);
+    /// <inheritdoc cref="ContextRule.CompartmentContext"/>
+    public WorkContext CompartmentContext => Context.InCompartment(SelectedCompartment);
 
     public bool IsAtomic { get; }
 
@@ -167,10 +167,10 @@ internal sealed class InvocationRun : IDisposable
 
     /// <summary>Why the run cannot use its app or tenant after an import or erasure began, or null.</summary>
     public string? ClosedReason =>
-        Commits.Closures.WereUsed
-            ? Commits.Closures.FindRefusal(
+        Commits.Lockouts.WereUsed
+            ? Commits.Lockouts.FindRefusal(
                 Call.Address.App,
-                RecordedCaller.TenantOf(_function, Call),
+                RecordedCaller.CompartmentOf(_function, Call),
                 _began
             )
             : null;
@@ -335,7 +335,7 @@ internal sealed class InvocationRun : IDisposable
         {
             Baggage = rule.ReadsScopes ? rule.Read(baggage, ambient?.Sender?.Scope()) : baggage,
         };
-        context = context.WithTenant(SelectedTenant);
+        context = context.InCompartment(SelectedCompartment);
         return context.PrefersTags && PartitionKeyText.IsTruncated(Call.PartitionKey)
             ? context.WithLongKey(CallKey.FindLongText(Call))
             : context;
@@ -454,7 +454,7 @@ internal sealed class InvocationRun : IDisposable
                 commit,
                 Catalog,
                 Call.Address.App,
-                Context.Baggage.TenantKey,
+                Context.Baggage.Compartment,
                 Call.PartitionKey,
                 _began
             ) is

@@ -101,7 +101,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
             run.Call.PartitionKey,
             run.Commits.Limits,
             run.Behaviors,
-            run.TenantContext
+            run.CompartmentContext
         );
         ThrowIfTimersLackKey(batch);
         if (run.IsAtomic)

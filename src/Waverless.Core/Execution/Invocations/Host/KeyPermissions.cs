@@ -109,7 +109,7 @@ internal sealed class KeyPermissions(
     private ReadOnlySpan<byte> ToDeclared(ReadOnlySpan<byte> key) =>
         commits.Contexts.Tenants is { } settings
         && QualifiedKey.TrySplit(key, out var other, out var rest)
-        && TenantKeys.PrefixLength(rest) is > 0 and var length
+        && CompartmentKeys.PrefixLength(rest) is > 0 and var length
         && !settings.Excluded.Contains(
             other.IsEmpty ? call.Address.App : Encoding.UTF8.GetString(other)
         )

@@ -25,9 +25,9 @@ internal static class RunKeys
 
     /// <summary>Returns a stored key, unless its app or its tenant is closed.</summary>
     public static KvKey IfOpen(this InvocationRun run, KvKey key) =>
-        run.Commits.Closures.WereUsed
+        run.Commits.Lockouts.WereUsed
         && run.Commits.Locate(run.Call.Address.App, key) is var (partition, local)
-        && run.Commits.FindClosure(partition.App, local.Span) is { } reason
+        && run.Commits.FindLockout(partition.App, local.Span) is { } reason
             ? throw new InvocationRefusedException(InvocationStatus.Unavailable, reason)
             : key;
 
@@ -68,9 +68,12 @@ internal static class RunKeys
         batch.WithKeys(key => run.ToStored(key, isWrite: true, batch.MaintainsIndexes));
 
     // Only a run without a tenant can select one with a scope.
-    private static AmbientTenant CallerOf(InvocationRun run) =>
-        run.Call.TenantKey is { } own ? new(own)
-        : run.Ambient is { HasTenantScope: true }
-            ? AmbientTenant.As(run.Commits.Contexts.Tenants!.IdType)
-        : new(null, run.Call.Function.Tenants == TenantMode.Across ? TenantAccess.Across : default);
+    private static AmbientCompartment CallerOf(InvocationRun run) =>
+        run.Call.Compartment is { } own ? new(own)
+        : run.Ambient is { HasSelection: true }
+            ? AmbientCompartment.As(run.Commits.Contexts.Tenants!.IdType)
+        : new(
+            null,
+            run.Call.Function.Tenants == TenantMode.Across ? CompartmentAccess.Across : default
+        );
 }

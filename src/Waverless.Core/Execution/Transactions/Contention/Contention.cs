@@ -183,7 +183,7 @@ internal sealed class Contention(
     public void RecordEarlyConflict(InvocationRun run, KvKey key)
     {
         var mayWrite = run.Function.Capabilities.Check(
-            TenantKeys.Local(key.Utf8, run.Call.PartitionKey).Span,
+            CompartmentKeys.Local(key.Utf8, run.Call.PartitionKey).Span,
             KeyOperations.Set,
             default
         );

@@ -158,7 +158,7 @@ internal readonly ref struct MessageAppender(
                 IdempotencyScope.OfMessage(
                     message,
                     app,
-                    RecordScope.In(layout, message.PartitionKey, message.KeyTenant)
+                    RecordScope.In(layout, message.PartitionKey, message.KeyCompartment)
                 ),
                 (long)retention.TotalMilliseconds,
                 FingerprintOf(message)

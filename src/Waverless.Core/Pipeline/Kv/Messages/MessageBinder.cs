@@ -12,17 +12,17 @@ internal sealed class MessageBinder(Behaviors behaviors, ContextRule contexts)
     private long _spread;
 
     /// <summary>Returns a message with the tenant of its idempotency key.</summary>
-    public Message WithTenant(
+    public Message InCompartment(
         CatalogSnapshot catalog,
         string app,
         Message message,
         in WorkContext writer
     ) =>
-        message is { Options.IdempotencyKey: not null, KeyTenant: null }
+        message is { Options.IdempotencyKey: not null, KeyCompartment: null }
         && contexts.TenantOfKey(message.ContextWith(catalog, app, writer).Baggage) is { } tenant
             ? message with
             {
-                KeyTenant = tenant,
+                KeyCompartment = tenant,
             }
             : message;
 
@@ -49,7 +49,7 @@ internal sealed class MessageBinder(Behaviors behaviors, ContextRule contexts)
         )
         {
             key =
-                (own.Manifest.Tenancy is null ? null : origin.Context.Baggage.TenantKey)
+                (!own.Manifest.HasCompartments ? null : origin.Context.Baggage.Compartment)
                 ?? WorkKeys.InCommit(own.Declared, commit);
         }
 
@@ -62,7 +62,7 @@ internal sealed class MessageBinder(Behaviors behaviors, ContextRule contexts)
                 : null;
         for (var index = 0; index < messages.Count; index++)
         {
-            var bound = WithTenant(
+            var bound = InCompartment(
                 catalog,
                 app,
                 messages[index].Bind(catalog, app, key, origin.Context),

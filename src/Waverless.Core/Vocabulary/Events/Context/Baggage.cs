@@ -26,8 +26,8 @@ internal enum BaggageTag : ushort
     /// <summary>A partition key from before its app was partitioned by another value.</summary>
     FormerKey = 42,
 
-    /// <summary>The tenant of <c>UseTenants</c>, in the normal form of partition keys.</summary>
-    Tenant = 43,
+    /// <summary>The label that keeps work apart, such as a tenant, in the normal form of partition keys.</summary>
+    Compartment = 43,
 
     /// <summary>The number of scripts in the chain of events that has led to the work.</summary>
     Hops = 44,
@@ -68,8 +68,8 @@ internal readonly record struct Baggage
 
     public string? Scoped => this[BaggageTag.Scoped];
 
-    /// <inheritdoc cref="BaggageTag.Tenant"/>
-    public string? TenantKey => this[BaggageTag.Tenant];
+    /// <inheritdoc cref="BaggageTag.Compartment"/>
+    public string? Compartment => this[BaggageTag.Compartment];
 
     public string? Owner => this[BaggageTag.Owner];
 

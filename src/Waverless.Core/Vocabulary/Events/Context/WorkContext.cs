@@ -25,7 +25,7 @@ internal readonly record struct WorkContext
         }
     }
 
-    /// <summary>The tenant, the caller, the culture and the headers.</summary>
+    /// <summary>The compartment, the caller, the culture and the headers.</summary>
     public Baggage Baggage
     {
         get => (_keyOrRare as Rare)?.Baggage ?? default;
@@ -54,8 +54,8 @@ internal readonly record struct WorkContext
     /// <summary>Whether an event has started the work, which exempts it from quotas. Not stored.</summary>
     public bool FollowsEvent { get; init; }
 
-    /// <summary>The rights of a sender without a tenant. Not stored.</summary>
-    public TenantAccess Access { get; init; }
+    /// <summary>The rights of a sender without a compartment. Not stored.</summary>
+    public CompartmentAccess Access { get; init; }
 
     /// <summary>Whether records have tagged fields, even if an earlier version could store them.</summary>
     public bool PrefersTags { get; init; }
@@ -100,13 +100,13 @@ internal readonly record struct WorkContext
             }
             : this;
 
-    /// <summary>Sets the tenant, and makes it the fairness key unless one is named. Ignores null.</summary>
-    public WorkContext WithTenant(string? tenant) =>
-        tenant is null
+    /// <summary>Sets the compartment, and makes it the fairness key unless one is named. Ignores null.</summary>
+    public WorkContext InCompartment(string? compartment) =>
+        compartment is null
             ? this
-            : (HasNamedKey ? this : this with { FairnessKey = null }).OrImplied(tenant) with
+            : (HasNamedKey ? this : this with { FairnessKey = null }).OrImplied(compartment) with
             {
-                Baggage = Baggage.With(BaggageTag.Tenant, tenant),
+                Baggage = Baggage.With(BaggageTag.Compartment, compartment),
             };
 
     /// <summary>Adds the text of a partition key if its normal form is truncated. Ignores null.</summary>
@@ -133,15 +133,15 @@ internal readonly record struct WorkContext
     private sealed record Rare(string? Key, string? TraceState, Baggage Baggage);
 }
 
-/// <summary>The rights of code without a tenant in a host with <c>UseTenants</c>.</summary>
-internal enum TenantAccess : byte
+/// <summary>The rights of code without a compartment in a host that has compartments.</summary>
+internal enum CompartmentAccess : byte
 {
-    /// <summary>An explicit partition key selects a tenant.</summary>
+    /// <summary>An explicit partition key selects a compartment.</summary>
     Selects,
 
-    /// <summary>The code runs for a request or a user, and cannot select a tenant by a key.</summary>
+    /// <summary>The code runs for a request or a user, and cannot select a compartment by a key.</summary>
     Denied,
 
-    /// <summary>The code has declared that it works on all tenants.</summary>
+    /// <summary>The code has declared that it works on all compartments.</summary>
     Across,
 }

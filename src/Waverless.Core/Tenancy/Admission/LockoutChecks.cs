@@ -8,7 +8,7 @@ using Waverless.Kv.Transfer;
 namespace Waverless.Tenancy;
 
 /// <summary>Refuses access to a closed tenant by code that has another tenant or none.</summary>
-internal static class ClosureChecks
+internal static class LockoutChecks
 {
     /// <summary>Returns the rejection of a bound message, or null.</summary>
     public static CommitResult? RefuseClosed(
@@ -17,10 +17,10 @@ internal static class ClosureChecks
         Message message,
         in WorkContext sender
     ) =>
-        commits.Closures.WereUsed
-        && commits.Closures.FindRefusal(
+        commits.Lockouts.WereUsed
+        && commits.Lockouts.FindRefusal(
             message.Resolve(app).App,
-            message.ContextWith(commits.Catalog, app, sender).Baggage.TenantKey
+            message.ContextWith(commits.Catalog, app, sender).Baggage.Compartment
         )
             is { } reason
             ? CommitResult.Rejected(CommitRejection.Unavailable, reason)
@@ -33,18 +33,18 @@ internal static class ClosureChecks
         string app,
         ReadOnlySpan<byte> key
     ) =>
-        commits.FindClosure(app, key) is { } reason
+        commits.FindLockout(app, key) is { } reason
             ? throw new StorageException(StorageError.Unavailable, reason)
             : commits.PartitionOf(app, key);
 
     /// <summary>Returns why a stored key cannot be used, or null.</summary>
-    public static string? FindClosure(
+    public static string? FindLockout(
         this CommitPipeline commits,
         string app,
         ReadOnlySpan<byte> key
     ) =>
-        commits.Closures is { WereUsed: true, Active.Count: > 0 } closures
-            ? closures.FindRefusal(app, TenantOf(commits, app, key))
+        commits.Lockouts is { WereUsed: true, Active.Count: > 0 } lockouts
+            ? lockouts.FindRefusal(app, TenantOf(commits, app, key))
             : null;
 
     /// <summary>Returns why a scan of stored keys can have read part of an import, or null.</summary>
@@ -55,12 +55,12 @@ internal static class ClosureChecks
         long began
     )
     {
-        foreach (var import in commits.Closures.ImportsSince(began))
+        foreach (var import in commits.Lockouts.ImportsSince(began))
         {
             if (
                 import.Scope.Matches(partition.App, null)
                 && (
-                    import.Scope.Tenant is not { } tenant
+                    import.Scope.Compartment is not { } tenant
                     || (
                         commits.SystemCommits.Tenants?.RulesOf(commits.Catalog, partition.App)
                             is { } rules
@@ -81,21 +81,21 @@ internal static class ClosureChecks
     }
 
     /// <summary>Returns the import since a version that covers a stored key, or null.</summary>
-    public static Closure? FindImport(
+    public static Lockout? FindImport(
         this CommitPipeline commits,
         string app,
         ReadOnlySpan<byte> key,
         long began
     ) =>
-        commits.Closures.ImportsSince(began) is [] || app == PartitionId.MetadataApp
+        commits.Lockouts.ImportsSince(began) is [] || app == PartitionId.MetadataApp
             ? null
-            : commits.Closures.FindImport(app, TenantOf(commits, app, key), began);
+            : commits.Lockouts.FindImport(app, TenantOf(commits, app, key), began);
 
     /// <summary>Ends a watch before a change that can be part of an import.</summary>
     /// <param name="commits">The node's pipeline.</param>
     /// <param name="app">App of the watch.</param>
     /// <param name="key">The stored key. Empty to check only for an import of the whole app.</param>
-    /// <param name="began">The version of the closures at the start of the watch.</param>
+    /// <param name="began">The version of the lockouts at the start of the watch.</param>
     public static void EndWatchIfImported(
         this CommitPipeline commits,
         string app,
@@ -117,7 +117,7 @@ internal static class ClosureChecks
         this CommitPipeline commits,
         string app,
         ValueTask<KvPage> reading
-    ) => commits.Closures.Active.Count > 0 ? CheckAsync(commits, app, reading) : reading;
+    ) => commits.Lockouts.Active.Count > 0 ? CheckAsync(commits, app, reading) : reading;
 
     private static string TenantOf(CommitPipeline commits, string app, ReadOnlySpan<byte> key) =>
         commits.SystemCommits.Tenants?.RulesOf(commits.Catalog, app) is { } rules

@@ -1,0 +1,39 @@
+using System.Text;
+
+namespace Waverless.Tenancy;
+
+/// <summary>The prefix under which a compartment's keys are stored. Part of the disk format.</summary>
+/// <remarks>
+/// A compartment is an opaque label, in the normal form of partition keys, that keeps work and stored keys
+/// apart. The prefix has this meaning only in an app with compartments.
+/// </remarks>
+internal static class CompartmentKeys
+{
+    public const string Prefix = "~tenant/";
+
+    public static byte[] PrefixOf(string compartment) =>
+        Encoding.ASCII.GetBytes($"{Prefix}{compartment}/");
+
+    /// <summary>Returns the length of the prefix with its compartment. 0 if a stored key has none.</summary>
+    public static int PrefixLength(ReadOnlySpan<byte> stored) =>
+        stored.StartsWith("~tenant/"u8)
+        && stored[Prefix.Length..].IndexOf((byte)'/') is > 0 and var end
+            ? Prefix.Length + end + 1
+            : 0;
+
+    /// <summary>Returns a stored key as its compartment names it.</summary>
+    public static ReadOnlySpan<byte> Local(ReadOnlySpan<byte> stored) =>
+        stored[PrefixLength(stored)..];
+
+    /// <summary>Removes the prefix of one compartment from a stored key, also after <c>@app/</c>.</summary>
+    public static ReadOnlyMemory<byte> Local(ReadOnlyMemory<byte> stored, string? compartment)
+    {
+        var key = stored.Span;
+        var start = key.StartsWith((byte)'@') ? key.IndexOf((byte)'/') + 1 : 0;
+        var end = start + PrefixLength(key[start..]);
+        return end == start || !Ascii.Equals(key[(start + Prefix.Length)..(end - 1)], compartment)
+                ? stored
+            : start == 0 ? stored[end..]
+            : (byte[])[.. key[..start], .. key[end..]];
+    }
+}
