@@ -21,7 +21,7 @@ internal static class EngineFingerprint
     internal const int Length = 32;
 
     /// <summary>Must be increased when the node rewrites modules or takes snapshots in another way.</summary>
-    private const int RewriteVersion = 4;
+    private const int RewriteVersion = 5;
 
     internal static string Compute(WasmOptions options, PoolPlan plan, bool hasSignalTraps = true)
     {

@@ -61,6 +61,11 @@ internal sealed unsafe class GuestContext : IDisposable
 
     internal InstanceMemory InstanceMemory { get; } = new();
 
+    internal SpareInstance Spare { get; } = new();
+
+    /// <summary>Null if no pool has created the context.</summary>
+    internal GuestContextPool? Pool { get; init; }
+
     internal BatchCalls Batches { get; }
 
     internal FileTable Files { get; }
@@ -309,6 +314,7 @@ internal sealed unsafe class GuestContext : IDisposable
     public void Dispose()
     {
         Files.Clear();
+        Spare.Close();
         _handle.Free();
     }
 

@@ -30,7 +30,7 @@ internal sealed class GuestContextPool(EpochTicker ticker) : IDisposable
             }
         }
 
-        var made = new GuestContext();
+        var made = new GuestContext { Pool = this };
         ticker.Add(made.Activity);
         return made;
     }
@@ -48,6 +48,23 @@ internal sealed class GuestContextPool(EpochTicker ticker) : IDisposable
         }
 
         Free(context);
+    }
+
+    /// <summary>Frees the spare instances of idle contexts. Returns whether there were any.</summary>
+    internal bool CloseSpares()
+    {
+        var hasClosed = false;
+        for (var index = 0; index < ContextsMax; index++)
+        {
+            if (Slot(index) is { Spare.IsPresent: true } && Interlocked.Exchange(ref Slot(index), null) is { } context)
+            {
+                context.Spare.Close();
+                Return(context);
+                hasClosed = true;
+            }
+        }
+
+        return hasClosed;
     }
 
     public void Dispose()

@@ -43,6 +43,7 @@ internal unsafe struct GuestInstance
     /// </summary>
     internal void Open(nint engine, GuestContext guest, long memoryBytesMax)
     {
+        guest.Spare.Close();
         _store = StoreNative.New(engine, guest.State, 0);
         _context = StoreNative.Context(_store);
         _memoryBytesMax = memoryBytesMax;
@@ -74,6 +75,25 @@ internal unsafe struct GuestInstance
         && InstanceLimits.Watch(this, guest, out failure)
         && Start(out failure);
 
+    /// <summary>Takes the context's spare instance, or opens a store and creates an instance.</summary>
+    internal bool Acquire(PrelinkedModule module, GuestContext guest, long memoryBytesMax, out NativeFailure failure)
+    {
+        if (guest.Spare.TryTake(module, memoryBytesMax, guest, ref this))
+        {
+            failure = default;
+            return true;
+        }
+
+        Open(module.Engine, guest, memoryBytesMax);
+        if (!Instantiate(module, guest, out failure))
+        {
+            return false;
+        }
+
+        guest.Spare.OnCreated(this);
+        return true;
+    }
+
     /// <summary>Runs the start function of an instance that <see cref="Create"/> has returned.</summary>
     internal readonly bool Start(out NativeFailure failure)
     {
@@ -83,7 +103,7 @@ internal unsafe struct GuestInstance
     }
 
     /// <summary>Creates the instance without running any of its functions.</summary>
-    internal bool Create(PrelinkedModule module, GuestContext guest, out NativeFailure failure)
+    internal bool Create(PrelinkedModule module, GuestContext guest, out NativeFailure failure, bool isLastAttempt = false)
     {
         _shape = module.Shape;
         if (_shape.Heap != HeapUse.None)
@@ -101,7 +121,16 @@ internal unsafe struct GuestInstance
         if (error != 0 || trap != 0)
         {
             failure = NativeFailure.Take(error, trap);
-            return false;
+            if (isLastAttempt || guest.Pool?.CloseSpares() != true)
+            {
+                return false;
+            }
+
+            // The spare instances may have had the last slots. A store allows only one attempt.
+            var memoryBytesMax = _memoryBytesMax;
+            Close();
+            Open(module.Engine, guest, memoryBytesMax);
+            return Create(module, guest, out failure, isLastAttempt: true);
         }
 
         _hasMemory = Find(MemoryName, out var memory) && memory.Kind == ExternKind.Memory;
@@ -197,6 +226,16 @@ internal unsafe struct GuestInstance
         return memory.Range(address, length, "allocate", "the address that it returned");
     }
 
+    /// <summary>The exported memory, which must be smaller than 2 GiB.</summary>
+    internal readonly Span<byte> Memory
+    {
+        get
+        {
+            var handle = _memory;
+            return new(InstanceNative.MemoryBytes(_context, &handle), checked((int)MemoryLength));
+        }
+    }
+
     /// <summary>Current size of the memory in bytes.</summary>
     internal readonly long MemoryLength
     {
@@ -225,6 +264,12 @@ internal unsafe struct GuestInstance
             return false;
         }
 
+        return Call(function, slotCount, values, out failure);
+    }
+
+    /// <summary>Calls a function that <see cref="Find"/> has returned.</summary>
+    internal readonly bool Call(ExternHandle function, int slotCount, Span<RawValue> values, out NativeFailure failure)
+    {
         var slots = stackalloc RawValue[FunctionBinding.ResultsMax];
         values.CopyTo(new Span<RawValue>(slots, FunctionBinding.ResultsMax));
         nint trap = 0;

@@ -228,6 +228,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
             reused?.Close();
         }
 
+        _engine.Contexts.CloseSpares();
         _linked.Dispose();
         _module.Dispose();
         _engine.Release();
@@ -240,7 +241,13 @@ internal sealed class LoadedWasmApp : ILoadedApp
         try
         {
             guest.Begin(this, call, host, ct);
-            return Run(guest, ref instance, isNew: true);
+            var result = Run(guest, ref instance, isNew: true);
+            if (result.IsCompleted)
+            {
+                guest.Spare.Keep(ref instance);
+            }
+
+            return result;
         }
         finally
         {
@@ -378,16 +385,17 @@ internal sealed class LoadedWasmApp : ILoadedApp
         if (isNew)
         {
             Snapshot?.Restore(guest);
-            instance.Open(_engine.Pointer, guest, function.MemoryBytesMax);
             if (Component is ApiComponent)
             {
-                // The component creates its instance in the open store.
+                // The component creates its instance in the open store, and can need several slots.
+                _engine.Contexts.CloseSpares();
+                instance.Open(_engine.Pointer, guest, function.MemoryBytesMax);
                 failure = default;
                 return true;
             }
 
             if (
-                !instance.Instantiate(Prelinked, guest, out failure)
+                !instance.Acquire(Prelinked, guest, function.MemoryBytesMax, out failure)
                 || !Initialize(guest, ref instance, function, out failure)
             )
             {

@@ -21,7 +21,15 @@ internal sealed unsafe class PrelinkedModule : SafeHandleZeroOrMinusOneIsInvalid
 
     internal nint Pointer => handle;
 
+    internal nint Engine { get; private init; }
+
+    /// <summary>False if an instance has state in the host, or takes scarce address space.</summary>
+    internal bool MayHaveSpares { get; private init; }
+
     internal ModuleShape Shape { get; }
+
+    /// <summary>Null until a context prepares a spare instance of the module.</summary>
+    internal Instances.InitialMemory? InitialMemory { get; set; }
 
     /// <summary>Resolves the imports of a module that has already been validated.</summary>
     internal static PrelinkedModule Link(
@@ -39,7 +47,7 @@ internal sealed unsafe class PrelinkedModule : SafeHandleZeroOrMinusOneIsInvalid
         NativeWasmException.ThrowIfError(
             LinkerNative.Prelink((own ?? engine.Linker).Pointer, module.Pointer, &prelinked)
         );
-        return new PrelinkedModule(prelinked, module.Shape);
+        return new PrelinkedModule(prelinked, module.Shape) { Engine = engine.Pointer, MayHaveSpares = engine.Plan.IsPooled && own is null && !module.Shape.IsStartedByHost };
     }
 
     protected override bool ReleaseHandle()

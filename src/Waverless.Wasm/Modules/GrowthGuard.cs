@@ -50,16 +50,25 @@ internal sealed class GrowthGuard
         }
     }
 
-    internal static ReadOnlyMemory<byte> Apply(WasmModule module, bool reportsSize = true)
+    internal static ReadOnlyMemory<byte> Apply(WasmModule module, bool reportsSize = true, bool addsReset = true)
     {
         var guard = new GrowthGuard(module, reportsSize);
         var calls = new WasmWriter?[module.Memories.Count];
         guard._editor.RewriteCode(
             (opcode, memory) =>
-                opcode == Opcode.MemoryGrow
+            {
+                addsReset &= !GlobalReset.ChangesOtherState(opcode);
+                return opcode == Opcode.MemoryGrow
                     ? calls[memory] ??= new WasmWriter().Op(Opcode.Call, guard.AddGrow(memory))
-                    : null
+                    : null;
+            }
         );
+        if (addsReset)
+        {
+            var own = new WasmWriter().Const(0, is64Bit: true).Op(Opcode.GlobalSet, guard._refused);
+            GlobalReset.Add(module, guard._editor, own);
+        }
+
         return guard._editor.Finish();
     }
 

@@ -41,19 +41,11 @@ internal static class EngineRewriter
         }
 
         var editor = new ModuleEditor(
-            WasmModule.Read(GrowthGuard.Apply(module, reportsSize: false))
+            WasmModule.Read(GrowthGuard.Apply(module, reportsSize: false, addsReset: false))
         );
         editor.RewriteCode(
             (opcode, _) =>
-                opcode
-                    is Opcode.TableSet
-                        or Opcode.TableGrow
-                        or Opcode.TableFill
-                        or Opcode.TableCopy
-                        or Opcode.TableInit
-                        or Opcode.ElemDrop
-                        or Opcode.MemoryInit
-                        or Opcode.DataDrop
+                GlobalReset.ChangesOtherState(opcode) || opcode == Opcode.MemoryInit
                     ? throw Unsupported($"the instruction {opcode}")
                     : null
         );
