@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Harness.Nodes;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless;
 using Waverless.Invocations;
 using Waverless.Nodes;
 using Waverless.Processes;

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Threading.Channels;
 using Harness.Nodes;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless;
 using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Timers;

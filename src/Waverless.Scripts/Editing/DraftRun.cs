@@ -27,7 +27,7 @@ internal sealed class DraftRun(Node node, AppVersion version, ILoadedApp loaded)
     {
         var app = new DeployedApp(
             node.Deployer.Tenants?.Apply(version) ?? version,
-            loaded,
+            new LoadedCode(loaded),
             node.Deployer.Loader.FindManifest,
             node.Parts.Time,
             node.Catalog.Plugins

@@ -56,7 +56,10 @@ internal sealed class GuestContextPool(EpochTicker ticker) : IDisposable
         var hasClosed = false;
         for (var index = 0; index < ContextsMax; index++)
         {
-            if (Slot(index) is { Spare.IsPresent: true } && Interlocked.Exchange(ref Slot(index), null) is { } context)
+            if (
+                Slot(index) is { Spare.IsPresent: true }
+                && Interlocked.Exchange(ref Slot(index), null) is { } context
+            )
             {
                 context.Spare.Close();
                 Return(context);

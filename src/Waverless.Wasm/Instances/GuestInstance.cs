@@ -76,7 +76,12 @@ internal unsafe struct GuestInstance
         && Start(out failure);
 
     /// <summary>Takes the context's spare instance, or opens a store and creates an instance.</summary>
-    internal bool Acquire(PrelinkedModule module, GuestContext guest, long memoryBytesMax, out NativeFailure failure)
+    internal bool Acquire(
+        PrelinkedModule module,
+        GuestContext guest,
+        long memoryBytesMax,
+        out NativeFailure failure
+    )
     {
         if (guest.Spare.TryTake(module, memoryBytesMax, guest, ref this))
         {
@@ -103,7 +108,12 @@ internal unsafe struct GuestInstance
     }
 
     /// <summary>Creates the instance without running any of its functions.</summary>
-    internal bool Create(PrelinkedModule module, GuestContext guest, out NativeFailure failure, bool isLastAttempt = false)
+    internal bool Create(
+        PrelinkedModule module,
+        GuestContext guest,
+        out NativeFailure failure,
+        bool isLastAttempt = false
+    )
     {
         _shape = module.Shape;
         if (_shape.Heap != HeapUse.None)
@@ -268,7 +278,12 @@ internal unsafe struct GuestInstance
     }
 
     /// <summary>Calls a function that <see cref="Find"/> has returned.</summary>
-    internal readonly bool Call(ExternHandle function, int slotCount, Span<RawValue> values, out NativeFailure failure)
+    internal readonly bool Call(
+        ExternHandle function,
+        int slotCount,
+        Span<RawValue> values,
+        out NativeFailure failure
+    )
     {
         var slots = stackalloc RawValue[FunctionBinding.ResultsMax];
         values.CopyTo(new Span<RawValue>(slots, FunctionBinding.ResultsMax));

@@ -47,7 +47,11 @@ internal sealed unsafe class PrelinkedModule : SafeHandleZeroOrMinusOneIsInvalid
         NativeWasmException.ThrowIfError(
             LinkerNative.Prelink((own ?? engine.Linker).Pointer, module.Pointer, &prelinked)
         );
-        return new PrelinkedModule(prelinked, module.Shape) { Engine = engine.Pointer, MayHaveSpares = engine.Plan.IsPooled && own is null && !module.Shape.IsStartedByHost };
+        return new PrelinkedModule(prelinked, module.Shape)
+        {
+            Engine = engine.Pointer,
+            MayHaveSpares = engine.Plan.IsPooled && own is null && !module.Shape.IsStartedByHost,
+        };
     }
 
     protected override bool ReleaseHandle()

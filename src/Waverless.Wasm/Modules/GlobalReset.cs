@@ -47,6 +47,10 @@ internal static class GlobalReset
             code.Bytes(global.Value.Span[..^1]).Op(Opcode.GlobalSet, index);
         }
 
-        editor.Export(Export, ExternTypeKind.Function, editor.AddFunction(editor.AddType([], []), code));
+        editor.Export(
+            Export,
+            ExternTypeKind.Function,
+            editor.AddFunction(editor.AddType([], []), code)
+        );
     }
 }

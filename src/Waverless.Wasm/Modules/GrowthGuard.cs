@@ -50,7 +50,11 @@ internal sealed class GrowthGuard
         }
     }
 
-    internal static ReadOnlyMemory<byte> Apply(WasmModule module, bool reportsSize = true, bool addsReset = true)
+    internal static ReadOnlyMemory<byte> Apply(
+        WasmModule module,
+        bool reportsSize = true,
+        bool addsReset = true
+    )
     {
         var guard = new GrowthGuard(module, reportsSize);
         var calls = new WasmWriter?[module.Memories.Count];

@@ -85,7 +85,7 @@ public sealed class CatalogSnapshotTests
     private static DeployedApp Deployed(AppManifest manifest) =>
         new(
             new AppVersion(AppPackage.Create(manifest), null),
-            new Unused(),
+            new LoadedCode(new Unused()),
             _ => null,
             TimeProvider.System
         );

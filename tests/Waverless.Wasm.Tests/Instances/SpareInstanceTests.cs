@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Contracts.Runtime;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Wasm.Binary;
@@ -89,7 +90,11 @@ public sealed class SpareInstanceTests : IDisposable
         Assert.False(HasSpare());
     }
 
-    private static ValueTask<InvocationResult> RunAsync(LoadedWasmApp app, string function, int seed = 0) =>
+    private static ValueTask<InvocationResult> RunAsync(
+        LoadedWasmApp app,
+        string function,
+        int seed = 0
+    ) =>
         app.InvokeAsync(
             new Invocation
             {

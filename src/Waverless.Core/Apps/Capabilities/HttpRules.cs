@@ -43,10 +43,10 @@ internal static class HttpRules
 
     extension(DeployedFunction function)
     {
-        public bool Uses(GuestHttp any) => (function.App.Loaded.Traits.Http & any) != 0;
+        public bool Uses(GuestHttp any) => (function.App.Traits.Http & any) != 0;
 
         public PathClaim ClaimOf(HttpTrigger trigger) =>
-            !function.App.Loaded.Traits.ReadsRequests || trigger.OwnsPaths == false ? PathClaim.None
+            !function.App.Traits.ReadsRequests || trigger.OwnsPaths == false ? PathClaim.None
             : trigger.OwnsPaths == true || trigger.IsAny || function.Uses(GuestHttp.Handler)
                 ? PathClaim.Owned
             : function.Uses(GuestHttp.Command) && function.Manifest.Home?.RouteSegment is null

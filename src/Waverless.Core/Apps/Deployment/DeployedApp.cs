@@ -30,7 +30,7 @@ internal sealed class DeployedApp
 
     public DeployedApp(
         AppVersion version,
-        ILoadedApp loaded,
+        IAppCode code,
         Func<string, AppManifest?> findManifest,
         TimeProvider time,
         Plugins? plugins = null
@@ -38,7 +38,7 @@ internal sealed class DeployedApp
     {
         Version = version;
         FindManifest = findManifest;
-        Loaded = loaded;
+        Code = code;
         Time = time;
         Plugins = plugins ?? new();
         var limits = Manifest.Limits;
@@ -77,9 +77,9 @@ internal sealed class DeployedApp
 
     public AppManifest Manifest => Version.Package.Manifest;
 
-    public ILoadedApp Loaded { get; }
+    public IAppCode Code { get; }
 
-    public AppTraits Traits => Loaded.Traits;
+    public AppTraits Traits => Code.Traits;
 
     /// <summary>Tracks the app's warm instances on this node.</summary>
     public AppWarmth Warmth { get; } = new();
@@ -186,7 +186,7 @@ internal sealed class DeployedApp
     /// instance.
     /// </summary>
     public int ActiveInstances =>
-        Loaded.Traits.Kind == InstanceKind.Owned ? Admitted.Active : Math.Min(1, Admitted.Active);
+        Code.Traits.Kind == InstanceKind.Owned ? Admitted.Active : Math.Min(1, Admitted.Active);
 
     /// <summary>
     /// Task that completes when the version has been retired and its last invocation has ended.
@@ -280,7 +280,7 @@ internal sealed class DeployedApp
             shares &=
                 function.Rpc
                 || (
-                    !Loaded.Traits.IsSandboxed
+                    !Code.Traits.IsSandboxed
                     && function is { Messages: false, Triggers.IsEmpty: true, Timer: null }
                 );
         }
@@ -288,4 +288,10 @@ internal sealed class DeployedApp
         var gate = shares ? Gate : new Gate(own.Concurrency, own.Queue, Time);
         return new DeployedFunction(this, function, index, gate);
     }
+}
+
+/// <summary>What the catalog knows about the code that a runtime has loaded.</summary>
+internal interface IAppCode
+{
+    AppTraits Traits { get; }
 }

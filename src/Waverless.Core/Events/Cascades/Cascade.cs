@@ -15,8 +15,8 @@ internal sealed class Cascade(CascadeRef root, TimeProvider time)
     // Ids of ended events. An event can run again after a partition move, but must count only once.
     // Two sets limit memory use: when _ended is full, it becomes _endedBefore, and the older ids are
     // dropped.
-    private HashSet<EventId> _ended = [];
-    private HashSet<EventId> _endedBefore = [];
+    private EventIdSet _ended = new();
+    private EventIdSet _endedBefore = new();
     private readonly TaskCompletionSource _completion = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
@@ -126,7 +126,7 @@ internal sealed class Cascade(CascadeRef root, TimeProvider time)
     {
         if (_ended.Count == CascadeLimits.EndedMax / 2)
         {
-            (_endedBefore, _ended) = (_ended, []);
+            (_endedBefore, _ended) = (_ended, new());
         }
 
         _ended.Add(id);

@@ -325,7 +325,13 @@ internal sealed class AppDeployer(
             // Check again that the new version can access the app's existing data. The app may have
             // stored data for the first time while the new version was loading.
             await DataCheck.CheckAsync(version.Package.Manifest);
-            var app = new DeployedApp(version, loaded, loader.FindManifest, time, catalog.Plugins)
+            var app = new DeployedApp(
+                version,
+                new LoadedCode(loaded),
+                loader.FindManifest,
+                time,
+                catalog.Plugins
+            )
             {
                 LayoutGate = catalog.GateOf(version.App),
                 Generation = catalog.GenerationOf(version.App),

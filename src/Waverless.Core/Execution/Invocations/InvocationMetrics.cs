@@ -134,13 +134,13 @@ internal sealed class InvocationMetrics
         }
 
         var labels = LabelsOf(end.Function);
-        var tags = new TagList
-        {
-            { "app", labels.App },
-            { "function", labels.Function },
-            { "trigger", end.Call.Trigger.ToString() },
-            { "outcome", end.Result.Status.ToString() },
-        };
+        ReadOnlySpan<KeyValuePair<string, object?>> tags =
+        [
+            new("app", labels.App),
+            new("function", labels.Function),
+            new("trigger", Enum.GetName(end.Call.Trigger)),
+            new("outcome", Enum.GetName(end.Result.Status) ?? end.Result.Status.ToString()),
+        ];
         _duration.Record(end.Ticks * _secondsPerTick, tags);
         _ended.Add(1, tags);
     }

@@ -24,6 +24,9 @@ internal sealed class SandboxBudget(long bytesMax, long spareBytes = 0)
     private readonly List<Account> _waiting = [];
     private long _sharedBytes;
 
+    // The account that became empty last. An app that runs one call at a time needs it again at once.
+    private Account? _emptied;
+
     public long BytesMax => bytesMax;
 
     public int CountMax { get; set; }
@@ -222,7 +225,8 @@ internal sealed class SandboxBudget(long bytesMax, long spareBytes = 0)
     }
 
     private Account AccountOf(string app) =>
-        CollectionsMarshal.GetValueRefOrAddDefault(_accounts, app, out _) ??= new(app);
+        CollectionsMarshal.GetValueRefOrAddDefault(_accounts, app, out _) ??=
+            _emptied?.App == app ? _emptied : new(app);
 
     /// <summary>Removes an empty account, and admits the waiting sandboxes that fit.</summary>
     private void Settle(Account account)
@@ -230,6 +234,7 @@ internal sealed class SandboxBudget(long bytesMax, long spareBytes = 0)
         if (account is { Count: 0, Bytes: 0, Waiters: null, Evictable: null or { Count: 0 } })
         {
             _accounts.Remove(account.App);
+            _emptied = account;
         }
 
         // An app that gets a sandbox moves to the end of the list, so that apps take turns.

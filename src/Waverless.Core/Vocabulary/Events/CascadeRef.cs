@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Waverless.Events;
 
 /// <summary>
@@ -15,6 +17,7 @@ namespace Waverless.Events;
 /// Distance from the root call: 0 for the call itself, 1 for an event that the call causes directly,
 /// and so on.
 /// </param>
+[StructLayout(LayoutKind.Sequential, Pack = 4)]
 public readonly record struct CascadeRef(uint RootNode, ulong BootId, ulong Id, int Depth)
 {
     /// <summary>Bit in <see cref="Id"/> of a write whose caller waits only for its direct events.</summary>

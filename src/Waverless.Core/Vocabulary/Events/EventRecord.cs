@@ -13,6 +13,8 @@ public sealed record EventRecord
     /// <summary>Maximum size in bytes of a key's value that is stored in an event.</summary>
     internal const int ValueBytesMax = 16 * 1024;
 
+    private readonly Rare _rare = Rare.None;
+
     /// <summary>Kind of the event.</summary>
     public required EventKind Kind { get; init; }
 
@@ -38,7 +40,11 @@ public sealed record EventRecord
     internal WorkContext Context { get; init; }
 
     /// <summary>Null unless the event is debounced, or was stored again when it became due.</summary>
-    internal EventTiming? Timing { get; init; }
+    internal EventTiming? Timing
+    {
+        get => _rare.Timing;
+        init => _rare = ReferenceEquals(value, Timing) ? _rare : _rare with { Timing = value };
+    }
 
     /// <summary>Creation time in Unix milliseconds, according to the store's clock.</summary>
     public long CreatedMs { get; init; }
@@ -47,7 +53,11 @@ public sealed record EventRecord
     /// For a key event, the revision number of the change. 0 if the event was stored in the same
     /// commit as the change; use the event's <see cref="EventPosition"/> in that case.
     /// </summary>
-    public ulong KeyRevision { get; init; }
+    public ulong KeyRevision
+    {
+        get => _rare.KeyRevision;
+        init => _rare = value == KeyRevision ? _rare : _rare with { KeyRevision = value };
+    }
 
     /// <summary>
     /// For a key event, the key. For a timer event, the encoded details of the timer's occurrence.
@@ -86,13 +96,21 @@ public sealed record EventRecord
     internal WorkContext Inherited => Context.OrImplied(PartitionKey);
 
     /// <summary>Error of the last attempt. Null if no attempt has failed.</summary>
-    public string? LastError { get; init; }
+    public string? LastError
+    {
+        get => _rare.LastError;
+        init => _rare = value == LastError ? _rare : _rare with { LastError = value };
+    }
 
     /// <summary>
     /// Identity of an event that was created in another partition. Null if it was created in this
     /// partition.
     /// </summary>
-    public EventId? Source { get; init; }
+    public EventId? Source
+    {
+        get => _rare.Source;
+        init => _rare = value == Source ? _rare : _rare with { Source = value };
+    }
 
     /// <summary>Flags that the platform sets on the event.</summary>
     public EventFlags Flags { get; init; }
@@ -101,12 +119,20 @@ public sealed record EventRecord
     /// Errors of the failed attempts, oldest first. If there are more than 8, only the first error and
     /// the most recent errors are kept.
     /// </summary>
-    public ImmutableArray<EventError> Errors { get; init; } = [];
+    public ImmutableArray<EventError> Errors
+    {
+        get => _rare.Errors;
+        init => _rare = value == Errors ? _rare : _rare with { Errors = value };
+    }
 
     /// <summary>
     /// Full text of the exception that caused the last of the <see cref="Errors"/>. Null if there is none.
     /// </summary>
-    internal string? StackTrace { get; init; }
+    internal string? StackTrace
+    {
+        get => _rare.StackTrace;
+        init => _rare = value == StackTrace ? _rare : _rare with { StackTrace = value };
+    }
 
     /// <summary>Payload of a message without the route values, headers, user and query string.</summary>
     internal ReadOnlyMemory<byte> Body
@@ -148,4 +174,17 @@ public sealed record EventRecord
     /// <param name="encoded">The encoded record.</param>
     public static EventRecord? Decode(ReadOnlySpan<byte> encoded) =>
         EventRecordCodec.Decode(encoded);
+
+    /// <summary>The fields that most events lack.</summary>
+    private sealed record Rare(
+        EventTiming? Timing,
+        ulong KeyRevision,
+        string? LastError,
+        EventId? Source,
+        ImmutableArray<EventError> Errors,
+        string? StackTrace
+    )
+    {
+        public static readonly Rare None = new(null, 0, null, null, [], null);
+    }
 }

@@ -121,7 +121,12 @@ public sealed class RunStatisticsTests
         var app = new TestApp("app").Function(name, null, _ => Task.CompletedTask);
         var version = runtime.Version(app);
         var loaded = runtime.LoadAsync(version, CancellationToken.None).AsTask().Result;
-        var deployed = new DeployedApp(version, loaded, _ => null, TimeProvider.System);
+        var deployed = new DeployedApp(
+            version,
+            new LoadedCode(loaded),
+            _ => null,
+            TimeProvider.System
+        );
         return deployed.Functions[name];
     }
 
