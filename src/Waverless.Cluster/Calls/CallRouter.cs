@@ -57,7 +57,7 @@ internal sealed class CallRouter(
 
         var home = AttemptFactory.HomeOf(function, route.PartitionKey);
         var leader = picker.Owners.OwnerOf(home);
-        var isBound = !function.IsStateless || route.IsIdempotent;
+        var isBound = !function.IsStateless || route.HasReceipt;
         if (isBound && function.Affinity.IsUnrestricted)
         {
             // Nodes that disagree about the owner could forward a call forever. After too many hops,

@@ -66,6 +66,25 @@ internal readonly record struct IdempotencyRequest(
             Separated = SeparatedOf(request),
         };
 
+    public static IdempotencyRequest Of(ReceiptCall call)
+    {
+        var (function, invocation) = (call.Function, call.Invocation);
+        var request = call.Caller is { } caller
+            ? new(invocation.Home, $"app:{caller.Address.App}", call.Key, invocation.Payload)
+            {
+                OtherSpelling = KeySpellings.OtherOf(invocation, caller),
+            }
+            : Of(function, invocation.Request!, invocation.Home, invocation.Payload);
+        return request with
+        {
+            Baggage = invocation.Context.Baggage,
+            OtherSpelling = KeySpellings.OtherOf(invocation) ?? request.OtherSpelling,
+            PartitionKey = function.App.Manifest.IsKeyed
+                ? invocation.PartitionKey
+                : invocation.Request?.PartitionKey,
+        };
+    }
+
     public static string? SeparatedOf(InvocationRequest request) =>
         request.SeparatedPrincipal is { } principal ? $"{request.Trigger}:{principal}" : null;
 

@@ -11,17 +11,31 @@ namespace Waverless.Invocations.Idempotency;
 /// Duplicate calls wait for the first call and receive its response. The idempotency record is
 /// committed with the function's writes, so a call that fails without a commit leaves no record.
 /// </summary>
-internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
+internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time) : ICallReceipts
 {
     private readonly ConcurrentDictionary<(PartitionId, KvKey), RunningCall> _running = new();
 
-    /// <summary>Runs a call, or returns the result of an earlier call with the same key.</summary>
-    /// <param name="function">Function that is called.</param>
-    /// <param name="request">Idempotency key and payload.</param>
-    /// <param name="deadline">Deadline for waiting for another call.</param>
-    /// <param name="run">Runs the function and adds the idempotency record to its commit.</param>
-    /// <param name="ct">Cancelled when the caller disconnects.</param>
-    public ValueTask<InvocationResult> RunAsync(
+    public ValueTask<InvocationResult> RunOnceAsync(
+        ReceiptCall call,
+        CallStarter starter,
+        CancellationToken ct
+    )
+    {
+        var (function, invocation) = (call.Function, call.Invocation);
+        return RunAsync(
+            function,
+            IdempotencyRequest.Of(call),
+            call.Deadline,
+            once =>
+            {
+                invocation.Idempotency = once;
+                return starter.RunAsync(function, invocation, call.Slot, time.GetTimestamp(), ct);
+            },
+            ct
+        );
+    }
+
+    private ValueTask<InvocationResult> RunAsync(
         DeployedFunction function,
         IdempotencyRequest request,
         Deadline deadline,

@@ -102,7 +102,14 @@ public sealed class InvocationRequest
     /// <see cref="InvocationStatus.IdempotencyKeyRefused"/>.
     /// </summary>
     /// <value>Default: null. Length: 1 to 255 UTF-8 bytes.</value>
-    public string? IdempotencyKey { get; init; }
+    public string? IdempotencyKey
+    {
+        get => ReceiptKey;
+        init => ReceiptKey = value;
+    }
+
+    /// <summary>Key under which the call's partition keeps the response. Null if it is not kept.</summary>
+    internal string? ReceiptKey { get; init; }
 
     /// <summary>
     /// Identity of the caller to which the idempotency key belongs, such as a user name. Each principal

@@ -1,3 +1,4 @@
+using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.History;
@@ -25,6 +26,7 @@ internal sealed class NodeExecution
     {
         var (parts, router) = (node.Parts, node.Connection?.Router);
         Finder = new FunctionFinder(node.Catalog);
+        CallPlugins.AddTo(node.Catalog.Plugins, parts.Settings.Behaviors);
         var (time, threads, deadlocks) = (parts.Time, parts.Threads, writes.Locks.Deadlocks);
         var metrics = new TransactionMetrics(parts.Meters, parts.Labels);
         Listeners = CreateListeners(node);
@@ -42,18 +44,11 @@ internal sealed class NodeExecution
             new AttemptFactory(Ids, time),
             new IdempotentCalls(writes.Commits, time)
         );
-        var starter = new CallStarter(
-            Runner,
-            limiter,
-            Listeners,
-            time,
-            threads,
-            once,
-            node.Stopping
-        );
+        var starter = new CallStarter(Runner, limiter, Listeners, time, threads, node.Stopping);
         Calls = new(
             attempts,
             starter,
+            once,
             deadlocks,
             Budget,
             time,
@@ -69,6 +64,7 @@ internal sealed class NodeExecution
         var admission = new CallAdmission(
             attempts,
             starter,
+            once,
             Listeners,
             Budget,
             time,

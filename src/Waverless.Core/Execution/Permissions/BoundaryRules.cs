@@ -9,11 +9,7 @@ namespace Waverless.Permissions;
 internal static class BoundaryRules
 {
     /// <exception cref="InvocationRefusedException">The call is not granted or not declared.</exception>
-    public static void DemandCall(
-        DeployedFunction caller,
-        FunctionAddress target,
-        Behaviors behaviors
-    )
+    public static void DemandCall(DeployedFunction caller, FunctionAddress target)
     {
         if (target.App == caller.Address.App)
         {
@@ -35,18 +31,18 @@ internal static class BoundaryRules
             return;
         }
 
-        if (behaviors.DeclareCalls || !declared.IsEmpty)
+        foreach (var grant in caller.App.Plugins.Of<ICallGrant>())
         {
-            throw new InvocationRefusedException(
-                InvocationStatus.PermissionDenied,
-                Undeclared(caller, target)
-            );
+            if (grant.Allows(caller, target))
+            {
+                return;
+            }
         }
 
-        if (boundary is null && behaviors.Traps.IsWatched(nameof(Behaviors.DeclareCalls)))
-        {
-            behaviors.Traps.Report(nameof(Behaviors.DeclareCalls), Undeclared(caller, target));
-        }
+        throw new InvocationRefusedException(
+            InvocationStatus.PermissionDenied,
+            Undeclared(caller, target)
+        );
     }
 
     /// <summary>Removes the error of another app, which can quote its exceptions and data.</summary>
@@ -83,11 +79,17 @@ internal static class BoundaryRules
             : result;
     }
 
-    private static string Undeclared(DeployedFunction caller, FunctionAddress target) =>
+    public static string Undeclared(DeployedFunction caller, FunctionAddress target) =>
         $"'{caller.Address}' calls '{target}' of another app without declaring the call. "
         + (
             caller.App.Manifest.IsManaged
                 ? $"Add [Calls(\"{target}\")] or .Calls(\"{target}\") of the namespace Waverless.Permissions."
                 : "Add the address to the function's 'calls' in the manifest."
         );
+}
+
+/// <summary>Allows calls to other apps that a function has not declared.</summary>
+internal interface ICallGrant : IPlugin
+{
+    bool Allows(DeployedFunction caller, FunctionAddress target);
 }

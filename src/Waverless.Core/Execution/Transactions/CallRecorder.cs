@@ -30,7 +30,7 @@ internal sealed class CallRecorder(
     public async ValueTask<InvocationResult> CallAsync(
         FunctionAddress callee,
         Payload payload,
-        string? idempotencyKey,
+        string? receiptKey,
         string? partitionKey,
         WorkContext context,
         InvocationRun run,
@@ -91,7 +91,7 @@ internal sealed class CallRecorder(
                 },
                 callee,
                 payload,
-                idempotencyKey,
+                receiptKey,
                 context,
                 slot,
                 ct

@@ -3,8 +3,8 @@ namespace Waverless.Invocations;
 /// <summary>Properties of a call that determine where it runs.</summary>
 /// <param name="Trigger">Trigger of the call.</param>
 /// <param name="PartitionKey">Value that selects the partition. Null selects partition 0.</param>
-/// <param name="IsIdempotent">
-/// Whether the call has an idempotency key, which is stored in its partition.
+/// <param name="HasReceipt">
+/// Whether the call has a receipt, which is stored in its partition.
 /// </param>
 /// <param name="Hops">Number of times the call was forwarded between nodes.</param>
 /// <param name="IsExchange">Whether the app responds to the HTTP request itself.</param>
@@ -14,7 +14,7 @@ namespace Waverless.Invocations;
 internal readonly record struct CallRoute(
     TriggerKind Trigger,
     string? PartitionKey,
-    bool IsIdempotent,
+    bool HasReceipt,
     int Hops,
     bool IsExchange = false,
     bool IsStreamed = false,
@@ -26,7 +26,7 @@ internal readonly record struct CallRoute(
         new(
             request.Trigger,
             request.PartitionKey,
-            request.IdempotencyKey is not null,
+            request.ReceiptKey is not null,
             request.Hops,
             request.Exchange is not null,
             request.Sink is { IsNeeded: true },

@@ -122,17 +122,12 @@ internal static class RequestInput
     /// does not take and that is still a stream.
     /// </summary>
     /// <remarks>
-    /// An idempotency key needs the hash of the body. A node that forwards a call sends the whole body
+    /// A receipt needs the hash of the body. A node that forwards a call sends the whole body
     /// before it reads the response. In both cases, the body must be read.
     /// </remarks>
     public static Payload NeededPayloadOf(InvocationRequest request, DeployedFunction function) =>
         request
-            is {
-                Payload.Reader: not null,
-                Trigger: TriggerKind.Http,
-                IdempotencyKey: null,
-                Hops: 0
-            }
+            is { Payload.Reader: not null, Trigger: TriggerKind.Http, ReceiptKey: null, Hops: 0 }
         && function.App.Loaded.Traits.WithoutPayload.Contains(function.Address.Function)
             ? Payload.From(ReadOnlyMemory<byte>.Empty, request.Payload.ContentType)
             : request.Payload;

@@ -1,6 +1,5 @@
 using Waverless.Apps;
 using Waverless.Events;
-using Waverless.Invocations.Idempotency;
 
 namespace Waverless.Invocations;
 
@@ -11,6 +10,7 @@ namespace Waverless.Invocations;
 internal sealed class CallAdmission(
     AttemptFactory attempts,
     CallStarter starter,
+    ICallReceipts receipts,
     InvocationListeners listeners,
     PayloadBudget budget,
     TimeProvider time,
@@ -237,10 +237,10 @@ internal sealed class CallAdmission(
     /// <summary>Returns whether the function reads the payload while it arrives.</summary>
     private static bool ReadsStream(DeployedFunction function, InvocationRequest request)
     {
-        // An idempotency key needs the hash of the whole payload before the function starts.
+        // A receipt needs the hash of the whole payload before the function starts.
         var traits = function.App.Loaded.Traits;
         if (
-            request.IdempotencyKey is not null
+            request.ReceiptKey is not null
             || !traits.StreamReaders.Contains(function.Address.Function)
         )
         {
@@ -277,7 +277,7 @@ internal sealed class CallAdmission(
         }
 
         var root = attempts.Root(function, request, payload, cascade, deadline);
-        return request.IdempotencyKey is null
+        return request.ReceiptKey is null
             ? starter.RunAsync(function, root, slot: null, now, ct)
             : RunOnceAsync(function, request, root, deadline, ct);
     }
@@ -290,8 +290,11 @@ internal sealed class CallAdmission(
         CancellationToken ct
     )
     {
-        var key = IdempotencyRequest.Of(function, request, root.Home, root.Payload);
-        var result = await starter.RunOnceAsync(function, root, key, deadline, null, ct);
+        var result = await receipts.RunOnceAsync(
+            new(function, root, request.ReceiptKey!, deadline),
+            starter,
+            ct
+        );
         if (request.Filter is not { } filter || root.HasMiddleware || !result.IsCompleted)
         {
             return result;

@@ -2,19 +2,17 @@ using System.Runtime.CompilerServices;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Flow;
-using Waverless.Invocations.Idempotency;
 using Waverless.Transactions;
 
 namespace Waverless.Invocations;
 
-/// <summary>Starts admitted calls within their named limits, and at most once per idempotency key.</summary>
+/// <summary>Starts admitted calls within their named limits.</summary>
 internal sealed class CallStarter(
     FunctionRunner runner,
     CallLimiter limiter,
     InvocationListeners listeners,
     TimeProvider time,
     IGuestThreads threads,
-    IdempotentCalls idempotency,
     CancellationToken stopping
 )
 {
@@ -22,34 +20,6 @@ internal sealed class CallStarter(
     private static int t_inlineGuests;
 
     private readonly ThreadWaiter _waiter = new(threads);
-
-    /// <summary>Runs a call, unless a call with the same idempotency key has a stored response.</summary>
-    public ValueTask<InvocationResult> RunOnceAsync(
-        DeployedFunction function,
-        Invocation invocation,
-        IdempotencyRequest request,
-        Deadline deadline,
-        ResultSlot? slot,
-        CancellationToken ct
-    ) =>
-        idempotency.RunAsync(
-            function,
-            request with
-            {
-                Baggage = invocation.Context.Baggage,
-                OtherSpelling = KeySpellings.OtherOf(invocation) ?? request.OtherSpelling,
-                PartitionKey = function.App.Manifest.IsKeyed
-                    ? invocation.PartitionKey
-                    : invocation.Request?.PartitionKey,
-            },
-            deadline,
-            once =>
-            {
-                invocation.Idempotency = once;
-                return RunAsync(function, invocation, slot, time.GetTimestamp(), ct);
-            },
-            ct
-        );
 
     public ValueTask<InvocationResult> RunAsync(
         DeployedFunction function,

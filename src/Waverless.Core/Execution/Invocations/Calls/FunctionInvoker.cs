@@ -48,12 +48,9 @@ internal sealed class FunctionInvoker(
     {
         using var outside = CallerContext.Suspend();
         ArgumentNullException.ThrowIfNull(request);
-        if (
-            InvocationResources.Running is
-            { Call.IsDryRun: true, Gate.IsClosed: false, Behaviors.JoinServices: true } dry
-        )
+        foreach (var check in Catalog.Plugins.Of<ICallerCheck>())
         {
-            throw CommitPreview.Forbidden(dry.Address, "calls another function");
+            check.DemandCall();
         }
 
         request = Contexts.Apply(request, Scope);
@@ -191,7 +188,7 @@ internal sealed class FunctionInvoker(
 
         if (
             function.App.LayoutGate.IsChanging
-            && (!function.IsStateless || request.IdempotencyKey is not null)
+            && (!function.IsStateless || request.ReceiptKey is not null)
         )
         {
             return RunDuringChangeAsync(function, request, ct);

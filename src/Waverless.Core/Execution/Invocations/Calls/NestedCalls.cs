@@ -1,7 +1,6 @@
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
-using Waverless.Invocations.Idempotency;
 using Waverless.Kv.Messages;
 using Waverless.Locks;
 using Waverless.Transactions;
@@ -12,6 +11,7 @@ namespace Waverless.Invocations;
 internal sealed class NestedCalls(
     AttemptFactory attempts,
     CallStarter starter,
+    ICallReceipts receipts,
     DeadlockDetector deadlocks,
     PayloadBudget budget,
     TimeProvider time,
@@ -38,7 +38,7 @@ internal sealed class NestedCalls(
         Caller caller,
         FunctionAddress callee,
         Payload payload,
-        string? idempotencyKey,
+        string? receiptKey,
         WorkContext context,
         ResultSlot? slot,
         CancellationToken ct
@@ -107,7 +107,7 @@ internal sealed class NestedCalls(
             var route = new CallRoute(
                 TriggerKind.Rpc,
                 caller.PartitionKey,
-                idempotencyKey is not null,
+                receiptKey is not null,
                 caller.Hops,
                 PayloadBytes: payload.Reader is null ? payload.Bytes.Length : null
             );
@@ -120,7 +120,7 @@ internal sealed class NestedCalls(
                     Trigger = TriggerKind.Rpc,
                     PartitionKey = caller.PartitionKey,
                     GivenKey = KeySpellings.GivenBy(caller, function!.App.Manifest),
-                    IdempotencyKey = idempotencyKey,
+                    ReceiptKey = receiptKey,
                     Hops = caller.Hops,
                     Trace = context.Trace.ToContext(),
                     Context = context,
@@ -133,7 +133,7 @@ internal sealed class NestedCalls(
             }
 
             return forwarded.Resolve(
-                await CallLocalAsync(caller, function!, payload, idempotencyKey, context, slot, ct)
+                await CallLocalAsync(caller, function!, payload, receiptKey, context, slot, ct)
             );
         }
         finally
@@ -181,7 +181,7 @@ internal sealed class NestedCalls(
         Caller caller,
         DeployedFunction function,
         Payload payload,
-        string? idempotencyKey,
+        string? receiptKey,
         WorkContext context,
         ResultSlot? slot,
         CancellationToken ct
@@ -226,21 +226,14 @@ internal sealed class NestedCalls(
 
             var now = time.GetTimestamp();
             var nested = attempts.Nested(caller, function, payload, context, now, !hasSlot);
-            if (idempotencyKey is null)
+            if (receiptKey is null)
             {
                 return await starter.RunAsync(function, nested, slot, now, ct);
             }
 
-            var principal = $"app:{caller.Address.App}";
-            return await starter.RunOnceAsync(
-                function,
-                nested,
-                new IdempotencyRequest(nested.Home, principal, idempotencyKey, payload)
-                {
-                    OtherSpelling = KeySpellings.OtherOf(nested, caller),
-                },
-                nested.Deadline,
-                slot,
+            return await receipts.RunOnceAsync(
+                new(function, nested, receiptKey, nested.Deadline, caller, slot),
+                starter,
                 ct
             );
         }

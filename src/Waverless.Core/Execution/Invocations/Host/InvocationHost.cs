@@ -251,7 +251,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
         CancellationToken ct
     )
     {
-        BoundaryRules.DemandCall(run.Function, function, run.Behaviors);
+        BoundaryRules.DemandCall(run.Function, function);
         var call = CallAsHostAsync(function, payload, idempotencyKey, partitionKey, ct);
         return run.Function.App.Manifest.Boundary is null || function.App == run.Call.Address.App
             ? call
