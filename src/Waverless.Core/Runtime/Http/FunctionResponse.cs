@@ -16,7 +16,7 @@ namespace Waverless.Functions;
 /// </summary>
 /// <remarks>
 /// The function's writes are committed, whatever the status is. To discard them, throw an exception
-/// or return <see cref="InvocationResult.Fail"/>.
+/// or return <see cref="InvocationResult.Fail(InvocationStatus, string)"/>.
 /// </remarks>
 public sealed class FunctionResponse
 {
