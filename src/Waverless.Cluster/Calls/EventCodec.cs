@@ -95,7 +95,8 @@ internal static class EventCodec
         }
 
         var result = outcome.Result;
-        var isJob = pending?.Job is not null && !outcome.CompletionCommitted;
+        var isJob =
+            pending?.Record.Has(EventTraits.KeepsResult) == true && !outcome.CompletionCommitted;
         if (result.IsCompleted && (isJob || pending?.Record.Cascade.WantsResponse == true))
         {
             // One byte above the limit is enough for the writer's error.

@@ -153,12 +153,11 @@ internal sealed class EventRequests(
         CancellationTokenSource caller
     )
     {
-        var job = default(JobId);
         try
         {
             if (pending.Job is { Caller: null } tag && parts.Settings.Behaviors.StrictJobs)
             {
-                job = new(tag.Key, new(wire.App, (int)wire.Partition));
+                var job = new JobId(tag.Key, new(wire.App, (int)wire.Partition));
                 pending.Run = await jobs.BeginRemoteAsync(job, caller.Token);
             }
 
@@ -229,11 +228,7 @@ internal sealed class EventRequests(
         }
         finally
         {
-            if (pending.Run is { } run)
-            {
-                jobs.End(job, run);
-            }
-
+            pending.Run?.End();
             function.Gate.Exit();
             function.App.Leave();
             caller.Dispose();

@@ -142,7 +142,7 @@ public sealed class Invocation
     /// Current attempt of the job that this invocation runs. Null if the invocation does not run a
     /// job, or if the job belongs to another node.
     /// </summary>
-    internal JobRun? Run { get; init; }
+    internal IEventAttempt? Run { get; init; }
 
     /// <summary>Cascade of the invocation and its depth in the cascade.</summary>
     public CascadeRef Cascade { get; init; }

@@ -101,6 +101,35 @@ internal sealed class JobRecords(
         Enqueued(commit, home, target.Function, record, tag, target.DueMs);
     }
 
+    /// <inheritdoc cref="IOutcomeOwner.Complete"/>
+    public InvocationResult? Complete(
+        in EventChange change,
+        FunctionAddress function,
+        in InvocationResult result
+    )
+    {
+        var (commit, lane, pending) = change;
+        if (ValidateResult(function, pending.Job!, result) is { } tooLarge)
+        {
+            return tooLarge;
+        }
+
+        var elapsed = TimeSpan.FromMilliseconds(
+            Math.Max(0, NowMs - pending.JobRun?.StartedAt.ToUnixTimeMilliseconds() ?? 0)
+        );
+        Succeeded(
+            commit,
+            lane.Partition.Id,
+            lane.Function,
+            pending.Record,
+            pending.Job!,
+            elapsed,
+            pending.JobRun?.Progress,
+            result
+        );
+        return null;
+    }
+
     /// <summary>Adds the status of a new job to a commit.</summary>
     public void Enqueued(
         Commit commit,
@@ -188,16 +217,11 @@ internal sealed class JobRecords(
     /// Records in a commit that a job has failed permanently. Writes the new status and queues the
     /// continuation job, if any. If a workflow called the job, only replies to the workflow instead.
     /// </summary>
-    public void Failed(
-        Commit commit,
-        PartitionId home,
-        string function,
-        PendingEvent pending,
-        EventRecord record,
-        JobTag tag,
-        DeadLetter letter
-    )
+    public void Failed(in EventChange change, DeadLetter letter)
     {
+        var (commit, lane, pending) = change;
+        var (home, function) = (lane.Partition.Id, lane.Function);
+        var (record, tag) = (letter.Record, pending.Job!);
         if (tag.Caller is { } caller)
         {
             EndAttempt(commit, caller, record);
@@ -214,9 +238,9 @@ internal sealed class JobRecords(
             Describe(home, function, record, tag) with
             {
                 State = JobState.Failed,
-                Progress = pending.Run?.Progress?.Value,
-                ProgressText = pending.Run?.Progress?.Text,
-                StartedAt = pending.Run?.StartedAt,
+                Progress = pending.JobRun?.Progress?.Value,
+                ProgressText = pending.JobRun?.Progress?.Text,
+                StartedAt = pending.JobRun?.StartedAt,
                 EndedAt = Now,
                 ContinuedBy = ContinueFailed(commit, tag, letter),
             }

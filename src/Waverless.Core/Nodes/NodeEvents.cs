@@ -45,11 +45,6 @@ internal sealed class NodeEvents
             Limiter = node.Limiter,
             SeparatesContexts = node.Parts.Settings.Behaviors.PropagateContext,
             PrefersStops = settings.Behaviors.StrictCancellation,
-            Starts = new(
-                node.Catalog,
-                node.Parts.Settings.JobRetention,
-                () => parts.Contexts.Formats.Oldest is null
-            ),
             HasHostLimits = !settings.Limits.IsEmpty,
             Cascades = node.Cascades,
             Time = parts.Time,
@@ -69,7 +64,6 @@ internal sealed class NodeEvents
                 logger,
                 node.Stopping
             ),
-            AddJobStatus = Jobs.EnqueuedOnce,
             Logger = logger,
             Remote = node.Connection?.RemoteFunctions,
             HasOtherVersions = name =>
@@ -80,6 +74,12 @@ internal sealed class NodeEvents
             IsLocal = node.IsLocal,
             Stopping = node.Stopping,
         };
+        Starts = new(
+            node.Catalog,
+            node.Parts.Settings.JobRetention,
+            () => parts.Contexts.Formats.Oldest is null
+        );
+        node.Catalog.Plugins.Add(Starts);
         Functions = new FunctionQueues(Parts);
         Gauges = new EventGauges(parts.Meters, parts.Labels);
         node.Rules.Changed += Functions.Reconsider;
@@ -104,6 +104,8 @@ internal sealed class NodeEvents
     }
 
     public JobRecords Jobs { get; }
+
+    public StartMarkers Starts { get; }
 
     public RetryPolicy Retries { get; }
 

@@ -7,6 +7,7 @@ using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Tenancy;
 using Waverless.Transactions;
+using Waverless.Workflows;
 
 namespace Waverless.Nodes;
 
@@ -85,38 +86,36 @@ internal sealed class NodeExecution
             events.Queues.Keeper,
             events.Functions.Parked,
             events.Retries,
-            events.Jobs,
             writes.Owners
         );
         Jobs = writes.Jobs;
         var owners = new OwnerStage(writes.Owners, settlement);
-        var (jobs, status) = (new JobStartStage(writes.Jobs), new StatusStage(writes.Jobs));
-        RunStage[] stages =
-        [
+        var starts = new StartStage(writes.Owners);
+        node.Catalog.Plugins.Add(
             new SplitStage(events.Parts, node.Connection?.Placer),
-            status,
+            new JobStatusStage(writes.Jobs),
+            new WorkflowStatusStage(writes.Jobs),
             new ConsumedStage(),
             new EachTenantStage(events.Parts, writes.Tenants, owners, parts.Settings.Kv),
             new RenameStage(events.Queues),
             new ForwardStage(events.Parts),
             new FlushStage(),
             new DurabilityStage(parts.Engine, parts.Middleware is not null),
-            new RemoteStage(events.Parts, owners, jobs, node.Connection?.Placer),
+            new RemoteStage(events.Parts, owners, starts, node.Connection?.Placer),
             new SlotStage(),
             owners,
             new LimitStage(),
-            jobs,
-            new ErasureStage(writes.Jobs, events.Parts),
-        ];
+            starts,
+            new ErasureStage(writes.Jobs, events.Parts)
+        );
         var undeployed = new UndeployedEvents(
             events.Parts,
-            jobs,
-            status,
+            starts,
             settlement,
             mayArrive,
             parts.HasFailedToLoad
         );
-        var runner = new EventRunner(stages, Runner, Ids, settlement, undeployed, events.Parts);
+        var runner = new EventRunner(Runner, Ids, settlement, undeployed, events.Parts);
         var sets = new SetTracker(events.Parts, settlement, parts.Settings.Kv, node.BootId);
         Dispatcher = new LaneDispatcher(events.Parts, runner, sets, parts.Threads);
     }

@@ -1,3 +1,4 @@
+using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -72,11 +73,16 @@ internal sealed class NodeWrites
         {
             Tenants = parts.Contexts.Tenants is null ? null : new(node.Rules.Lockouts, node.Tasks),
         };
-        Owners = new EventOwners(
-            Jobs,
-            new CallOwners(Commits),
-            new TimerOwner(events.Parts, settings.Behaviors.StrictTimers)
+        node.Catalog.Plugins.Add(
+            new JobOwner(Jobs, events.Jobs),
+            IrrevocableCalls.Adapt(new CallOwners(Commits, events.Jobs), settings.Behaviors)
         );
+        if (settings.Behaviors.StrictTimers)
+        {
+            node.Catalog.Plugins.Add(new TimerOwner(events.Parts));
+        }
+
+        Owners = new EventOwners(node.Catalog.Plugins);
         Sweeps = new OwnerSweeps(events.Parts, events.Queues, Owners);
         Blobs = new BlobStore(
             parts.Engine,

@@ -9,7 +9,7 @@ namespace Waverless.Timers;
 /// The revision of a marker separates the generations of a timer. The marker outlasts the attempts that
 /// were running, and the events that the sweeps have missed.
 /// </remarks>
-internal sealed class TimerOwner(EventParts parts, bool isEnabled) : IEventOwner
+internal sealed class TimerOwner(EventParts parts) : IEventOwner
 {
     private const long MarkerLifetimeMs = 7 * TimeSpan.MillisecondsPerDay;
 
@@ -24,11 +24,12 @@ internal sealed class TimerOwner(EventParts parts, bool isEnabled) : IEventOwner
         request.AddTo(commit);
     }
 
+    public bool Owns(PendingEvent pending) =>
+        pending is { Record.Kind: EventKind.Timer, IsOrdered: true };
+
     // The ordering key is the timer's key, after a number if runs may overlap.
     public string? NameOf(PendingEvent pending) =>
-        isEnabled && pending is { Record.Kind: EventKind.Timer, IsOrdered: true }
-            ? Encoding.UTF8.GetString(pending.OrderingKey.Span.TrimStart("0123456789"u8))
-            : null;
+        Encoding.UTF8.GetString(pending.OrderingKey.Span.TrimStart("0123456789"u8));
 
     public async ValueTask<Commit?> FindEndAsync(FunctionLane lane, PendingEvent pending)
     {

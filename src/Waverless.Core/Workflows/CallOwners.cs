@@ -1,21 +1,63 @@
 using System.Text;
+using Waverless.Apps;
 using Waverless.Events;
+using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Workflows;
 
-/// <summary>Ends the calls that their workflows have revoked. A step number is never used again.</summary>
-internal sealed class CallOwners(CommitPipeline commits) : IEventOwner
+/// <summary>Sends the outcomes of calls to their workflows, and ends the calls that were revoked.</summary>
+/// <remarks>A step number is never used again.</remarks>
+internal sealed class CallOwners(CommitPipeline commits, JobRecords records) : IOutcomeOwner
 {
     public const string StoppedText = "The workflow no longer needed this step.";
 
     public static string NameOf(string app, string id) => $"workflow/{app}/{id}";
 
+    public bool WatchesAttempts => false;
+
+    public bool Owns(PendingEvent pending) => pending.Job?.Caller is not null;
+
     public string? NameOf(PendingEvent pending) =>
-        pending.Job?.Caller is { } caller && commits.Behaviors.StrictCancellation
-            ? NameOf(caller.Workflow.App, caller.Id)
-            : null;
+        NameOf(pending.Job!.Caller!.Workflow.App, pending.Job!.Caller!.Id);
+
+    // If the store is full, the call still runs.
+    public async ValueTask<InvocationResult?> StartAsync(
+        FunctionLane lane,
+        PendingEvent pending,
+        FunctionAddress function
+    )
+    {
+        var commit = new Commit { Ownership = lane.Partition.Ownership };
+        if (pending.MayHaveDuplicate)
+        {
+            commit.RequireEvent(lane.Utf8Function, pending.State, pending.Position);
+        }
+
+        commit.Put(pending.Job!.Caller!.AttemptKeyOf(pending.Record), default, KeyArea.System);
+        await commits.SystemCommits.CommitAsync(lane.Partition.Id, commit, CancellationToken.None);
+        pending.HasFailed = false;
+        return null;
+    }
+
+    public void Retry(in EventChange change, EventRecord record, long dueMs) =>
+        records.EndAttempt(change.Commit, change.Event.Job!.Caller!, record);
+
+    public void Bury(in EventChange change, DeadLetter letter)
+    {
+        // The workflow keeps waiting for a parked call.
+        if (!letter.IsParked)
+        {
+            records.Failed(change, letter);
+        }
+    }
+
+    public InvocationResult? Complete(
+        in EventChange change,
+        FunctionAddress function,
+        in InvocationResult result
+    ) => records.Complete(change, function, result);
 
     public async ValueTask<Commit?> FindEndAsync(FunctionLane lane, PendingEvent pending)
     {

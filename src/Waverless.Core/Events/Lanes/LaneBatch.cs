@@ -82,15 +82,13 @@ internal sealed class LaneBatch(
     public void EndWindow() => (_hasElapsed, _isWaiting) = (queue.AvailableCount > 0, false);
 
     /// <summary>Returns the batch that starts with an event. Null if the function has no batches.</summary>
-    public List<PendingEvent>? Fill(PendingEvent first)
-    {
-        if (Batch is not { } batch)
-        {
-            return null;
-        }
+    public List<PendingEvent>? Fill(PendingEvent first) =>
+        Batch is { } batch ? Fill(first, batch) : null;
 
+    private List<PendingEvent> Fill(PendingEvent first, FunctionBatch batch)
+    {
         var events = new List<PendingEvent>(Math.Min(batch.Events, queue.Count + 1)) { first };
-        first.BatchFilter = FilterFor(first);
+        var canJoin = FilterFor(first);
         var bytes = (long)first.StoredBytes;
         var followers = new PriorityQueue<PendingEvent, CommitOrder>();
         AddFollower(first);
@@ -120,7 +118,7 @@ internal sealed class LaneBatch(
 
         void AddFollower(PendingEvent pending)
         {
-            if (queue.NextOf(pending.Chain) is { } next && first.SharesBatch(next))
+            if (queue.NextOf(pending.Chain) is { } next && canJoin(next))
             {
                 followers.Enqueue(next, next.Order);
             }
@@ -131,7 +129,7 @@ internal sealed class LaneBatch(
             if (
                 share.ReadyCount > 0
                 && postponed.Allows(share)
-                && first.SharesBatch(share.First)
+                && canJoin(share.First)
                 && !(followers.TryPeek(out _, out var order) && order < share.First.Order)
             )
             {
@@ -167,7 +165,8 @@ internal sealed class LaneBatch(
     {
         var (canMix, key) = (CanMix(first), PartitionKeyOf(first));
         return other =>
-            (other.Share!.Account == first.Share!.Account || (canMix && CanMix(other)))
+            first.SharesBatch(other)
+            && (other.Share!.Account == first.Share!.Account || (canMix && CanMix(other)))
             && Equals(PartitionKeyOf(other), key)
             && SharedContextOf(other) == SharedContextOf(first);
     }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Flow;
@@ -15,6 +16,10 @@ internal sealed class PendingEvent
     // Estimated size of the record, position, key, and entries in queues and indexes.
     private const int OverheadBytes = 512;
 
+    private readonly PartitionId _home;
+    private EventRecord _record;
+    private RareState? _rare;
+
     public PendingEvent(
         PartitionId home,
         EventPosition position,
@@ -24,12 +29,10 @@ internal sealed class PendingEvent
     {
         Position = position;
         State = state;
-        Record = record;
+        (_home, _record) = (home, record);
         StoredBytes = record.Payload.Length;
         Bytes = BytesOf(record);
-        Job = JobTag.Of(record);
-        RunsAlone = record.Attempt > 0 || Job is not null;
-        Id = record.Source ?? new EventId(home, position.Revision, position.Ordinal);
+        RunsAlone = record.Attempt > 0 || record.Has(EventTraits.KeepsResult);
         OrderingKey = new KvKey(record.Kind.IsKeyChange() ? record.Key : record.OrderingKey);
     }
 
@@ -66,7 +69,11 @@ internal sealed class PendingEvent
     public KeyChain? Chain { get; set; }
 
     /// <summary>Partition key within which the ordering key applies. Null for the whole lane.</summary>
-    public string? OrderScope { get; private set; }
+    public string? OrderScope
+    {
+        get => _rare?.OrderScope;
+        private set => RareFor(value)?.OrderScope = value;
+    }
 
     /// <summary>Whether another share can have an earlier event with the same ordering key on disk.</summary>
     public bool MayOvertake { get; set; }
@@ -93,9 +100,23 @@ internal sealed class PendingEvent
         (LacksPayload, IsConsumed, Bytes) = (false, stored is null, BytesOf(Record));
     }
 
-    public EventRecord Record { get; set; }
+    public EventRecord Record
+    {
+        get => _record;
+        set
+        {
+            if (value.Source != _record.Source)
+            {
+                Rare.Id ??= new(Id);
+            }
 
-    public EventId Id { get; }
+            _record = value;
+        }
+    }
+
+    /// <summary>Does not change when the event gets another record.</summary>
+    public EventId Id =>
+        _rare?.Id?.Value ?? _record.Source ?? new(_home, Position.Revision, Position.Ordinal);
 
     /// <summary>
     /// Key that determines the order of events. Events of one function with the same ordering key
@@ -159,16 +180,36 @@ internal sealed class PendingEvent
     public bool HasFailed { get; set; }
 
     /// <summary>Results of an attempt that its retry needs, because their commit may have failed.</summary>
-    public object? Progress { get; set; }
+    public object? Progress
+    {
+        get => _rare?.Progress;
+        set => RareFor(value)?.Progress = value;
+    }
 
-    /// <summary>Identifies the job that the event runs. Null if the event is not a job.</summary>
-    public JobTag? Job { get; }
+    /// <summary>Whether the record's key can have the mark of an <see cref="IEventOwner"/>.</summary>
+    public bool MayHaveOwner =>
+        Record is { Kind: EventKind.Timer } or { Kind: EventKind.Message, Key.IsEmpty: false };
 
-    /// <summary>The current attempt of the job that the event runs. Null if there is none.</summary>
-    public JobRun? Run { get; set; }
+    /// <summary>The mark of the event's owner. Null until the owner has decoded it.</summary>
+    public object? Tag
+    {
+        get => _rare?.Tag;
+        set => RareFor(value)?.Tag = value;
+    }
+
+    /// <summary>The latest attempt. Null unless it can be cancelled.</summary>
+    public IEventAttempt? Run
+    {
+        get => _rare?.Run;
+        set => RareFor(value)?.Run = value;
+    }
 
     /// <summary>Permit of the current run or batch. Null if the function has no named limits.</summary>
-    public LimitPermit? Permit { get; set; }
+    public LimitPermit? Permit
+    {
+        get => _rare?.Permit;
+        set => RareFor(value)?.Permit = value;
+    }
 
     /// <summary>
     /// Whether the event holds its ordering key. If so, the event can run, and later events with the
@@ -179,9 +220,6 @@ internal sealed class PendingEvent
     /// <summary>Whether an earlier event in the same batch has the same ordering key.</summary>
     public bool FollowsSameKey { get; set; }
 
-    /// <summary>Limits the events of the batch that begins with this event. Null for no limit.</summary>
-    public Func<PendingEvent, bool>? BatchFilter { get; set; }
-
     /// <summary>Returns whether another event can run in the same batch as this event.</summary>
     /// <remarks>
     /// A batch never mixes cascades, so that one cascade cannot delay the caller of another.
@@ -190,8 +228,7 @@ internal sealed class PendingEvent
         !RunsAlone
         && !other.RunsAlone
         && !other.IsParked
-        && Record.Cascade with { Depth = 0 } == other.Record.Cascade with { Depth = 0 }
-        && BatchFilter?.Invoke(other) != false;
+        && Record.Cascade with { Depth = 0 } == other.Record.Cascade with { Depth = 0 };
 
     /// <summary>
     /// Returns the due time of the event's retry in Unix milliseconds. If the last failure has a
@@ -209,12 +246,27 @@ internal sealed class PendingEvent
 
     public bool IsOrdered => !OrderingKey.Utf8.IsEmpty;
 
+    private RareState Rare => LazyInitializer.EnsureInitialized(ref _rare, static () => new());
+
+    private RareState? RareFor(object? value) => value is null ? _rare : Rare;
+
     private static int BytesOf(EventRecord record) =>
         OverheadBytes
         + record.Context.Baggage.MemoryBytes
         + record.Key.Length
         + record.Payload.Length
         + record.OrderingKey.Length;
+
+    /// <summary>The state that most events never have.</summary>
+    private sealed class RareState
+    {
+        public StrongBox<EventId>? Id;
+        public string? OrderScope;
+        public object? Progress;
+        public object? Tag;
+        public IEventAttempt? Run;
+        public LimitPermit? Permit;
+    }
 }
 
 /// <summary>Progress of an event in its lane. The first stage that occurs explains a key's wait.</summary>

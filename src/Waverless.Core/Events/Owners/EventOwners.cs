@@ -1,48 +1,40 @@
+using Waverless.Apps;
 using Waverless.Kv;
 
 namespace Waverless.Events;
 
-/// <summary>Decides whether timers, jobs or workflows still need their events. Thread-safe.</summary>
-internal interface IEventOwner
-{
-    /// <summary>Returns the name of an event's owner. Null for an event of another kind.</summary>
-    /// <remarks>Called for every event. The event can lack its payload.</remarks>
-    string? NameOf(PendingEvent pending);
-
-    /// <summary>
-    /// Returns null if the event may run. Otherwise, returns a new commit with the changes that accompany
-    /// the deletion of the event, such as a reply, and without conditions. At most one takes effect.
-    /// </summary>
-    /// <remarks>Called before each attempt, after a failed attempt, and in a sweep.</remarks>
-    /// <exception cref="StorageException">The owner could not be read. The event stays.</exception>
-    ValueTask<Commit?> FindEndAsync(FunctionLane lane, PendingEvent pending);
-}
-
 /// <summary>Selects the kind of owner for each event.</summary>
-internal sealed class EventOwners(params IEventOwner[] kinds)
+internal sealed class EventOwners(Plugins plugins)
 {
-    public string? NameOf(PendingEvent pending) => Find(pending).Name;
+    /// <summary>Returns the owner of an event, or null.</summary>
+    public IEventOwner? Of(PendingEvent pending)
+    {
+        foreach (var owner in pending.MayHaveOwner ? plugins.Of<IEventOwner>() : [])
+        {
+            if (owner.Owns(pending))
+            {
+                return owner;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the owner that records the outcomes of an event, or null.</summary>
+    public IOutcomeOwner? OfOutcome(PendingEvent pending) => Of(pending) as IOutcomeOwner;
+
+    public string? NameOf(PendingEvent pending) => Of(pending)?.NameOf(pending);
 
     /// <summary>Returns the commit that deletes an event whose owner has ended. Otherwise null.</summary>
     public async ValueTask<Commit?> FindEndAsync(FunctionLane lane, PendingEvent pending)
     {
-        var commit = Find(pending).Kind is { } kind ? await kind.FindEndAsync(lane, pending) : null;
+        var owner = Of(pending);
+        var commit = owner?.NameOf(pending) is null
+            ? null
+            : await owner.FindEndAsync(lane, pending);
         commit?.Ownership = lane.Partition.Ownership;
         commit?.RequireEvent(lane.Utf8Function, pending.State, pending.Position);
         commit?.Complete(lane.Utf8Function, pending.State, pending.Position);
         return commit;
-    }
-
-    private (IEventOwner? Kind, string? Name) Find(PendingEvent pending)
-    {
-        foreach (var kind in kinds)
-        {
-            if (kind.NameOf(pending) is { } name)
-            {
-                return (kind, name);
-            }
-        }
-
-        return default;
     }
 }

@@ -25,7 +25,7 @@ internal sealed class EventQueues(
 
     public ExportPauses ExportPauses => parts.ExportPauses;
 
-    public StartMarkers Starts => parts.Starts;
+    public Plugins Plugins => parts.Catalog.Plugins;
 
     public FlowRules Rules => parts.Rules;
 

@@ -26,7 +26,7 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     // All targets can lag at once, and each of them holds a page.
     private const int LaggingPageBytes = 256 * 1024;
 
-    private const int ConcurrentStatusWrites = 16;
+    private const int ConcurrentCommitsMax = 16;
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
@@ -364,25 +364,20 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
         bool isRetry = false
     )
     {
-        var accept = new Commit();
+        var delivery = new Delivery(source);
+        var accept = delivery.Commit;
         var (offered, accepted) = (new List<EventPosition>(), new List<EventPosition>());
-        var statuses = new List<Commit>();
         var isBounded = false;
-        OutboxTarget? hidden = null;
         foreach (var item in events)
         {
             var isDelayed = false;
             if (EventRecord.Decode(item.Record.Span) is { } record)
             {
-                AddJobStatus(statuses, record, item.Target!.Value);
-                isDelayed = Accept(accept, item.Position, record, item.Target.Value);
-                hidden ??= parts.Starts.FindHidden(source, item.Target.Value, record);
-
-                // A frozen partition accepts events but no marker, and waits for this outbox.
-                if (parts.Catalog.GateOf(target.App).IsOpen)
+                isDelayed = Accept(accept, item.Position, record, item.Target!.Value);
+                var mayRepeat = isRetry || item.Position.Revision < _firstNew;
+                foreach (var rule in parts.Catalog.Plugins.Of<IArrivalRule>())
                 {
-                    var mayRepeat = isRetry || item.Position.Revision < _firstNew;
-                    parts.Starts.Add(accept, item.Target.Value, record, mayRepeat);
+                    rule.Prepare(delivery, item.Target.Value, record, mayRepeat);
                 }
             }
             else
@@ -426,21 +421,21 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
                 return true;
             }
 
-            foreach (var chunk in statuses.Chunk(ConcurrentStatusWrites))
+            foreach (var chunk in delivery.Preceding.Chunk(ConcurrentCommitsMax))
             {
                 await chunk
-                    .Select(status => parts.Records.TryCommitAsync(target, status).AsTask())
+                    .Select(commit => parts.Records.TryCommitAsync(target, commit).AsTask())
                     .AllEndedAsync();
             }
 
-            statuses.Clear();
+            delivery.Preceding.Clear();
             accept.OpenSends = parts.Order.FindOpen(source, offered);
             if (!await CommitAsync(target, accept))
             {
                 return false;
             }
 
-            StartMarkers.WarnOf(hidden, parts.Logger);
+            delivery.Warning?.Invoke(parts.Logger);
             Failpoints.Hit(Failpoint.OutboxAccepted);
             parts.Order.Delivered(source, target, offered);
             accepted.AddRange(offered);
@@ -449,19 +444,6 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             accept.Clear();
             isBounded = false;
             return true;
-        }
-    }
-
-    /// <summary>
-    /// If an event runs a job, adds a commit that stores the job's status in the target partition. The commit
-    /// has no effect if the status already exists.
-    /// </summary>
-    private void AddJobStatus(List<Commit> statuses, EventRecord record, OutboxTarget target)
-    {
-        if (JobTag.Of(record) is { Caller: null } job)
-        {
-            statuses.Add(new Commit());
-            parts.AddJobStatus(statuses[^1], target.Partition, target, record, job);
         }
     }
 

@@ -36,8 +36,6 @@ internal sealed record EventParts
     /// <summary>Whether the cancellations and terminations of workflows pass pauses and backlogs.</summary>
     public bool PrefersStops { get; init; }
 
-    public required StartMarkers Starts { get; init; }
-
     /// <summary>Whether the events of a batch must have the same carried values and culture.</summary>
     public bool SeparatesContexts { get; init; }
 
@@ -67,15 +65,6 @@ internal sealed record EventParts
     public required EventMetrics Metrics { get; init; }
 
     public required SendOrder Order { get; init; }
-
-    /// <summary>Makes a commit store the status of a job from the outbox, unless the status exists.</summary>
-    public required Action<
-        Commit,
-        PartitionId,
-        OutboxTarget,
-        EventRecord,
-        JobTag
-    > AddJobStatus { get; init; }
 
     public required ILogger Logger { get; init; }
 

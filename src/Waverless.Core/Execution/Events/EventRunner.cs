@@ -6,9 +6,8 @@ using Waverless.Invocations;
 
 namespace Waverless.Events;
 
-/// <summary>Passes events through at most 32 stages to their functions, and settles them.</summary>
+/// <summary>Passes events through the stages of their function's plan (at most 32), runs them, and settles them.</summary>
 internal sealed class EventRunner(
-    RunStage[] stages,
     FunctionRunner functions,
     InvocationIds ids,
     EventSettlement settlement,
@@ -47,6 +46,7 @@ internal sealed class EventRunner(
             waiter
         );
         parts.GuardErased(lane.Address.App, first);
+        var stages = work.Stages;
         FunctionOutcome? outcome = null;
         EarlyEnd? end = null;
 
@@ -81,6 +81,7 @@ internal sealed class EventRunner(
                 stages[BitOperations.Log2(rest)].Exit(work);
             }
 
+            first.Run?.End();
             function.App.Leave();
         }
 
@@ -95,7 +96,7 @@ internal sealed class EventRunner(
             );
             for (; passed != 0; passed &= passed - 1)
             {
-                stages[BitOperations.TrailingZeroCount(passed)].Settled(work);
+                stages[BitOperations.TrailingZeroCount(passed)].Settled(lane, first);
             }
         }
         else if (events is { Count: > 1 })

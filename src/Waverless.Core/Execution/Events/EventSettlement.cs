@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Invocations;
 using Waverless.Jobs;
@@ -10,12 +11,11 @@ namespace Waverless.Events;
 /// Handles the outcome of an event that has run. The event completes, runs again later, becomes a dead
 /// letter, or is parked (held until a user replays or drops it).
 /// </summary>
-internal sealed partial class EventSettlement(
+internal sealed class EventSettlement(
     EventParts parts,
     DeadLetterKeeper keeper,
     ParkedEvents parked,
     RetryPolicy retries,
-    JobRecords jobs,
     EventOwners owners
 )
 {
@@ -40,11 +40,11 @@ internal sealed partial class EventSettlement(
 
         pending.Report(null, outcome, function);
         if (
-            pending.Job is { } job
+            owners.OfOutcome(pending) is { } owner
             && outcome is { CompletionCommitted: false, Result.IsCompleted: true } ended
         )
         {
-            return SettleJobAsync(lane, pending, function, job, ended.Result);
+            return CompleteAsync(lane, pending, function, owner, ended.Result);
         }
 
         switch (result?.Status)
@@ -149,6 +149,35 @@ internal sealed partial class EventSettlement(
         }
     }
 
+    /// <summary>Ends an event whose owner has ended. Returns false if the event is still needed.</summary>
+    /// <remarks>If the store fails, the event is postponed.</remarks>
+    public async ValueTask<bool> TryDropAsync(FunctionLane lane, PendingEvent pending)
+    {
+        try
+        {
+            var commit = await owners.FindEndAsync(lane, pending);
+            parts.Tasks.Health.Clear(QueueWork.EventRead, lane.Address);
+            if (commit is null)
+            {
+                return false;
+            }
+
+            var status = await parts.Records.TryCommitAsync(lane.Partition.Id, commit);
+            if (status is CommitStatus.Committed or CommitStatus.ConditionFailed)
+            {
+                lane.Finish(pending);
+                return true;
+            }
+        }
+        catch (StorageException failure)
+        {
+            parts.Tasks.Health.Fail(QueueWork.EventRead, lane.Address, failure.Message);
+        }
+
+        Postpone(lane, pending, CommitRetryDelay);
+        return true;
+    }
+
     public async ValueTask DeadLetterAsync(
         FunctionLane lane,
         PendingEvent pending,
@@ -162,11 +191,7 @@ internal sealed partial class EventSettlement(
         commit.Bury(lane.Utf8Function, pending.State, pending.Position, record);
         var id = DeadLetterId.Of(lane.Partition.Id, lane.Function, pending.Position);
         var letter = new DeadLetter(id, record, IsParked: false);
-        if (pending.Job is { } job)
-        {
-            jobs.Failed(commit, lane.Partition.Id, lane.Function, pending, record, job, letter);
-        }
-
+        owners.OfOutcome(pending)?.Bury(new(commit, lane, pending), letter);
         FailureHandlers.AddTo(commit, parts.Catalog.Current, letter, parts.NowMs);
         if (!await CommitAsync(lane, pending, commit))
         {
@@ -186,6 +211,29 @@ internal sealed partial class EventSettlement(
     /// </summary>
     private static bool HasMoved(FunctionLane lane, in FunctionOutcome? outcome) =>
         lane.Partition.Ownership.HasEnded && outcome is not { CompletionCommitted: true };
+
+    /// <summary>Completes an event together with the result that its owner keeps.</summary>
+    private async ValueTask CompleteAsync(
+        FunctionLane lane,
+        PendingEvent pending,
+        EventTarget function,
+        IOutcomeOwner owner,
+        InvocationResult result
+    )
+    {
+        var commit = new Commit { Ownership = lane.Partition.Ownership };
+        if (owner.Complete(new(commit, lane, pending), function.Address, result) is { } refusal)
+        {
+            await OnFailedAsync(lane, pending, function, refusal);
+            return;
+        }
+
+        commit.Complete(lane.Utf8Function, pending.State, pending.Position);
+        if (await CommitAsync(lane, pending, commit))
+        {
+            lane.Finish(pending);
+        }
+    }
 
     private async ValueTask SettleGroupAsync(
         FunctionLane lane,
@@ -297,8 +345,10 @@ internal sealed partial class EventSettlement(
         {
             var dueMs = parts.NowMs + (long)wait.TotalMilliseconds;
 
-            // Only a job shows its error between attempts. Other events stay small while they wait.
-            var trace = pending.Job is null ? SensitiveNote.Of(stackTrace) : stackTrace;
+            // Only an owner shows the error between attempts. Other events stay small while they wait.
+            var trace = owners.OfOutcome(pending) is null
+                ? SensitiveNote.Of(stackTrace)
+                : stackTrace;
             return RescheduleAsync(
                 lane,
                 pending,
@@ -336,21 +386,14 @@ internal sealed partial class EventSettlement(
         var commit = new Commit { Ownership = lane.Partition.Ownership };
         Failpoints.Hit(Failpoint.RetryDecided);
         commit.Reschedule(lane.Utf8Function, pending.State, pending.Position, dueMs, record);
-        jobs.EndAttempt(commit, pending.Job?.Caller, record);
-        var job = pending.Job is { Caller: null } ? pending.Job : null;
+        var owner = owners.OfOutcome(pending);
+        owner?.Retry(new(commit, lane, pending), record, dueMs);
         if ((record.Flags & EventFlags.Parked) != 0)
         {
             var id = DeadLetterId.Of(lane.Partition.Id, lane.Function, pending.Position);
             var letter = new DeadLetter(id, record, IsParked: true);
             FailureHandlers.AddTo(commit, parts.Catalog.Current, letter, parts.NowMs);
-            if (job is not null)
-            {
-                jobs.Failed(commit, lane.Partition.Id, lane.Function, pending, record, job, letter);
-            }
-        }
-        else if (job is not null)
-        {
-            jobs.Retrying(commit, lane.Partition.Id, lane.Function, record, job, dueMs);
+            owner?.Bury(new(commit, lane, pending), letter);
         }
 
         if (!await CommitAsync(lane, pending, commit))

@@ -6,8 +6,7 @@ namespace Waverless.Events;
 /// <summary>Handles events whose function this node does not have.</summary>
 internal sealed class UndeployedEvents(
     EventParts parts,
-    JobStartStage jobs,
-    StatusStage status,
+    StartStage starts,
     EventSettlement settlement,
     Func<string, bool> mayArrive,
     Func<string, bool> hasFailedToLoad
@@ -125,7 +124,7 @@ internal sealed class UndeployedEvents(
         }
         finally
         {
-            status.EndAttempt(lane, pending);
+            pending.Run?.End();
         }
 
         if (run is not { Result.Status: not InvocationStatus.Unavailable } ended)
@@ -145,8 +144,10 @@ internal sealed class UndeployedEvents(
         );
         await settlement.SettleAsync(lane, pending, ended.Function, outcome);
 
-        // This node cannot know whether the function is a workflow. An unneeded signal has no effect.
-        status.Notify(lane, pending);
+        foreach (var stage in parts.Catalog.Plugins.Of<RunStage>())
+        {
+            stage.Settled(lane, pending);
+        }
     }
 
     private async ValueTask<RemoteRun?> RequestAsync(
@@ -156,7 +157,10 @@ internal sealed class UndeployedEvents(
     )
     {
         await DurabilityStage.WaitAsync(parts.Engine, lane.Partition, pending.Position.Revision);
-        if (await jobs.BeginAsync(lane, pending, lane.Address) is { Outcome.Result: var cancelled })
+        if (
+            await starts.StartAsync(lane, pending, lane.Address) is
+            { Outcome.Result: var cancelled }
+        )
         {
             var target = new EventTarget(lane.Address, Apps.FunctionRetry.Default, default);
             return new RemoteRun(cancelled, CompletionCommitted: false, IsConflict: false, target);

@@ -1,3 +1,5 @@
+using Waverless.Events;
+
 namespace Waverless.Jobs;
 
 /// <summary>One attempt to run a job, or a tenant's workflow or call.</summary>
@@ -5,7 +7,8 @@ namespace Waverless.Jobs;
 /// <param name="isAwaited">Whether a cancelled attempt lasts until its function ends.</param>
 /// <param name="ends">Cancelled when this node loses the partition of the job or stops.</param>
 internal sealed class JobRun(DateTimeOffset startedAt, bool isAwaited, CancellationToken ends)
-    : IDisposable
+    : IEventAttempt,
+        IDisposable
 {
     private readonly CancellationTokenSource _source =
         CancellationTokenSource.CreateLinkedTokenSource(ends);
@@ -50,6 +53,15 @@ internal sealed class JobRun(DateTimeOffset startedAt, bool isAwaited, Cancellat
 
     /// <summary>The last progress that the function reported. Null if there is none.</summary>
     public (double Value, string? Text)? Progress { get; set; }
+
+    /// <summary>Removes the attempt from the lists in which a cancellation finds it.</summary>
+    public required Action<JobRun> Unregister { private get; init; }
+
+    public void End()
+    {
+        Unregister(this);
+        Dispose();
+    }
 
     public void Dispose() => _source.Dispose();
 }

@@ -19,7 +19,7 @@ internal sealed class JobRuns(
     JobRecords records,
     BackgroundTasks tasks,
     bool isShared
-) : IEventOwner
+)
 {
     /// <summary>
     /// Initial delay between polls of a job's status. While a caller waits for a job to end, the delay
@@ -42,43 +42,13 @@ internal sealed class JobRuns(
     /// <summary>Fails the waits for unfinished work, which would keep the host from stopping.</summary>
     public void EndWaits() => _isDrained = true;
 
-    public string? NameOf(PendingEvent pending) =>
-        pending.Job is { Caller: null } job ? job.Key : null;
-
-    public async ValueTask<Commit?> FindEndAsync(FunctionLane lane, PendingEvent pending)
-    {
-        var id = new JobId(pending.Job!.Key, lane.Partition.Id);
-        var (job, _) = await ReadAsync(id, CancellationToken.None);
-        if (job is not ({ State: JobState.Cancelled } or { IsCancelling: true }))
-        {
-            return null;
-        }
-
-        var commit = new Commit();
-        var ended = job with
-        {
-            State = JobState.Cancelled,
-            IsCancelling = false,
-            Progress = pending.Run?.Progress?.Value ?? job.Progress,
-            ProgressText = pending.Run?.Progress is { } last ? last.Text : job.ProgressText,
-            EndedAt = job.EndedAt ?? records.Now,
-        };
-        records.Put(commit, pending.Job, ended);
-        commit.Delete(JobRecords.SweepOf(id, job.Function.Function, job.DueAt).Key, KeyArea.System);
-        return commit;
-    }
-
     /// <summary>
     /// Records the start of an attempt. If the job was already cancelled, returns a cancelled attempt.
     /// </summary>
     public async ValueTask<JobRun> BeginAsync(FunctionLane lane, PendingEvent pending, JobTag tag)
     {
         var id = new JobId(tag.Key, lane.Partition.Id);
-        var run = new JobRun(
-            records.Now,
-            records.Behaviors.StrictJobs,
-            lane.Partition.Ownership.Token
-        );
+        var run = NewRun(id, records.Behaviors.StrictJobs, lane.Partition.Ownership.Token);
         _runs[id] = run;
         while (!lane.Partition.Ownership.HasEnded)
         {
@@ -115,28 +85,11 @@ internal sealed class JobRuns(
         return run;
     }
 
-    /// <summary>Records the start of a workflow's call. If the store is full, the call still runs.</summary>
-    public async ValueTask BeginCallAsync(FunctionLane lane, PendingEvent pending)
-    {
-        if (pending.Job?.Caller is { } caller && records.Behaviors.StrictCancellation)
-        {
-            var commit = new Commit { Ownership = lane.Partition.Ownership };
-            if (pending.MayHaveDuplicate)
-            {
-                commit.RequireEvent(lane.Utf8Function, pending.State, pending.Position);
-            }
-
-            commit.Put(caller.AttemptKeyOf(pending.Record), default, KeyArea.System);
-            await system.CommitAsync(lane.Partition.Id, commit, CancellationToken.None);
-            pending.HasFailed = false;
-        }
-    }
-
     /// <summary>Watches for the cancellation of a job that this node runs for another node.</summary>
     public async ValueTask<JobRun> BeginRemoteAsync(JobId id, CancellationToken ends)
     {
         var isCancelling = await IsCancellingAsync(id);
-        var run = _runs[id] = new JobRun(records.Now, isAwaited: true, ends);
+        var run = _runs[id] = NewRun(id, isAwaited: true, ends);
         if (isCancelling)
         {
             run.Cancel();
@@ -150,7 +103,7 @@ internal sealed class JobRuns(
     public bool IsErasable(PendingEvent pending, DeployedFunction function) =>
         Tenants is not null && (pending.Job is not null || function.Manifest.IsWorkflow);
 
-    /// <summary>Lets the erasure of a tenant cancel an attempt, until <see cref="End"/> is called.</summary>
+    /// <summary>Lets the erasure of a tenant cancel an attempt, until the attempt ends.</summary>
     public void BindToTenant(PendingEvent pending, string? tenant, CancellationToken ends)
     {
         if (pending.Job is not { Caller: null })
@@ -161,16 +114,9 @@ internal sealed class JobRuns(
 
         if (tenant is not null)
         {
-            Tenants!.Add(pending.Run ??= new JobRun(records.Now, isAwaited: true, ends), tenant);
+            pending.Run ??= NewRun(default, isAwaited: true, ends);
+            Tenants!.Add(pending.JobRun!, tenant);
         }
-    }
-
-    /// <summary>Called when an attempt has ended.</summary>
-    public void End(JobId id, JobRun run)
-    {
-        _runs.TryRemove(KeyValuePair.Create(id, run));
-        Tenants?.Remove(run);
-        run.Dispose();
     }
 
     /// <summary>Waits until a job or workflow has ended, and returns its status.</summary>
@@ -308,6 +254,16 @@ internal sealed class JobRuns(
 
         return await system.CommitAsync(id.Home, commit, ct);
     }
+
+    private JobRun NewRun(JobId id, bool isAwaited, CancellationToken ends) =>
+        new(records.Now, isAwaited, ends)
+        {
+            Unregister = run =>
+            {
+                _runs.TryRemove(KeyValuePair.Create(id, run));
+                Tenants?.Remove(run);
+            },
+        };
 
     // A job or workflow can be in another partition than its id suggests.
     private static JobId SignalOf(JobId id) => id with { Home = new PartitionId(id.Home.App, 0) };

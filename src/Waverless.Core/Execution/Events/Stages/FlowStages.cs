@@ -1,7 +1,7 @@
 namespace Waverless.Events;
 
 /// <summary>Holds a concurrency slot, which events share with calls.</summary>
-internal sealed class SlotStage : RunStage
+internal sealed class SlotStage : CommonStage
 {
     public override bool AppliesTo(in EventWork work) => true;
 

@@ -1,11 +1,10 @@
 namespace Waverless.Events;
 
-/// <summary>Ends an event whose timer, job or workflow no longer needs it.</summary>
+/// <summary>Ends an event whose owner no longer needs it.</summary>
 internal sealed class OwnerStage(EventOwners owners, EventSettlement settlement) : RunStage
 {
-    // JobStartStage finds a cancellation in the status that it reads anyway.
     public override bool AppliesTo(in EventWork work) =>
-        work.Event.Job is not { Caller: null }
+        owners.OfOutcome(work.Event) is not { WatchesAttempts: true }
         && (work.Batch is not null || owners.NameOf(work.Event) is not null);
 
     public override async ValueTask<EarlyEnd?> EnterAsync(EventWork work)

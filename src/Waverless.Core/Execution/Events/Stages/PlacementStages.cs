@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Invocations;
 
 namespace Waverless.Events;
@@ -22,7 +23,7 @@ internal sealed class SplitStage(EventParts parts, IEventPlacer? placer) : RunSt
 }
 
 /// <summary>Forwards an event whose key selects another partition.</summary>
-internal sealed class ForwardStage(EventParts parts) : RunStage
+internal sealed class ForwardStage(EventParts parts) : CommonStage
 {
     public override bool AppliesTo(in EventWork work) =>
         MisplacedEvents.ArePossible(work.Function.App)
@@ -36,11 +37,13 @@ internal sealed class ForwardStage(EventParts parts) : RunStage
 internal sealed class RemoteStage(
     EventParts parts,
     OwnerStage owners,
-    JobStartStage jobs,
+    StartStage starts,
     IEventPlacer? placer
-) : RunStage
+) : CommonStage
 {
-    public override bool AppliesTo(in EventWork work) => placer is not null && work.Batch is null;
+    public override bool AppliesTo(DeployedFunction function) => placer is not null;
+
+    public override bool AppliesTo(in EventWork work) => work.Batch is null;
 
     public override ValueTask<EarlyEnd?> EnterAsync(EventWork work)
     {
@@ -54,8 +57,11 @@ internal sealed class RemoteStage(
         var (function, lane, pending, _, _) = work;
         await DurabilityStage.WaitAsync(parts.Engine, lane.Partition, pending.Position.Revision);
         var dropped = owners.AppliesTo(work) ? await owners.EnterAsync(work) : null;
-        var onlyWaits = place.Node is null && pending.Job?.Caller is not null;
-        if ((dropped ?? (onlyWaits ? null : await jobs.EnterAsync(work))) is { } cancelled)
+        var isPlaced = place.Node is not null;
+        if (
+            (dropped ?? await starts.StartAsync(lane, pending, function.Address, isPlaced)) is
+            { } cancelled
+        )
         {
             return cancelled;
         }

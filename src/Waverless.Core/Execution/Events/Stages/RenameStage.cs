@@ -1,19 +1,22 @@
+using Waverless.Apps;
 using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Events;
 
 /// <summary>Keeps the order of a key across the lanes of a function's current and former names.</summary>
-internal sealed class RenameStage(EventQueues queues) : RunStage
+internal sealed class RenameStage(EventQueues queues) : CommonStage
 {
     private readonly Lock _lock = new();
 
     // A delayed message can become due while a later event of another lane runs.
     private readonly HashSet<(FunctionLane Lane, KvKey Key)> _running = [];
 
+    public override bool AppliesTo(DeployedFunction function) =>
+        !function.Manifest.FormerNames.IsEmpty;
+
     public override bool AppliesTo(in EventWork work) =>
-        !work.Function.Manifest.FormerNames.IsEmpty
-        && !work.Event.Record.Has(EventTraits.Addressed)
+        !work.Event.Record.Has(EventTraits.Addressed)
         && (work.Event.IsOrdered || work.Batch is not null);
 
     public override ValueTask<EarlyEnd?> EnterAsync(EventWork work)

@@ -6,8 +6,12 @@ namespace Waverless.Events;
 
 /// <summary>A step between an event's queue and its function. Thread-safe.</summary>
 /// <remarks>Stages do not call each other, so a waiting function keeps no task for each stage.</remarks>
-internal abstract class RunStage
+internal abstract class RunStage : IPlugin
 {
+    /// <summary>Returns whether any work of a function can need this stage.</summary>
+    /// <remarks>Stored events can come from an earlier version with other declarations.</remarks>
+    public virtual bool AppliesTo(DeployedFunction function) => true;
+
     /// <summary>Returns whether the work must pass this stage.</summary>
     public abstract bool AppliesTo(in EventWork work);
 
@@ -18,8 +22,12 @@ internal abstract class RunStage
     public virtual void Exit(in EventWork work) { }
 
     /// <summary>Called for the stages that the work has passed, after its outcome was applied.</summary>
-    public virtual void Settled(in EventWork work) { }
+    /// <remarks>Called for all stages if only another node has the function, and thus its plan.</remarks>
+    public virtual void Settled(FunctionLane lane, PendingEvent pending) { }
 }
+
+/// <summary>A stage that <see cref="EventWork.IsPlain">plain work</see> passes too.</summary>
+internal abstract class CommonStage : RunStage;
 
 /// <summary>An event or batch on its way to a deployed function.</summary>
 /// <param name="Function">The function, whose version stays loaded during the run.</param>
@@ -33,7 +41,15 @@ internal readonly record struct EventWork(
     PendingEvent Event,
     EventBatch? Batch,
     ThreadWaiter? Waiter
-);
+)
+{
+    /// <summary>Whether the work is one unfinished event, without an owner or a named limit.</summary>
+    public bool IsPlain =>
+        Batch is null && Event is { MayHaveOwner: false, IsConsumed: false, Permit: null };
+
+    public RunStage[] Stages =>
+        IsPlain ? Function.Plan.Of<CommonStage>() : Function.Plan.Of<RunStage>();
+}
 
 /// <summary>The result of a stage that keeps the function from running on this node.</summary>
 internal sealed class EarlyEnd(FunctionOutcome? outcome)

@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Kv;
 
 namespace Waverless.Events;
@@ -11,7 +12,7 @@ internal sealed class ConsumedStage : RunStage
 }
 
 /// <summary>Stores earlier completions, which would otherwise wait for a slow function's commit.</summary>
-internal sealed class FlushStage : RunStage
+internal sealed class FlushStage : CommonStage
 {
     public override bool AppliesTo(in EventWork work) => !work.Function.Statistics.IsQuick;
 
@@ -26,11 +27,15 @@ internal sealed class FlushStage : RunStage
 /// Waits until the commits that created the events are durable. Otherwise, the function could cause side
 /// effects for an event that is then lost in a crash.
 /// </summary>
-internal sealed class DurabilityStage(IStorageEngine engine, bool hasMiddleware) : RunStage
+internal sealed class DurabilityStage(IStorageEngine engine, bool hasMiddleware) : CommonStage
 {
+    public override bool AppliesTo(DeployedFunction function) =>
+        engine is IEarlyEvents { AnnouncesEarly: true };
+
     public override bool AppliesTo(in EventWork work) =>
-        (!work.Function.App.Traits.IsContained || work.Event.Job is not null || hasMiddleware)
-        && engine is IEarlyEvents { AnnouncesEarly: true };
+        !work.Function.App.Traits.IsContained
+        || work.Event.Record.Has(EventTraits.KeepsResult)
+        || hasMiddleware;
 
     public override ValueTask<EarlyEnd?> EnterAsync(EventWork work)
     {

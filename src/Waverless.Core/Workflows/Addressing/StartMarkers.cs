@@ -1,5 +1,4 @@
 using System.Text;
-using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -14,6 +13,7 @@ namespace Waverless.Events;
 /// <param name="retention">Time for which the marker of a termination is kept.</param>
 /// <param name="isUnderstood">Returns whether all nodes delete the records.</param>
 internal sealed class StartMarkers(AppCatalog catalog, TimeSpan retention, Func<bool> isUnderstood)
+    : IArrivalRule
 {
     /// <summary>The message that only deletes outdated markers.</summary>
     public static WorkflowInput Check { get; } = new(WorkflowInputKind.Wake, Name: "markers");
@@ -74,18 +74,22 @@ internal sealed class StartMarkers(AppCatalog catalog, TimeSpan retention, Func<
         }
     }
 
-    /// <summary>Returns the target of a start that a repartitioning can miss. Otherwise null.</summary>
-    public OutboxTarget? FindHidden(PartitionId source, OutboxTarget target, EventRecord record) =>
-        MayMiss(source, target.Partition, record) ? target : null;
-
-    public static void WarnOf(OutboxTarget? hidden, ILogger logger)
+    public void Prepare(Delivery delivery, OutboxTarget target, EventRecord record, bool mayRepeat)
     {
-        if (hidden is { } target)
+        if (MayMiss(delivery.Source, target.Partition, record))
         {
-            Log.StartHidden(logger, new(target.Partition.App, target.Function));
+            var function = new FunctionAddress(target.Partition.App, target.Function);
+            delivery.Warning ??= logger => Log.StartHidden(logger, function);
+        }
+
+        // A frozen partition accepts events but no marker, and waits for the outbox.
+        if (record.Has(EventTraits.Addressed) && catalog.GateOf(target.Partition.App).IsOpen)
+        {
+            Add(delivery.Commit, target, record, mayRepeat);
         }
     }
 
+    /// <summary>Returns whether a repartitioning can miss a start.</summary>
     private bool MayMiss(PartitionId source, PartitionId target, EventRecord record) =>
         source.App != target.App
         && record.Has(EventTraits.Starts)
@@ -100,4 +104,13 @@ internal sealed class StartMarkers(AppCatalog catalog, TimeSpan retention, Func<
                 ).Number != target.Number
             )
         );
+}
+
+/// <summary>Finds the node's <see cref="StartMarkers"/>.</summary>
+internal static class StartMarkersExtensions
+{
+    extension(EventQueues queues)
+    {
+        public StartMarkers Starts => queues.Plugins.Find<StartMarkers>()!;
+    }
 }

@@ -1,0 +1,82 @@
+using Waverless.Apps;
+using Waverless.Events;
+using Waverless.Invocations;
+using Waverless.Kv;
+
+namespace Waverless.Jobs;
+
+/// <summary>Changes the status of a job together with its event.</summary>
+internal sealed class JobOwner(JobRuns runs, JobRecords records) : IOutcomeOwner, IArrivalRule
+{
+    public bool WatchesAttempts => true;
+
+    public bool Owns(PendingEvent pending) => pending.Job is { Caller: null };
+
+    public string? NameOf(PendingEvent pending) => pending.Job!.Key;
+
+    public void Prepare(Delivery delivery, OutboxTarget target, EventRecord record, bool mayRepeat)
+    {
+        if (JobTag.Of(record) is { Caller: null } job)
+        {
+            var status = new Commit();
+            records.EnqueuedOnce(status, target.Partition, target, record, job);
+            delivery.Preceding.Add(status);
+        }
+    }
+
+    public async ValueTask<Commit?> FindEndAsync(FunctionLane lane, PendingEvent pending)
+    {
+        var id = new JobId(pending.Job!.Key, lane.Partition.Id);
+        var (job, _) = await runs.ReadAsync(id, CancellationToken.None);
+        if (job is not ({ State: JobState.Cancelled } or { IsCancelling: true }))
+        {
+            return null;
+        }
+
+        var commit = new Commit();
+        var ended = job with
+        {
+            State = JobState.Cancelled,
+            IsCancelling = false,
+            Progress = pending.JobRun?.Progress?.Value ?? job.Progress,
+            ProgressText = pending.JobRun?.Progress is { } last ? last.Text : job.ProgressText,
+            EndedAt = job.EndedAt ?? records.Now,
+        };
+        records.Put(commit, pending.Job!, ended);
+        commit.Delete(JobRecords.SweepOf(id, job.Function.Function, job.DueAt).Key, KeyArea.System);
+        return commit;
+    }
+
+    public async ValueTask<InvocationResult?> StartAsync(
+        FunctionLane lane,
+        PendingEvent pending,
+        FunctionAddress function
+    )
+    {
+        pending.JobRun?.Dispose();
+        pending.Run = await runs.BeginAsync(lane, pending, pending.Job!);
+        return pending.Run.IsCancelled
+            ? InvocationResult.Fail(
+                InvocationStatus.Cancelled,
+                $"The job that runs '{function}' was cancelled."
+            )
+            : null;
+    }
+
+    public void Retry(in EventChange change, EventRecord record, long dueMs)
+    {
+        var (commit, lane, pending) = change;
+        if ((record.Flags & EventFlags.Parked) == 0)
+        {
+            records.Retrying(commit, lane.Partition.Id, lane.Function, record, pending.Job!, dueMs);
+        }
+    }
+
+    public void Bury(in EventChange change, DeadLetter letter) => records.Failed(change, letter);
+
+    public InvocationResult? Complete(
+        in EventChange change,
+        FunctionAddress function,
+        in InvocationResult result
+    ) => records.Complete(change, function, result);
+}
