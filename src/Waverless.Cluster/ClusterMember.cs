@@ -173,21 +173,15 @@ internal sealed class ClusterMember : IClusterMember
     public async Task<bool> WaitForAppAsync(string app, CancellationToken ct)
     {
         _services.Invoker.Use.Mark();
-        var began = _time.GetTimestamp();
-        while (Inherits(app) && _connection.FindDeployed(app) is null)
+        var poll = new Poll(_time, OwnerRequestLimits.TakeoverRetryDelay)
         {
-            if (
-                ct.IsCancellationRequested
-                || _time.GetElapsedTime(began) > Peers.Deadlines.TakeoverTimeout
-            )
-            {
-                return false;
-            }
-
-            await Task.Delay(OwnerRequestLimits.TakeoverRetryDelay, _time, CancellationToken.None);
-        }
-
-        return true;
+            Timeout = Peers.Deadlines.TakeoverTimeout,
+        };
+        return await poll.RepeatAsync<bool>(
+            () => new(!Inherits(app) || _connection.FindDeployed(app) is not null),
+            isDone => isDone || ct.IsCancellationRequested,
+            CancellationToken.None
+        );
     }
 
     /// <summary>

@@ -114,20 +114,21 @@ internal sealed class ClusterRules(ClusterConnection connection, NodeServices se
 
     private async Task FollowAsync()
     {
-        while (!services.Tasks.IsStopping && TakeOutdated() is { } prefix)
+        string? prefix = null;
+        await new BackgroundLoop(services.Tasks, RetryDelay, ClusterWork.Metadata, Subject)
         {
-            try
+            IsTransient = failure => failure is StorageException,
+            OnFailure = _ => OnChanged(prefix!),
+        }.RunAsync(async () =>
+        {
+            if ((prefix = TakeOutdated()) is null)
             {
-                await ReadAsync(prefix);
-                services.Tasks.Health.Clear(ClusterWork.Metadata, Subject);
+                return Round.Done;
             }
-            catch (StorageException failure)
-            {
-                services.Tasks.Health.Fail(ClusterWork.Metadata, Subject, failure.Message);
-                OnChanged(prefix);
-                await services.Tasks.DelayAsync(RetryDelay);
-            }
-        }
+
+            await ReadAsync(prefix);
+            return Round.Again;
+        });
     }
 
     private async Task ReadAsync(string prefix)

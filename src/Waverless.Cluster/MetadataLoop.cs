@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Kv;
 
 namespace Waverless.Cluster;
@@ -14,16 +15,19 @@ internal static class MetadataLoop
     /// <param name="life">Signals that the metadata must be read again from the start.</param>
     /// <param name="time">The clock of the node.</param>
     /// <param name="ct">Stops the loop.</param>
-    public static async Task RunAsync(
+    public static Task RunAsync(
         Func<CancellationToken, Task> follow,
-        Action<StorageException> away,
+        Action<Exception> away,
         TimeSpan pause,
         MetadataRestartSignal life,
         TimeProvider time,
         CancellationToken ct
-    )
-    {
-        while (!ct.IsCancellationRequested)
+    ) =>
+        new BackgroundLoop(time, pause, ct)
+        {
+            IsTransient = failure => failure is StorageException,
+            OnFailure = away,
+        }.RunAsync(async () =>
         {
             using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, life.Current);
             try
@@ -34,23 +38,7 @@ internal static class MetadataLoop
             {
                 // The node is stopping, or the metadata must be read again.
             }
-            catch (StorageException failure)
-            {
-                away(failure);
-                await PauseAsync(pause, time, ct);
-            }
-        }
-    }
 
-    private static async Task PauseAsync(TimeSpan pause, TimeProvider time, CancellationToken ct)
-    {
-        try
-        {
-            await Task.Delay(pause, time, ct);
-        }
-        catch (OperationCanceledException)
-        {
-            // Cancellation only ends the pause. The calling loop checks the token and exits.
-        }
-    }
+            return Round.Again;
+        });
 }

@@ -121,7 +121,7 @@ internal sealed class CallRouter(
     )
     {
         var retry = new CallRetry(picker, function, CallRoute.Of(request));
-        var pause = OwnerRequestLimits.InitialRetryDelay;
+        var pauses = 0;
         var began = time.GetTimestamp();
         var reach = new ReachBudget(time, gate.Deadlines);
         budget.RecordCall();
@@ -235,6 +235,7 @@ internal sealed class CallRouter(
                     ? earlier
                     : new ForwardedCall(null, doubt).Resolve(outcome.Result)
             );
+            var pause = OwnerRequestLimits.RetryDelays.After(pauses + 1);
             if (
                 outcome.Failure == CallFailure.None
                 || attempt == OwnerRequestLimits.TriesMax
@@ -256,7 +257,7 @@ internal sealed class CallRouter(
                     return result;
                 }
 
-                pause *= 2;
+                pauses++;
             }
         }
     }

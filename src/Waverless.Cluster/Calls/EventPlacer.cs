@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Cluster.Messages;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Peers;
+using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -166,33 +167,27 @@ internal sealed class EventPlacer(
     )
     {
         var request = new OutcomeRequest { Run = run };
-        var lastReply = time.GetTimestamp();
-        while (true)
+        // Each reply of a run that is still overdue starts the timeout again.
+        var poll = new Poll(time, RetryDelay) { Timeout = CallLimits.UnresponsiveTimeout };
+        PeerResponse<RunReply> response;
+        do
         {
-            var response = await peers.RequestAsync(
-                node,
-                ClusterMessages.EventOutcome,
-                request,
-                RunReply.Parser,
-                CallLimits.OutcomeTimeout,
+            response = await poll.RepeatAsync(
+                () =>
+                    peers.RequestAsync(
+                        node,
+                        ClusterMessages.EventOutcome,
+                        request,
+                        RunReply.Parser,
+                        CallLimits.OutcomeTimeout,
+                        ct
+                    ),
+                one => one.Error is null,
                 ct
             );
-            if (response.Reply is { Overdue: true })
-            {
-                lastReply = time.GetTimestamp();
-                continue;
-            }
+        } while (response.Reply is { Overdue: true });
 
-            if (
-                response.Error is null
-                || time.GetElapsedTime(lastReply) > CallLimits.UnresponsiveTimeout
-            )
-            {
-                return response;
-            }
-
-            await Task.Delay(RetryDelay, time, ct);
-        }
+        return response;
     }
 
     /// <summary>

@@ -32,10 +32,7 @@ internal sealed class RemoteSink(PipeWriter output, TimeProvider time) : IRespon
         try
         {
             // The other node has completed its side of the stream, so only a write notices a disconnect.
-            while (
-                await Task.WhenAny(running, Task.Delay(ProbeInterval, time, CancellationToken.None))
-                != running
-            )
+            while (!await running.EndsWithinAsync(ProbeInterval, time, CancellationToken.None))
             {
                 await SendAsync(new CallReply { IsProbe = true }, lost.Token);
             }

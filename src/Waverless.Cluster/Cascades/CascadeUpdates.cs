@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Waverless.Cluster.Calls;
 using Waverless.Cluster.Messages;
 using Waverless.Cluster.Peers;
+using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Invocations;
 using Item = Waverless.Cluster.Messages.Wire.CascadeNews.Types.Item;
@@ -104,28 +105,19 @@ internal sealed class CascadeUpdates(
         } while (Interlocked.CompareExchange(ref line.State, 0, 1) != 1);
     }
 
-    private async ValueTask SendAsync(NodeId node, Messages.Wire.CascadeNews news)
-    {
-        var pause = RetryDelay;
-        for (var attempt = 1; attempt <= TriesMax; attempt++)
-        {
-            var response = await peers.RequestAsync(
-                node,
-                ClusterMessages.Cascade,
-                news,
-                Messages.Wire.CascadeHeard.Parser,
-                Timeout,
-                CancellationToken.None
-            );
-            if (response.Reply is not null)
-            {
-                return;
-            }
-
-            await Task.Delay(pause, time);
-            pause *= 2;
-        }
-    }
+    private async ValueTask SendAsync(NodeId node, Messages.Wire.CascadeNews news) =>
+        await new Poll(time, Backoff.From(RetryDelay)) { AttemptsMax = TriesMax }.RepeatAsync(
+            () =>
+                peers.RequestAsync(
+                    node,
+                    ClusterMessages.Cascade,
+                    news,
+                    Messages.Wire.CascadeHeard.Parser,
+                    Timeout,
+                    CancellationToken.None
+                ),
+            response => response.Reply is not null
+        );
 
     /// <summary>Queue of the updates that are sent to one node.</summary>
     private sealed class UpdateQueue

@@ -47,35 +47,21 @@ internal sealed class ClusterGenerations(
 
     private async Task CatchUpAsync(PartitionId partition)
     {
-        while (!node.Tasks.IsStopping && IsAhead(partition))
+        await new BackgroundLoop(node.Tasks, AppRemover.RetryDelay, NodeWork.Removal, partition)
         {
-            try
+            While = () => IsAhead(partition),
+            IsTransient = failure => failure is StorageException,
+        }.RunAsync(async () =>
+        {
+            if (connection.IsServed(partition))
             {
-                if (connection.IsServed(partition))
-                {
-                    await ResetIfUnrecordedAsync(partition);
-                }
-
-                if (!IsAhead(partition))
-                {
-                    break;
-                }
-
-                node.Tasks.Health.Fail(
-                    NodeWork.Removal,
-                    partition,
-                    "The node has not applied the deletion yet."
-                );
-            }
-            catch (StorageException failure)
-            {
-                node.Tasks.Health.Fail(NodeWork.Removal, partition, failure.Message);
+                await ResetIfUnrecordedAsync(partition);
             }
 
-            await node.Tasks.DelayAsync(AppRemover.RetryDelay);
-        }
-
-        node.Tasks.Health.Clear(NodeWork.Removal, partition);
+            return IsAhead(partition)
+                ? Round.Failed("The node has not applied the deletion yet.")
+                : Round.Done;
+        });
         node.Catalog.GateOf(partition.App).Release();
         node.Remover.Wake(partition.App);
     }

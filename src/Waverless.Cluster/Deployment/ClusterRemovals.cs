@@ -85,25 +85,19 @@ internal sealed class ClusterRemovals(
     /// <exception cref="AppOperationException">The wait has timed out.</exception>
     public async Task<(AppRecord Record, ulong Number)?> WaitAsync(string app, CancellationToken ct)
     {
-        var since = Remover.Delays.GetTimestamp();
-        while (true)
+        (AppRecord Record, ulong Number)? found = null;
+        var poll = new Poll(Remover.Delays, AppRemover.PollInterval)
         {
-            if (
+            Timeout = Remover.WaitTimeout,
+        };
+        var hasEnded = await poll.RepeatAsync(
+            async () =>
                 !_pending.ContainsKey(app)
-                && await store.FindAsync(app, ct) is var found
-                && found?.Record.IsRemoving != true
-            )
-            {
-                return found;
-            }
-
-            if (node.Tasks.IsStopping || Remover.Delays.GetElapsedTime(since) > Remover.WaitTimeout)
-            {
-                throw AppOperationException.Pending(app);
-            }
-
-            await Task.Delay(AppRemover.PollInterval, Remover.Delays, ct);
-        }
+                && (found = await store.FindAsync(app, ct))?.Record.IsRemoving != true,
+            isDone => isDone || node.Tasks.IsStopping,
+            ct
+        );
+        return hasEnded ? found : throw AppOperationException.Pending(app);
     }
 
     /// <summary>Unloads an app if its record requires that. Returns false if the disk has failed.</summary>
@@ -210,21 +204,13 @@ internal sealed class ClusterRemovals(
             await Remover.DrainAsync(app);
         }
 
-        while (!node.Tasks.IsStopping && ReferenceEquals(_pending.GetValueOrDefault(app), step))
+        await new BackgroundLoop(node.Tasks, AppRemover.RetryDelay, NodeWork.Removal, app)
         {
-            try
-            {
-                node.Tasks.Health.Report(NodeWork.Removal, app, await ContinueAsync(app, step));
-            }
-            catch (StorageException failure)
-            {
-                node.Tasks.Health.Fail(NodeWork.Removal, app, failure.Message);
-            }
-
-            await node.Tasks.DelayAsync(AppRemover.RetryDelay);
-        }
-
-        node.Tasks.Health.Clear(NodeWork.Removal, app);
+            While = () => ReferenceEquals(_pending.GetValueOrDefault(app), step),
+            IsTransient = failure => failure is StorageException,
+        }.RunAsync(async () =>
+            await ContinueAsync(app, step) is { } failure ? Round.Failed(failure) : Round.Later
+        );
     }
 
     /// <summary>Does and records this node's part of a step. Returns the obstacle, or null.</summary>

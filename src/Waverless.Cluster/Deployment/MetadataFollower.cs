@@ -50,26 +50,22 @@ internal abstract class MetadataFollower(
 
     private async Task FollowAsync()
     {
-        for (var seen = 1; seen > 0 && !tasks.IsStopping; )
+        var seen = 1;
+        await new BackgroundLoop(tasks, RetryDelay, ClusterWork.Metadata, prefix)
         {
-            try
+            IsTransient = failure =>
+                failure is StorageException or IOException or UnauthorizedAccessException,
+        }.RunAsync(async () =>
+        {
+            await foreach (var entry in new CatalogStore(metadata).ScanAsync(prefix, stopping))
             {
-                await foreach (var entry in new CatalogStore(metadata).ScanAsync(prefix, stopping))
-                {
-                    await ApplyAsync(entry);
-                }
+                await ApplyAsync(entry);
+            }
 
-                IsLoaded = true;
-                tasks.Health.Clear(ClusterWork.Metadata, prefix);
-                _caughtUp.TrySetResult();
-                seen = Interlocked.Add(ref _changes, -seen);
-            }
-            catch (Exception failure)
-                when (failure is StorageException or IOException or UnauthorizedAccessException)
-            {
-                tasks.Health.Fail(ClusterWork.Metadata, prefix, failure.Message);
-                await tasks.DelayAsync(RetryDelay);
-            }
-        }
+            IsLoaded = true;
+            _caughtUp.TrySetResult();
+            seen = Interlocked.Add(ref _changes, -seen);
+            return seen > 0 ? Round.Again : Round.Done;
+        });
     }
 }

@@ -2,6 +2,7 @@ using Waverless.Cluster.Leases;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Placement;
 using Waverless.Cluster.Updates;
+using Waverless.Concurrency;
 
 namespace Waverless.Cluster.Following;
 
@@ -106,16 +107,17 @@ internal sealed class ShardPreloading
         }
 
         _wake();
-        var began = _parts.Time.GetTimestamp();
-        while (IsAwaited())
+        var isPrepared = await new Poll(_parts.Time, PollInterval)
         {
-            if (_parts.Time.GetElapsedTime(began) > StopTimeout || ct.IsCancellationRequested)
-            {
-                LeaseLog.StopUnprepared(_parts.Logger);
-                break;
-            }
-
-            await Task.Delay(PollInterval, _parts.Time, CancellationToken.None);
+            Timeout = StopTimeout,
+        }.RepeatAsync<bool>(
+            () => new(!IsAwaited()),
+            isDone => isDone || ct.IsCancellationRequested,
+            CancellationToken.None
+        );
+        if (!isPrepared)
+        {
+            LeaseLog.StopUnprepared(_parts.Logger);
         }
 
         return true;

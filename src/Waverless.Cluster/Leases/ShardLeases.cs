@@ -165,10 +165,10 @@ internal sealed class ShardLeases
         }
 
         await _database.Registry.BeginLeaveAsync(node, ct);
-        while (_view is { } view && view.Shards.Any(shard => shard.Node == node))
-        {
-            await Task.Delay(RenewInterval / 10, _parts.Time, ct);
-        }
+        await new Poll(_parts.Time, RenewInterval / 10).UntilAsync(
+            () => _view?.Shards.Any(shard => shard.Node == node) != true,
+            ct
+        );
     }
 
     private async Task RunAsync()
@@ -396,27 +396,17 @@ internal sealed class ShardLeases
         Wake();
     }
 
-    private async Task ListenAsync()
-    {
-        while (!_parts.Stopping.IsCancellationRequested)
+    // Failures are not reported, because each renewal of the lease also reads the changes to the registry.
+    private Task<bool> ListenAsync() =>
+        new BackgroundLoop(_parts.Time, RenewInterval, _parts.Stopping)
         {
-            try
-            {
-                await _database.Registry.WaitForChangeAsync(_parts.Stopping);
-                Wake();
-            }
-            catch (StorageException)
-            {
-                // Ignore the error. Each periodic lease renewal also reads the changes to the
-                // registry.
-                await Task.Delay(RenewInterval, _parts.Time, CancellationToken.None);
-            }
-            catch (OperationCanceledException)
-            {
-                return;
-            }
-        }
-    }
+            IsTransient = failure => failure is StorageException,
+        }.RunAsync(async () =>
+        {
+            await _database.Registry.WaitForChangeAsync(_parts.Stopping);
+            Wake();
+            return Round.Again;
+        });
 
     private async Task WakeWhenReadyAsync()
     {

@@ -143,37 +143,22 @@ internal sealed class ClusterMoves
     /// Periodically cleans up after failed moves, until the node stops or another process replaces
     /// it.
     /// </summary>
-    private async Task SweepAsync()
-    {
-        while (!_parts.Stopping.IsCancellationRequested)
+    private Task<bool> SweepAsync() =>
+        new BackgroundLoop(_parts.Time, MoveLimits.SweepInterval, _parts.Stopping)
         {
-            try
-            {
-                await Task.Delay(MoveLimits.SweepInterval, _parts.Time, _parts.Stopping);
-                if (_parts.Members.IsReplaced)
-                {
-                    // Another process has taken over this node's id, so stop cleaning up. A cleanup
-                    // can register the node again, and the other process's shard moves could then
-                    // fail.
-                    return;
-                }
-
-                await _parts.Follower.CheckAsync(_parts.Stopping);
-                await _imports.SweepAsync(_parts.Stopping);
-                _parts.Health.Clear(ClusterWork.ShardCleanup, "unfinished imports");
-                _keeper.Signal();
-            }
-            catch (OperationCanceledException)
-            {
-                return;
-            }
-            catch (StorageException failure)
-            {
-                Log.KeepingFailed(_parts.Logger, failure.Message);
-                _parts.Health.Fail(ClusterWork.ShardCleanup, "unfinished imports", failure.Message);
-            }
-        }
-    }
+            IsDelayed = true,
+            // A cleanup can register the node again, so the moves of a process that has taken over its id could fail.
+            While = () => !_parts.Members.IsReplaced,
+            Work = (_parts.Health, ClusterWork.ShardCleanup, "unfinished imports"),
+            IsTransient = failure => failure is StorageException,
+            OnFailure = failure => Log.KeepingFailed(_parts.Logger, failure.Message),
+        }.RunAsync(async () =>
+        {
+            await _parts.Follower.CheckAsync(_parts.Stopping);
+            await _imports.SweepAsync(_parts.Stopping);
+            _keeper.Signal();
+            return Round.Later;
+        });
 
     private void CheckLeaving()
     {
@@ -197,21 +182,20 @@ internal sealed class ClusterMoves
     {
         var quiet = 0;
         var self = _parts.Owners.Self;
-        try
+
+        // If this node stops first, another node that waits in LeaveAsync records the departure instead,
+        // provided that this node has no shards.
+        await new BackgroundLoop(_parts.Time, MoveLimits.LeaveCheckInterval, _parts.Stopping)
         {
-            while (
-                quiet < MoveLimits.IdleChecks || !await Departure.TryEndAsync(self, _parts.Stopping)
-            )
-            {
-                await Task.Delay(MoveLimits.LeaveCheckInterval, _parts.Time, _parts.Stopping);
-                var hasNothing = _parts.Owners.Map.ShardCountOf(self) == 0 && IsIdle();
-                quiet = hasNothing ? quiet + 1 : 0;
-            }
-        }
-        catch (OperationCanceledException)
+            IsDelayed = true,
+        }.RunAsync(async () =>
         {
-            // This node stopped before it could record its departure. Another node that is waiting in
-            // LeaveAsync records the departure instead, provided that this node has no shards.
-        }
+            var hasNothing = _parts.Owners.Map.ShardCountOf(self) == 0 && IsIdle();
+            quiet = hasNothing ? quiet + 1 : 0;
+            return
+                quiet >= MoveLimits.IdleChecks && await Departure.TryEndAsync(self, _parts.Stopping)
+                ? Round.Done
+                : Round.Later;
+        });
     }
 }

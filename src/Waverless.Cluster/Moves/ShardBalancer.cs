@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Waverless.Cluster.Messages;
 using Waverless.Cluster.Messages.Wire;
+using Waverless.Concurrency;
 using Waverless.Kv.Transfer;
 using Waverless.Scheduling;
 using MemberEntry = Waverless.Cluster.Messages.Wire.MemberEntry;
@@ -19,23 +20,11 @@ internal sealed class ShardBalancer(MoveParts parts, ShardMover local)
     private readonly long _since = parts.Time.GetTimestamp();
 
     /// <summary>Checks periodically for shards that have to move, until the node stops.</summary>
-    public async Task RunAsync()
-    {
-        try
-        {
-            await parts.Ready;
-            while (!parts.Stopping.IsCancellationRequested)
-            {
-                var isBusy = await RebalanceAsync();
-                var pause = isBusy ? MoveLimits.BusyCheckInterval : MoveLimits.CheckInterval;
-                await Task.Delay(pause, parts.Time, parts.Stopping);
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The node stops.
-        }
-    }
+    public Task RunAsync() =>
+        new BackgroundLoop(parts.Time, MoveLimits.CheckInterval, parts.Stopping).RunAsync(
+            async () =>
+                await RebalanceAsync() ? Round.After(MoveLimits.BusyCheckInterval) : Round.Later
+        );
 
     /// <summary>Number of shards that still have to move to another node.</summary>
     public int PendingShards

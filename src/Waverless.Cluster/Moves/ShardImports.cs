@@ -3,6 +3,7 @@ using Waverless.Cluster.Messages;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Peers;
 using Waverless.Cluster.Routing;
+using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Messaging;
@@ -97,13 +98,11 @@ internal sealed class ShardImports(MoveParts parts, PartitionCopies copies, Func
         parts.Time.GetElapsedTime(import.LastActivity) > parts.Peers.Deadlines.ImportIdleTimeout;
 
     /// <summary>Acquires the lock that is needed to start or discard imports.</summary>
-    private async Task AcquireLockAsync(CancellationToken ct)
-    {
-        while (Interlocked.Exchange(ref _isBeginning, 1) != 0)
-        {
-            await Task.Delay(MoveLimits.GatePollInterval, parts.Time, ct);
-        }
-    }
+    private ValueTask<bool> AcquireLockAsync(CancellationToken ct) =>
+        new Poll(parts.Time, MoveLimits.GatePollInterval).UntilAsync(
+            () => Interlocked.Exchange(ref _isBeginning, 1) == 0,
+            ct
+        );
 
     private void ReleaseLock() => Interlocked.Exchange(ref _isBeginning, 0);
 

@@ -56,31 +56,26 @@ internal sealed class ShardKeeper(
         }
     }
 
-    private async Task RunAsync()
+    private Task<bool> RunAsync()
     {
-        do
+        // A stopping node still saves the map that it has received.
+        var rounds = 0;
+        return new BackgroundLoop(parts.Time, MoveLimits.RetryDelay)
+        {
+            While = () => rounds++ == 0 || !parts.Stopping.IsCancellationRequested,
+            Work = (parts.Health, ClusterWork.ShardCleanup, "moved partitions"),
+            IsTransient = failure => failure is StorageException,
+            OnFailure = failure => Log.KeepingFailed(parts.Logger, failure.Message),
+        }.RunAsync(async () =>
         {
             Interlocked.Exchange(ref _state, 1);
-            try
-            {
-                var map = parts.Owners.Map;
-                parts.NodeState.SaveMap(map);
-                parts.OnStep(MoveStep.Remembered);
-                await OpenAssignedAsync();
-                await DeleteForeignAsync(map);
-                parts.Health.Clear(ClusterWork.ShardCleanup, "moved partitions");
-            }
-            catch (StorageException failure)
-            {
-                Log.KeepingFailed(parts.Logger, failure.Message);
-                parts.Health.Fail(ClusterWork.ShardCleanup, "moved partitions", failure.Message);
-                await Task.Delay(MoveLimits.RetryDelay, parts.Time, CancellationToken.None);
-                Interlocked.Exchange(ref _state, 2);
-            }
-        } while (
-            !parts.Stopping.IsCancellationRequested
-            && Interlocked.CompareExchange(ref _state, 0, 1) != 1
-        );
+            var map = parts.Owners.Map;
+            parts.NodeState.SaveMap(map);
+            parts.OnStep(MoveStep.Remembered);
+            await OpenAssignedAsync();
+            await DeleteForeignAsync(map);
+            return Interlocked.CompareExchange(ref _state, 0, 1) == 1 ? Round.Done : Round.Again;
+        });
     }
 
     private async Task OpenAssignedAsync()

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Waverless.Cluster.Messages;
 using Waverless.Cluster.Messages.Wire;
+using Waverless.Concurrency;
 using Waverless.Kv;
 
 namespace Waverless.Cluster.Moves;
@@ -217,34 +218,30 @@ internal sealed class ShardMove(
     /// </summary>
     private async Task<ImportReply> RequestAsync(ushort kind, IMessage message)
     {
-        for (var attempt = 1; ; attempt++)
+        parts.Stopping.ThrowIfCancellationRequested();
+        var poll = new Poll(parts.Time, MoveLimits.RetryDelay)
         {
-            parts.Stopping.ThrowIfCancellationRequested();
-            var response = await parts.Peers.RequestAsync(
-                to,
-                kind,
-                message,
-                ImportReply.Parser,
-                parts.Peers.Deadlines.MoveTimeout,
-                parts.Stopping
-            );
-            if (response.Reply is { } reply)
-            {
-                return reply;
-            }
-
-            var reason =
-                response.Error?.Message
-                ?? response.Refusal?.Message
-                ?? response.Failure?.Message
-                ?? "there is no response";
-            if (response.Error is null || attempt == MoveLimits.StepTriesMax)
-            {
-                throw new MoveFailedException($"node {to}: {reason}");
-            }
-
-            await Task.Delay(MoveLimits.RetryDelay, parts.Time, parts.Stopping);
-        }
+            AttemptsMax = MoveLimits.StepTriesMax,
+        };
+        var response = await poll.RepeatAsync(
+            () =>
+                parts.Peers.RequestAsync(
+                    to,
+                    kind,
+                    message,
+                    ImportReply.Parser,
+                    parts.Peers.Deadlines.MoveTimeout,
+                    parts.Stopping
+                ),
+            one => one.Error is null,
+            parts.Stopping
+        );
+        var reason =
+            response.Error?.Message
+            ?? response.Refusal?.Message
+            ?? response.Failure?.Message
+            ?? "there is no response";
+        return response.Reply ?? throw new MoveFailedException($"node {to}: {reason}");
     }
 
     /// <summary>
@@ -259,21 +256,22 @@ internal sealed class ShardMove(
             (parts.Owners.Self, parts.Follower.Registration),
             (to, theirs),
         ];
-        while (true)
+        await new Poll(parts.Time, MoveLimits.RetryDelay).UntilAsync(
+            IsChangedAsync,
+            parts.Stopping
+        );
+
+        async ValueTask<bool> IsChangedAsync()
         {
             try
             {
-                if (await TryChangeMapAsync(greetings))
-                {
-                    return;
-                }
+                return await TryChangeMapAsync(greetings);
             }
             catch (StorageException)
             {
                 // The placement map may or may not have changed. The next attempt reads it again.
+                return false;
             }
-
-            await Task.Delay(MoveLimits.RetryDelay, parts.Time, parts.Stopping);
         }
     }
 

@@ -100,9 +100,8 @@ internal sealed class ShardMover(MoveParts parts)
             return false;
         }
 
-        var rest = MoveLimits.RetryDelay * Math.Pow(2, Math.Min(failed.Failures, 16));
-        var longest = MoveLimits.MaxBackoffDelay;
-        return parts.Time.GetElapsedTime(failed.Since) < (rest < longest ? rest : longest);
+        var delays = new Backoff(MoveLimits.RetryDelay, MoveLimits.MaxBackoffDelay);
+        return parts.Time.GetElapsedTime(failed.Since) < delays.After(failed.Failures + 1);
     }
 
     private void Failed(List<int> shards, NodeId to, bool hasOverflowed)

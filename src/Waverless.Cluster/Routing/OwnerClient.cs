@@ -46,7 +46,7 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners owners, Time
     )
         where T : class, IMessage<T>
     {
-        var pause = OwnerRequestLimits.InitialRetryDelay;
+        var pauses = 0;
         var since = time.GetTimestamp();
         var reach = new ReachBudget(time, peers.Deadlines);
         var hasBegun = false;
@@ -77,34 +77,29 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners owners, Time
 
             var wasSent = response.Error is { MayHaveBegun: true };
             hasBegun |= wasSent;
-            if (response.Refusal?.Code == Refusal.Types.Code.Moving)
+            var isMoving = response.Refusal?.Code == Refusal.Types.Code.Moving;
+            if (isMoving && time.GetElapsedTime(since) > peers.Deadlines.MoveTimeout)
             {
-                // The partition is moving to another node. A move takes only a moment, so the
-                // rejected request does not count as a failed attempt.
-                if (time.GetElapsedTime(since) > peers.Deadlines.MoveTimeout)
-                {
-                    return Refused(partition, owner, response, hasBegun);
-                }
-
-                attempt--;
-                await Task.Delay(OwnerRequestLimits.InitialRetryDelay, time, ct);
-                reach = new ReachBudget(time, peers.Deadlines);
-                continue;
+                return Refused(partition, owner, response, hasBegun);
             }
 
             // A new owner can learn of its partition later than the nodes that call it.
             var isBehind = response.Refusal is { Code: Refusal.Types.Code.NotOwner, Map: null };
-            if (
+            var awaitsTakeover =
                 (isBehind || (response.Error is not null && (mayRepeat || !wasSent)))
-                && time.GetElapsedTime(since) < TakeoverTimeout
-            )
+                && time.GetElapsedTime(since) < TakeoverTimeout;
+            if (isMoving || awaitsTakeover)
             {
-                attempt = 0;
-                await Task.Delay(OwnerRequestLimits.TakeoverRetryDelay, time, ct);
+                // The partition changes its owner, so the request does not count as a failed attempt.
+                (attempt, var delay) = isMoving
+                    ? (attempt - 1, OwnerRequestLimits.InitialRetryDelay)
+                    : (0, OwnerRequestLimits.TakeoverRetryDelay);
+                await Task.Delay(delay, time, ct);
                 reach = new ReachBudget(time, peers.Deadlines);
                 continue;
             }
 
+            var pause = OwnerRequestLimits.RetryDelays.After(pauses + 1);
             if (
                 !CanRetry(response, attempt, mayRepeat)
                 || (response.Error is not null && !reach.CanRetry(wasSent, pause))
@@ -116,7 +111,7 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners owners, Time
             if (!owners.TryUpdate(Placement.PlacementMap.FromWire(response.Refusal?.Map)))
             {
                 await Task.Delay(pause, time, ct);
-                pause *= 2;
+                pauses++;
             }
         }
     }

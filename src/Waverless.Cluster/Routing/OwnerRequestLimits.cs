@@ -1,3 +1,5 @@
+using Waverless.Concurrency;
+
 namespace Waverless.Cluster.Routing;
 
 /// <summary>Limits of a request to the owner of a partition.</summary>
@@ -10,6 +12,8 @@ internal static class OwnerRequestLimits
 
     /// <summary>Delay before the second attempt. It doubles for each further attempt.</summary>
     public static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(20);
+
+    public static readonly Backoff RetryDelays = Backoff.From(InitialRetryDelay);
 
     /// <summary>Delay between attempts while waiting for the new owner.</summary>
     public static readonly TimeSpan TakeoverRetryDelay = TimeSpan.FromMilliseconds(100);

@@ -1,5 +1,6 @@
 using Waverless.Cluster.Moves;
 using Waverless.Cluster.Placement;
+using Waverless.Concurrency;
 using Waverless.Kv;
 
 namespace Waverless.Cluster.Routing;
@@ -35,25 +36,21 @@ internal sealed class RoutingGate(
     /// wait times out, or if this node has suspended all its partitions, for example because data
     /// is missing.
     /// </summary>
-    public async ValueTask<bool> TryEnterAsync(PartitionId p, CancellationToken ct)
-    {
-        var since = time.GetTimestamp();
-        while (owners.IsLocal(p) && !owners.CanRead(p))
+    public ValueTask<bool> TryEnterAsync(PartitionId p, CancellationToken ct) =>
+        IsPassable(p) ? new(true) : PollAsync(p, ct);
+
+    private bool IsPassable(PartitionId p) => !owners.IsLocal(p) || owners.CanRead(p);
+
+    // Polling is simpler than a notification, and moves are short.
+    private ValueTask<bool> PollAsync(PartitionId p, CancellationToken ct) =>
+        new Poll(time, MoveLimits.GatePollInterval)
         {
-            if (
-                owners.SuspendReason is not null
-                || time.GetElapsedTime(since) > deadlines.MoveTimeout
-            )
-            {
-                return false;
-            }
-
-            // Polling is simpler than a notification, and moves are short.
-            await Task.Delay(MoveLimits.GatePollInterval, time, ct);
-        }
-
-        return true;
-    }
+            Timeout = deadlines.MoveTimeout,
+        }.RepeatAsync<bool>(
+            () => new(IsPassable(p)),
+            isPassable => isPassable || owners.SuspendReason is not null,
+            ct
+        );
 
     /// <summary>Returns the reason why a partition is not served.</summary>
     public string GetClosedReason(PartitionId p) =>

@@ -1,6 +1,7 @@
 using System.Reflection.Metadata;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Waverless.Concurrency;
 using Waverless.Hosting.Packages;
 
 namespace Waverless.Hosting;
@@ -53,15 +54,12 @@ internal sealed class AppFolderWatcher(
         }
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        while (!stoppingToken.IsCancellationRequested)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        new BackgroundLoop(TimeProvider.System, PollInterval, stoppingToken).RunAsync(() =>
         {
             Poll();
-            await Task.Delay(PollInterval, TimeProvider.System, stoppingToken)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
+            return new(Round.Later);
+        });
 
     private static List<string> Describe(string path)
     {

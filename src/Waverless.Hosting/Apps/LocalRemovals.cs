@@ -114,36 +114,26 @@ internal sealed class LocalRemovals(Node node, AppInstaller installer, AppProble
     private async Task<bool> DeleteAsync(string app, AppRemoval removal)
     {
         await node.Readiness.Task;
-        while (!Remover.Tasks.IsStopping)
+        var loop = new BackgroundLoop(Remover.Tasks, AppRemover.RetryDelay, NodeWork.Removal, app)
         {
-            try
+            IsTransient = _ => node.Catalog.IsRemoved(app),
+        };
+        var isDeleted = await loop.RetryAsync(async () =>
+        {
+            await installer.RemoveLocalAsync(app, removal);
+            for (var pass = 0; pass < Passes; pass++)
             {
-                await installer.RemoveLocalAsync(app, removal);
-                for (var pass = 0; pass < Passes; pass++)
-                {
-                    await EraseAsync(app);
-                }
-
-                Failpoints.Hit(Failpoint.RemovalErased);
-                await installer.RemoveLocalAsync(
-                    app,
-                    removal with
-                    {
-                        Phase = RemovalPhase.Deleted,
-                    }
-                );
-                node.Health.Clear(NodeWork.Removal, app);
-                return true;
+                await EraseAsync(app);
             }
-            catch (Exception failure)
-                when (failure is not OutOfMemoryException && node.Catalog.IsRemoved(app))
-            {
-                node.Health.Fail(NodeWork.Removal, app, failure.Message);
-                await Remover.Tasks.DelayAsync(AppRemover.RetryDelay);
-            }
-        }
 
-        throw new OperationCanceledException($"The node stopped while '{app}' was being removed.");
+            Failpoints.Hit(Failpoint.RemovalErased);
+            await installer.RemoveLocalAsync(app, removal with { Phase = RemovalPhase.Deleted });
+        });
+        return isDeleted
+            ? true
+            : throw new OperationCanceledException(
+                $"The node stopped while '{app}' was being removed."
+            );
     }
 
     private async Task EraseAsync(string app)

@@ -27,21 +27,12 @@ internal sealed partial class CertificateRenewal(
     /// <summary>Checks the certificates now, and then regularly until the node stops.</summary>
     public void Start() => node.Foundation.Tasks.Start(() => RunAsync(node.Stopping));
 
-    private async Task RunAsync(CancellationToken ct)
-    {
-        try
+    private Task<bool> RunAsync(CancellationToken ct) =>
+        new BackgroundLoop(time, CheckInterval, ct).RunAsync(async () =>
         {
-            while (true)
-            {
-                await CheckAsync(time.GetUtcNow(), ct);
-                await Task.Delay(CheckInterval, time, ct);
-            }
-        }
-        catch (OperationCanceledException) when (ct.IsCancellationRequested)
-        {
-            // The next start checks again.
-        }
-    }
+            await CheckAsync(time.GetUtcNow(), ct);
+            return Round.Later;
+        });
 
     private async Task CheckAsync(DateTimeOffset now, CancellationToken ct)
     {

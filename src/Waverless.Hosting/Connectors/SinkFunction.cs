@@ -75,24 +75,29 @@ internal sealed class SinkFunction(Connector connector, IServiceProvider service
             return;
         }
 
-        var (began, ct) = (Stopwatch.GetTimestamp(), context.CancellationToken);
-        while (true)
+        var ct = context.CancellationToken;
+        if (
+            !await new Poll(TimeProvider.System, RetryDelay) { Timeout = HoldTimeout }.UntilAsync(
+                TrySendAsync,
+                ct
+            )
+        )
+        {
+            throw new RetryLaterException(RetryDelay);
+        }
+
+        async ValueTask<bool> TrySendAsync()
         {
             try
             {
                 await Sink.SendAsync(message, ct);
                 _health.Clear(ConnectorWork.Sink, connector);
-                return;
+                return true;
             }
             catch (SinkUnavailableException outage)
             {
                 _health.Fail(ConnectorWork.Sink, connector, outage.Message);
-                if (Stopwatch.GetElapsedTime(began) > HoldTimeout)
-                {
-                    throw new RetryLaterException(RetryDelay);
-                }
-
-                await Task.Delay(RetryDelay, ct);
+                return false;
             }
             catch (Exception failure) when (failure is not OperationCanceledException)
             {

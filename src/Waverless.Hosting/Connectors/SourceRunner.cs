@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+using Waverless.Concurrency;
 using Waverless.Hosting.Cluster;
 using Waverless.Nodes;
 using Waverless.Storage;
@@ -41,9 +42,6 @@ internal sealed class SourceRunner(Node node, IServiceProvider services) : Backg
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         Task.WhenAll(_sources.Select(source => RunAsync(source, stoppingToken)));
 
-    private static async Task WaitAsync(TimeSpan time, CancellationToken ct) =>
-        await Task.Delay(time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
     private bool IsHeld(Connector source) =>
         !node.IsReady || node.Events.IsHeld || node.Foundation.Rules.IsPaused(source.Function);
 
@@ -51,23 +49,24 @@ internal sealed class SourceRunner(Node node, IServiceProvider services) : Backg
     {
         var source = services.GetRequiredKeyedService<IMessageSource>(connector);
         var inbox = new SourceInbox(connector, services);
-        while (!stopping.IsCancellationRequested)
+        await new BackgroundLoop(TimeProvider.System, RestartDelay, stopping).RunAsync(async () =>
         {
             if (IsHeld(connector))
             {
                 node.Health.Clear(ConnectorWork.Source, connector);
-                await WaitAsync(PollInterval, stopping);
-                continue;
+                return Round.After(PollInterval);
             }
 
             var failure =
                 inbox.FindObstacle() ?? await RunUntilHeldAsync(source, inbox, connector, stopping);
-            if (failure is not null)
+            if (failure is null)
             {
-                inbox.ReportFailure(failure);
-                await WaitAsync(RestartDelay, stopping);
+                return Round.Again;
             }
-        }
+
+            inbox.ReportFailure(failure);
+            return Round.Retry;
+        });
     }
 
     /// <summary>Returns why the source has ended by itself. Null if it was told to.</summary>
@@ -97,11 +96,9 @@ internal sealed class SourceRunner(Node node, IServiceProvider services) : Backg
 
         async Task CancelWhenHeldAsync()
         {
-            while (!run.IsCancellationRequested && !IsHeld(connector))
-            {
-                await WaitAsync(PollInterval, run.Token);
-            }
-
+            await new BackgroundLoop(TimeProvider.System, PollInterval, run.Token).RunAsync(() =>
+                new(IsHeld(connector) ? Round.Done : Round.Later)
+            );
             await run.CancelAsync();
         }
     }

@@ -46,16 +46,15 @@ internal sealed class IndexBuilder(
         try
         {
             await WaitForOwnerAsync(stopping);
-            while (!await TryBuildAsync(stopping))
-            {
-                await Task.Delay(
-                    _interruptions is > 0 and <= InterruptionsMax ? OwnerPollInterval : RetryDelay,
-                    time,
-                    stopping
-                );
-            }
-
-            return true;
+            return await new BackgroundLoop(time, RetryDelay, stopping).RunAsync(async () =>
+                await TryBuildAsync(stopping) ? Round.Done
+                : _interruptions is > 0 and <= InterruptionsMax
+                    ? Round.Retry with
+                    {
+                        Delay = OwnerPollInterval,
+                    }
+                : Round.Retry
+            );
         }
         catch (ObjectDisposedException gone) when (gone.ObjectName == nameof(IServiceProvider))
         {
@@ -82,10 +81,10 @@ internal sealed class IndexBuilder(
         // cannot read converted entities, and its writes would invalidate a new index.
         if (apps?.IsOwnedByOtherVersion(entity.App) == true)
         {
-            while (apps.IsOwnedByOtherVersion(entity.App))
-            {
-                await Task.Delay(OwnerPollInterval, time, stopping);
-            }
+            await new Poll(time, OwnerPollInterval).UntilAsync(
+                () => !apps.IsOwnedByOtherVersion(entity.App),
+                stopping
+            );
 
             // Calls that have started on the former owner may still be running.
             await Task.Delay(HandoverDelay, time, stopping);

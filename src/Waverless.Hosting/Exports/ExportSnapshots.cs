@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Kv;
 
@@ -50,7 +51,13 @@ internal sealed class ExportSnapshots(ScopeStore store) : IDisposable
     /// <returns>An event that stays, or null.</returns>
     public async Task<ScopeEvent?> FindUndeliveredAsync(PartitionId source, ulong revision)
     {
-        for (var attempt = 1; ; attempt++)
+        var delays = Backoff.From(TimeSpan.FromMilliseconds(16));
+        return await new Poll(store.Node.Foundation.Tasks.Delays, delays)
+        {
+            AttemptsMax = AttemptsMax,
+        }.RepeatAsync(FindAsync, found => found is null);
+
+        async ValueTask<ScopeEvent?> FindAsync()
         {
             using var now = await ScopeSnapshot.OpenAsync(store, source);
             ScopeEvent? found = null;
@@ -59,12 +66,7 @@ internal sealed class ExportSnapshots(ScopeStore store) : IDisposable
                     EventState.Outbox
                 )
                 .CountAsync();
-            if (found is null || attempt == AttemptsMax)
-            {
-                return found;
-            }
-
-            await store.Node.Foundation.Tasks.DelayAsync(TimeSpan.FromMilliseconds(8 << attempt));
+            return found;
         }
     }
 

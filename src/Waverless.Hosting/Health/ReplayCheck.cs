@@ -55,7 +55,7 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
     {
         try
         {
-            while (true)
+            await new BackgroundLoop(time, RetryInterval, node.Stopping).RunAsync(async () =>
             {
                 foreach (var partition in Unscanned.ToList())
                 {
@@ -67,13 +67,8 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
                     await UnlessUnavailableAsync(CheckAsync(function, ids));
                 }
 
-                if (_unchecked.Count == 0 && !Unscanned.Any())
-                {
-                    return;
-                }
-
-                await Task.Delay(RetryInterval, time, node.Stopping);
-            }
+                return _unchecked.Count == 0 && !Unscanned.Any() ? Round.Done : Round.Later;
+            });
         }
         catch (Exception failure) when (!node.IsReady)
         {

@@ -75,6 +75,7 @@ internal sealed class JoinCoordinator(
         if (node.Cluster is not null && setup.HasAuthority)
         {
             _resuming = ResumeAsync();
+            node.Health.Observe(_resuming, "joining hosts");
         }
     }
 
@@ -100,33 +101,24 @@ internal sealed class JoinCoordinator(
 
     private async Task ResumeAsync()
     {
-        while (!_stop.IsCancellationRequested)
+        // The delay does no harm, because no host can join while the cluster's metadata is unavailable.
+        var loop = new BackgroundLoop(time, ResumeRetryDelay, _stop.Token)
         {
-            try
+            IsTransient = failure => failure is StorageException or OperationCanceledException,
+        };
+        try
+        {
+            await loop.RetryAsync(async () =>
             {
                 if (await Tokens.AnyAsync(_stop.Token))
                 {
                     await OpenAsync(_stop.Token);
                 }
-
-                return;
-            }
-            catch (StorageException)
-            {
-                // The cluster's metadata is unavailable, so retry later. The delay does no harm,
-                // because no host can join without the metadata.
-                await Task.Delay(ResumeRetryDelay, time, _stop.Token)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-            catch (ClusterChangeException e)
-            {
-                Log.JoinsNotTaken(logger, e.Message);
-                return;
-            }
-            catch (OperationCanceledException)
-            {
-                return;
-            }
+            });
+        }
+        catch (ClusterChangeException e)
+        {
+            Log.JoinsNotTaken(logger, e.Message);
         }
     }
 

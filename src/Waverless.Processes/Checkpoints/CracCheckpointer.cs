@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Microsoft.Extensions.Logging;
+using Waverless.Concurrency;
 using Waverless.Processes.Packages;
 using Waverless.Processes.Starting;
 
@@ -71,18 +72,13 @@ internal sealed class CracCheckpointer(string java, ILogger log) : ICheckpointer
 
         // 'jcmd' reports a lost connection even after a successful checkpoint. The checkpoint
         // therefore counts as successful if the app's process exits.
-        for (
-            var waited = TimeSpan.Zero;
-            ProcessExists(process);
-            waited += TimeSpan.FromMilliseconds(20)
-        )
+        var poll = new Poll(TimeProvider.System, TimeSpan.FromMilliseconds(20))
         {
-            if (waited >= _exitTimeout)
-            {
-                throw new CheckpointException($"the JDK could not create it.{result.Output}");
-            }
-
-            await Task.Delay(20, ct);
+            Timeout = _exitTimeout,
+        };
+        if (!await poll.UntilAsync(() => !ProcessExists(process), ct))
+        {
+            throw new CheckpointException($"the JDK could not create it.{result.Output}");
         }
     }
 

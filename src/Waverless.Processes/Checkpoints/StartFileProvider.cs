@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Processes.Instances;
 using Waverless.Processes.Starting;
 
@@ -18,7 +19,7 @@ internal sealed class StartFileProvider : IAsyncDisposable
     /// </summary>
     private static readonly TimeSpan _checkInterval = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan _maxRetryDelay = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan _maxRetryDelay = TimeSpan.FromSeconds(512);
 
     /// <summary>
     /// Maximum number of checks for a process's first completed call. After the last check, the
@@ -98,7 +99,7 @@ internal sealed class StartFileProvider : IAsyncDisposable
         for (var looks = 0; !instance.Exited.IsCompleted; looks++)
         {
             var isEnough = instance.Connection.HasCompletedCall || looks >= ChecksMax;
-            await Task.WhenAny(instance.Exited, Task.Delay(_checkInterval, _time));
+            await instance.Exited.EndsWithinAsync(_checkInterval, _time);
             if (isEnough && !_files.IsWrittenOnExit)
             {
                 _recorded.TrySetResult();
@@ -135,7 +136,8 @@ internal sealed class StartFileProvider : IAsyncDisposable
 
     private async Task ProvideAsync(CancellationToken ct)
     {
-        for (var pause = _checkInterval; ; pause = pause < _maxRetryDelay ? pause * 2 : pause)
+        var delays = new Backoff(_checkInterval, _maxRetryDelay);
+        for (var downloads = 1; ; downloads++)
         {
             // Read _recorded before the download. If the recording ends during the download, the loop
             // then tries one more download before this node creates the files itself.
@@ -156,7 +158,7 @@ internal sealed class StartFileProvider : IAsyncDisposable
                 return;
             }
 
-            await Task.WhenAny(_recorded.Task, Task.Delay(pause, _time, ct));
+            await _recorded.Task.EndsWithinAsync(delays.After(downloads), _time, ct);
             ct.ThrowIfCancellationRequested();
         }
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Waverless.Concurrency;
 
 namespace Waverless.Processes.ControlGroups;
 
@@ -69,10 +70,10 @@ internal sealed class ControlGroup
         {
             Set("cgroup.kill", 1);
             // Retry, because a killed process remains in the group for a short time.
-            for (var tries = 0; !TryRemove(Path) && tries < 100; tries++)
+            await new Poll(TimeProvider.System, TimeSpan.FromMilliseconds(20))
             {
-                await Task.Delay(20);
-            }
+                AttemptsMax = 101,
+            }.UntilAsync(() => TryRemove(Path));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -58,7 +58,7 @@ internal sealed class ProcessInstance(GuardedProcess process, ProcessConnection 
             _http?.Dispose();
             if (connection.Send(new Frame { Drain = new Drain() }))
             {
-                await Task.WhenAny(process.Exited, Task.Delay(patience));
+                await process.Exited.EndsWithinAsync(patience, TimeProvider.System);
             }
         }
 

@@ -258,7 +258,7 @@ internal sealed class SharedInstance(
         var leftOver = 0;
         while (instance.IsAlive && !closing.IsCancellationRequested)
         {
-            await Task.WhenAny(instance.Connection.Lost, Task.Delay(pause, closing));
+            await instance.Connection.Lost.EndsWithinAsync(pause, TimeProvider.System, closing);
             missed = instance.Connection.TakeActivityFlag() ? 0 : missed + 1;
             leftOver = instance.Connection.HasOnlyLeftOverCalls ? leftOver + 1 : 0;
             if (leftOver > 0 && pause * leftOver >= options.StopTimeout)

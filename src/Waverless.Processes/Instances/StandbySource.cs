@@ -114,7 +114,7 @@ internal sealed class StandbySource(
     {
         while (!closing.IsCancellationRequested)
         {
-            await Task.WhenAny(_isNeeded.Task, Task.Delay(pause, closing));
+            await _isNeeded.Task.EndsWithinAsync(pause, TimeProvider.System, closing);
             try
             {
                 closing.ThrowIfCancellationRequested();

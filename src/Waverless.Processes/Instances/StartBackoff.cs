@@ -1,3 +1,5 @@
+using Waverless.Concurrency;
+
 namespace Waverless.Processes.Instances;
 
 /// <summary>
@@ -11,11 +13,12 @@ internal sealed class StartBackoff(TimeProvider time)
     /// </summary>
     public static readonly TimeSpan MinHealthyDuration = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan _initialDelay = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan _maxDelay = TimeSpan.FromSeconds(30);
+    private static readonly Backoff _delays = new(
+        TimeSpan.FromMilliseconds(100),
+        TimeSpan.FromSeconds(30)
+    );
 
     private long _since;
-    private TimeSpan _delay;
 
     /// <summary>Number of consecutive failures.</summary>
     public int Failures { get; private set; }
@@ -28,7 +31,7 @@ internal sealed class StartBackoff(TimeProvider time)
     {
         get
         {
-            var left = _delay - time.GetElapsedTime(_since);
+            var left = _delays.After(Failures) - time.GetElapsedTime(_since);
             return Failures > 0 && left > TimeSpan.Zero ? left : TimeSpan.Zero;
         }
     }
@@ -37,8 +40,6 @@ internal sealed class StartBackoff(TimeProvider time)
     {
         Reason = reason;
         _since = time.GetTimestamp();
-        _delay = _initialDelay * Math.Pow(2, Math.Min(Failures, 10));
-        _delay = _delay < _maxDelay ? _delay : _maxDelay;
         Failures++;
     }
 

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Reflection;
+using Waverless.Concurrency;
 using Waverless.Processes.ControlGroups;
 
 namespace Waverless.Processes.Starting;
@@ -158,7 +159,7 @@ internal sealed class GuardedProcess : IDisposable
             await _group.RemoveAsync();
         }
 
-        await Task.WhenAny(_output, Task.Delay(_outputTimeout));
+        await _output.EndsWithinAsync(_outputTimeout, TimeProvider.System);
         return _guardian.ExitCode;
     }
 

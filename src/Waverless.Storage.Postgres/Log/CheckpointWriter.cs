@@ -1,4 +1,5 @@
 using Npgsql;
+using Waverless.Concurrency;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Transfer;
 using Waverless.Storage.Postgres.Connections;
@@ -108,15 +109,12 @@ internal sealed class CheckpointWriter
     {
         // A follower that misses an entry must load the whole partition again.
         const string Read = $"SELECT {ReplicaStatements.Followed}";
-        for (var polls = 0; polls < FollowerPollsMax; polls++)
+        await new Poll(TimeProvider.System, FollowerPollInterval)
         {
-            if (!(await QueryAsync(connections, Statement.Of(Read).With(head.Id)) < revision))
-            {
-                break;
-            }
-
-            await Task.Delay(FollowerPollInterval);
-        }
+            AttemptsMax = FollowerPollsMax + 1,
+        }.UntilAsync(async () =>
+            !(await QueryAsync(connections, Statement.Of(Read).With(head.Id)) < revision)
+        );
 
         await TrimAsync(connections, head, revision, isForced: true);
     }

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Waverless.Cluster;
 using Waverless.Cluster.Leases;
+using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Messaging;
 using Waverless.Storage.Postgres.Connections;
@@ -76,7 +77,10 @@ internal sealed class RegisteredPeers(
         CancellationToken ct
     )
     {
-        for (var poll = 0; poll < PollsMax; poll++)
+        var poll = new Poll(TimeProvider.System, PollInterval) { AttemptsMax = PollsMax };
+        return await poll.RepeatAsync(DecideAsync, isKnown => isKnown is not null, ct) == true;
+
+        async ValueTask<bool?> DecideAsync()
         {
             var rows = await connections.QueryAsync(
                 row =>
@@ -105,17 +109,11 @@ internal sealed class RegisteredPeers(
                 return false;
             }
 
-            if (
+            return
                 peer.IsPresent
                 && !atStart.Exists(known => known.Id == node && known.Heartbeat == peer.Beat)
-            )
-            {
-                return true;
-            }
-
-            await Task.Delay(PollInterval, ct);
+                ? true
+                : null;
         }
-
-        return false;
     }
 }

@@ -185,9 +185,11 @@ internal sealed class OutboxRelay(
                 : _hasFailed || !database.IsOfTest
                     ? Math.Max(WatchIntervalMinMs, _pollAt - Environment.TickCount64)
                 : Timeout.Infinite;
-            using var woken = CancellationTokenSource.CreateLinkedTokenSource(ct);
-            await Task.WhenAny(_wake.Task, Task.Delay((int)delay, woken.Token));
-            await woken.CancelAsync();
+            await _wake.Task.EndsWithinAsync(
+                TimeSpan.FromMilliseconds((int)delay),
+                TimeProvider.System,
+                ct
+            );
         }
     }
 

@@ -100,16 +100,13 @@ internal sealed class TableFollowers : IFollowedLog, IAsyncDisposable
             Statement.Of(ReadHeads).With(Array.ConvertAll(_followers, one => one.Table.Name))
         );
         await FlushAsync(ct);
-        for (
-            var delay = 5;
-            !await HaveReachedAsync();
-            delay = Math.Min(2 * delay, PollIntervalMaxMs)
-        )
-        {
-            await Task.Delay(delay, ct);
-        }
+        var delays = new Backoff(
+            TimeSpan.FromMilliseconds(5),
+            TimeSpan.FromMilliseconds(PollIntervalMaxMs)
+        );
+        await new Poll(TimeProvider.System, delays).UntilAsync(HaveReachedAsync, ct);
 
-        async Task<bool> HaveReachedAsync() =>
+        async ValueTask<bool> HaveReachedAsync() =>
             await _connections.QueryAsync(
                 row => row.GetBoolean(0),
                 ct,

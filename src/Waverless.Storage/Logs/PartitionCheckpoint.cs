@@ -217,11 +217,10 @@ internal sealed class PartitionCheckpoint(
     {
         while (due is not null)
         {
-            var delay = FirstRetryDelay;
-            while (!_isClosed && !await TryWriteAsync(due, openView))
+            var delays = new Backoff(FirstRetryDelay, MaxRetryDelay);
+            for (var attempts = 1L; !_isClosed && !await TryWriteAsync(due, openView); attempts++)
             {
-                await PauseAsync(delay);
-                delay = delay * 2 < MaxRetryDelay ? delay * 2 : MaxRetryDelay;
+                await PauseAsync(delays.After(attempts));
             }
 
             source.Health.Clear(Work, head.Partition);

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Waverless.Concurrency;
 using Waverless.Storage.Diagnostics;
 
 namespace Waverless.Storage.Recovery;
@@ -28,35 +29,36 @@ internal sealed class FolderWait(
     {
         var folder = options.Folder;
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, stopping);
-        var began = time.GetTimestamp();
-        for (var isFirst = true; ; isFirst = false)
+        var isWaiting = false;
+        var claim = await new Poll(time, RetryInterval) { Timeout = timeout }.RepeatAsync(
+            TryAcquireAsync,
+            one => one is not null,
+            either.Token
+        );
+        return claim
+            ?? throw FolderClaim.InUse(
+                folder,
+                timeout == TimeSpan.Zero
+                    ? $". To wait for that process during a restart, set {Setting}"
+                    : $", which has not released it within {Setting} ({timeout})"
+            );
+
+        ValueTask<FolderClaim?> TryAcquireAsync()
         {
-            if (FolderClaim.TryAcquire(folder, options.FolderAdvice) is { } claim)
+            if (isWaiting && _isCancelled)
             {
-                return claim;
+                throw new OperationCanceledException();
             }
 
-            if (time.GetElapsedTime(began) >= timeout)
+            var acquired = FolderClaim.TryAcquire(folder, options.FolderAdvice);
+            if (acquired is null && !isWaiting && timeout > TimeSpan.Zero)
             {
-                throw FolderClaim.InUse(
-                    folder,
-                    timeout == TimeSpan.Zero
-                        ? $". To wait for that process during a restart, set {Setting}"
-                        : $", which has not released it within {Setting} ({timeout})"
-                );
-            }
-
-            if (isFirst)
-            {
+                isWaiting = true;
                 var owner = FolderClaim.DescribeOwner(folder);
                 Log.WaitingForFolder(logger, folder, owner, timeout);
             }
 
-            await Task.Delay(RetryInterval, time, either.Token);
-            if (_isCancelled)
-            {
-                throw new OperationCanceledException();
-            }
+            return new(acquired);
         }
     }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Waverless.Concurrency;
 
 namespace Waverless.Telemetry.Loki;
 
@@ -53,6 +54,7 @@ internal sealed class LokiSender : IDisposable
         using (ExecutionContext.SuppressFlow())
         {
             _running = Task.Run(RunAsync);
+            _running.LogFailure(_logger, "Loki");
         }
     }
 
@@ -118,7 +120,7 @@ internal sealed class LokiSender : IDisposable
 
     private async Task<bool> SendAsync(ReadOnlyMemory<byte> body)
     {
-        var pause = InitialRetryDelay;
+        var delays = Backoff.From(InitialRetryDelay);
         for (var attempt = 1; !_ending.IsCancellationRequested; attempt++)
         {
             if (await TrySendAsync(body) is { } isTaken)
@@ -131,8 +133,7 @@ internal sealed class LokiSender : IDisposable
                 break;
             }
 
-            await DelayAsync(pause, _closing.Token);
-            pause *= 2;
+            await DelayAsync(delays.After(attempt), _closing.Token);
         }
 
         return false;

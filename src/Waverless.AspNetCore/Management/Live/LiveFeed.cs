@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Waverless.Cluster.Views;
+using Waverless.Concurrency;
 using Waverless.Hosting.Api;
 
 namespace Waverless.AspNetCore.Management.Live;
@@ -56,23 +57,17 @@ internal sealed class LiveFeed(NodeAccess node, TimeProvider time)
     private async Task PollAsync()
     {
         var changes = new LiveChanges();
-        while (true)
+        await new BackgroundLoop(time, PollInterval).RunAsync(async () =>
         {
             var events = await ReadAsync(changes);
             lock (_lock)
             {
-                if (_listeners.Count == 0)
-                {
-                    _isPolling = false;
-                    return;
-                }
-
                 // A client whose queue is full misses these events and receives the next ones.
                 _listeners.ForEach(listener => events.ForEach(one => listener.TryWrite(one)));
+                _isPolling = _listeners.Count > 0;
+                return _isPolling ? Round.Later : Round.Done;
             }
-
-            await Task.Delay(PollInterval, time);
-        }
+        });
     }
 
     private async Task<List<ServerEvent>> ReadAsync(LiveChanges changes)

@@ -1,5 +1,6 @@
 using Waverless.Cluster.Membership;
 using Waverless.Cluster.Placement;
+using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Entry = Waverless.Cluster.Messages.Wire.MemberEntry;
@@ -29,12 +30,14 @@ internal sealed class ClusterDeparture(
     public async Task LeaveAsync(NodeId node, CancellationToken ct)
     {
         await BeginAsync(node, ct);
-        while (true)
+        await new Poll(time, MoveLimits.LeaveCheckInterval).UntilAsync(HasLeftAsync, ct);
+
+        async ValueTask<bool> HasLeftAsync()
         {
             var state = await StateOfAsync(node, ct);
             if (state == State.Left)
             {
-                return;
+                return true;
             }
 
             if (state == State.InService)
@@ -51,7 +54,7 @@ internal sealed class ClusterDeparture(
                 await TryChangeAsync(node, State.Leaving, State.Left, ct);
             }
 
-            await Task.Delay(MoveLimits.LeaveCheckInterval, time, ct);
+            return false;
         }
     }
 

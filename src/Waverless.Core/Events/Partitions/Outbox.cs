@@ -64,6 +64,10 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     // The functions that a stopping node lets finish still wait for their messages.
     private bool IsStopped => _isClosed || parts.Stopping.IsCancellationRequested;
 
+    // Several loops share one entry in the health, which the outbox therefore reports itself.
+    private BackgroundLoop Loop =>
+        field ??= new(parts.Tasks.Delays, RetryDelay) { While = () => !IsStopped };
+
     /// <summary>Stops sending events. Called when another node takes over the partition.</summary>
     public void Stop() => _isClosed = true;
 
@@ -232,8 +236,13 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     {
         await DeleteAsync(await running);
         var (query, limit) = (Query with { BytesMax = LaggingPageBytes }, PageMax);
-        while (!IsStopped && LastLeftTo(target, after) is { } last)
+        await Loop.RunAsync(async () =>
         {
+            if (LastLeftTo(target, after) is not { } last)
+            {
+                return Round.Done;
+            }
+
             var page = await ReadAsync(query, after, limit);
             var left = page.TakeWhile(item => CommitOrder.Of(item.Position) <= CommitOrder.Of(last))
                 .ToList();
@@ -248,14 +257,14 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
             if (accepted.Count < own.Count)
             {
                 limit = 1;
-                await parts.Tasks.DelayAsync(RetryDelay);
-                continue;
+                return Round.Retry;
             }
 
             after = left is [.., var end] ? end.Position : last;
             limit = Math.Min(PageMax, limit * 4);
             await Task.Yield();
-        }
+            return Round.Again;
+        });
 
         // The route is no longer late, even if its events were erased or have moved to another node.
         parts.Order.Delivered(source, target, []);
@@ -330,17 +339,16 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     /// <summary>Deletes events that their targets have stored, and retries after failures.</summary>
     private async ValueTask DeleteAsync(List<EventPosition> accepted)
     {
-        while (accepted.Count > 0 && !IsStopped)
+        if (accepted.Count > 0 && await Loop.RunAsync(TryDeleteAsync))
+        {
+            Failpoints.Hit(Failpoint.OutboxSent);
+        }
+
+        async ValueTask<Round> TryDeleteAsync()
         {
             var sent = new Commit();
             accepted.ForEach(position => sent.Sent(position));
-            if (await CommitAsync(source, sent))
-            {
-                Failpoints.Hit(Failpoint.OutboxSent);
-                return;
-            }
-
-            await parts.Tasks.DelayAsync(RetryDelay);
+            return await CommitAsync(source, sent) ? Round.Done : Round.Retry;
         }
     }
 

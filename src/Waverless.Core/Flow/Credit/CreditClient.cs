@@ -89,23 +89,29 @@ internal sealed class CreditClient
     private async Task RunAsync()
     {
         List<LimitBucket> buckets = [];
-        while (CreateRequest(buckets, out var sentAt) is { } request)
+        await new BackgroundLoop(
+            _parts.Tasks.Delays,
+            TimeSpan.FromTicks(CreditTimes.RetryDelay)
+        ).RunAsync(async () =>
         {
+            if (CreateRequest(buckets, out var sentAt) is not { } request)
+            {
+                return Round.Done;
+            }
+
             try
             {
                 var reply = await (
                     _parts.Peers?.RequestAsync(request) ?? _limiter.Ledger.RequestAsync(request)
                 );
                 Apply(buckets, reply, sentAt);
+                return Round.Again;
             }
             catch (Exception failure) when (failure is not OutOfMemoryException)
             {
-                if (Requeue(buckets, failure.Message))
-                {
-                    await _parts.Tasks.DelayAsync(TimeSpan.FromTicks(CreditTimes.RetryDelay));
-                }
+                return Requeue(buckets, failure.Message) ? Round.Retry : Round.Again;
             }
-        }
+        });
     }
 
     private CreditRequest? CreateRequest(List<LimitBucket> buckets, out long now)

@@ -127,7 +127,11 @@ internal sealed class SharedHistory(
     {
         var isAbandoned = false;
         TaskCompletionSource? flush = null;
-        while (true)
+        var loop = new BackgroundLoop(tasks.Delays, RetryDelay)
+        {
+            Work = (tasks.Health, HistoryWork.History, Subject),
+        };
+        await loop.RunAsync(async () =>
         {
             FailureRecord[] batch;
             lock (_lock)
@@ -137,7 +141,7 @@ internal sealed class SharedHistory(
                     flush?.SetResult();
                     _flush?.SetResult();
                     (_isWriting, _flush) = (false, null);
-                    return;
+                    return Round.Done;
                 }
 
                 if (flush is null)
@@ -153,15 +157,17 @@ internal sealed class SharedHistory(
                 await StoreAsync(batch);
                 flush?.SetResult();
                 flush = null;
-                tasks.Health.Clear(HistoryWork.History, Subject);
+                return Round.Again;
             }
             catch (StorageException failure)
             {
-                tasks.Health.Fail(HistoryWork.History, Subject, failure.Message);
                 isAbandoned = tasks.IsStopping;
-                await tasks.DelayAsync(isAbandoned ? TimeSpan.Zero : RetryDelay);
+                return Round.Failed(failure.Message) with
+                {
+                    Delay = isAbandoned ? TimeSpan.Zero : null,
+                };
             }
-        }
+        });
     }
 
     private async Task StoreAsync(FailureRecord[] batch)

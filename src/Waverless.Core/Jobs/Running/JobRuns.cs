@@ -294,9 +294,11 @@ internal sealed class JobRuns(
 
     private async Task WatchAsync()
     {
-        while (!_runs.IsEmpty && !tasks.IsStopping)
+        await new BackgroundLoop(tasks.Delays, JobLimits.CancelInterval)
         {
-            await tasks.DelayAsync(JobLimits.CancelInterval);
+            IsDelayed = true,
+        }.RunAsync(async () =>
+        {
             foreach (var (id, run) in _runs)
             {
                 if (!run.IsCancelled && await IsCancellingAsync(id))
@@ -304,7 +306,9 @@ internal sealed class JobRuns(
                     run.Cancel();
                 }
             }
-        }
+
+            return _runs.IsEmpty || tasks.IsStopping ? Round.Done : Round.Later;
+        });
 
         Interlocked.Exchange(ref _isWatching, 0);
         if (!_runs.IsEmpty && !tasks.IsStopping)

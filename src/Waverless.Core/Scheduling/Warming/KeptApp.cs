@@ -15,7 +15,10 @@ internal sealed class KeptApp(DeployedApp app, BackgroundHealth health)
     );
 
     private const long MeasureIntervalMs = 5_000;
-    private const long FirstRetryDelayMs = 5_000;
+    private static readonly Backoff RetryDelays = new(
+        TimeSpan.FromSeconds(5),
+        TimeSpan.FromSeconds(5 << WarmLimits.FailuresMax)
+    );
 
     private long? _usedAtMs;
     private long _measureAtMs = long.MinValue;
@@ -181,7 +184,7 @@ internal sealed class KeptApp(DeployedApp app, BackgroundHealth health)
             return;
         }
 
-        _retryAtMs = nowMs + (FirstRetryDelayMs << Math.Min(_failures++, WarmLimits.FailuresMax));
+        _retryAtMs = nowMs + (long)RetryDelays.After(++_failures).TotalMilliseconds;
         Conclude(WarmOutcome.Failed);
         if (_failures < WarmLimits.FailuresMax)
         {
