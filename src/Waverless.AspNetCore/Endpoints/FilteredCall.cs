@@ -220,7 +220,7 @@ internal sealed class FilteredCall(
 
         // A rejection must neither complete an event without a trace, nor use up an idempotency key.
         var isFinal =
-            call.Idempotency is not null
+            call.Participant is not null
             || (call.IsEventTriggered && JobTag.Of(call.Event) is null);
         return code is null && result.HttpStatus >= 400 && isFinal
             ? new(

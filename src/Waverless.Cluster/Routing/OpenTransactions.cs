@@ -135,7 +135,7 @@ internal sealed class OpenTransactions(
         }
     }
 
-    private sealed record Entry(PartitionId Partition, ISharedTransaction Transaction)
+    private sealed record Entry(PartitionId Partition, IExternalTransaction Transaction)
     {
         public TaskCompletionSource<LogOutcome> Outcome { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);

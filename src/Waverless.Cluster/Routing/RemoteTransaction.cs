@@ -10,26 +10,17 @@ namespace Waverless.Cluster.Routing;
 /// Represents, on the owner of a partition, one of the <see cref="OpenTransactions"/> of another node.
 /// </summary>
 internal sealed class RemoteTransaction(PeerClient peers, NodeId runner, ulong id)
-    : ISharedTransaction
+    : IExternalTransaction
 {
     // Why the other node has reported no outcome. Null if it has.
     private string? _error;
 
     public TransactionFailure? Failure => null;
 
-    public Task WhenIdle => Task.CompletedTask;
-
     /// <summary>False, so that even an idle partition stages the commit instead of waiting for it.</summary>
     public bool IsChecked => false;
 
     public bool IsIndependent { get; set; }
-
-    public Action? OnStaged { get; set; }
-
-    public ValueTask<bool> CompleteAsync(bool mayDefer = false) =>
-        throw new NotSupportedException();
-
-    public ValueTask CommitAsync() => throw new NotSupportedException();
 
     /// <summary>Lets the other node store a commit in its transaction, and commit the transaction.</summary>
     /// <param name="head">The partition's log.</param>

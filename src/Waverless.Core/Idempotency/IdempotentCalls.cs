@@ -28,7 +28,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
             call.Deadline,
             once =>
             {
-                invocation.Idempotency = once;
+                invocation.Participant = new ResponseRecorder(once, invocation.Address, commits);
                 return starter.RunAsync(function, invocation, call.Slot, time.GetTimestamp(), ct);
             },
             ct

@@ -210,8 +210,8 @@ public sealed class Invocation
     /// <summary>Permit of the function's named limits. Null if this node has taken none.</summary>
     internal LimitPermit? Permit { get; set; }
 
-    /// <summary>Idempotency record to add to the commit. Null if there is none.</summary>
-    internal IdempotentCall? Idempotency { get; set; }
+    /// <summary>Stores the response for the caller in the function's commit. Null if none does.</summary>
+    internal ICommitParticipant? Participant { get; set; }
 
     /// <summary>App version of the function. Calls within the app use the same version.</summary>
     internal DeployedApp? App { get; init; }

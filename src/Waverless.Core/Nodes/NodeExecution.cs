@@ -5,6 +5,7 @@ using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
+using Waverless.Runtime.Managed;
 using Waverless.Tenancy;
 using Waverless.Transactions;
 using Waverless.Workflows;
@@ -151,30 +152,43 @@ internal sealed class NodeExecution
             new(node.Limiter, node.Limits, node.Rules, node.Tasks, events.Functions.Steps)
         );
 
-        // Functions call functions, so the calls are created after the hosts.
-        var calls = new Lazy<NestedCalls>(() => Calls);
-        return new(
-            writes.Commits,
-            Contention,
-            Listeners,
-            new(parts.Threads),
-            Budget,
-            writes.Blobs,
-            writes.Jobs,
-            calls,
-            parts.Middleware,
-            parts.WatchThreads,
-            (run, hosts) =>
-                new WorkflowHost(run, hosts)
-                {
-                    Behaviors = parts.Settings.Behaviors,
-                    Middleware = parts.Middleware,
-                    Retries = events.Retries,
-                    Reports = Listeners.Workflows,
-                    Rules = node.Rules,
-                    StepQueues = steps,
-                }
+        var plugins = node.Catalog.Plugins;
+        plugins.Add(
+            new JobResults(writes.Jobs, events.Jobs),
+            new WorkflowHosts(
+                (run, hosts) =>
+                    new WorkflowHost(run, hosts)
+                    {
+                        Behaviors = parts.Settings.Behaviors,
+                        Middleware = parts.Middleware,
+                        Retries = events.Retries,
+                        Reports = Listeners.Workflows,
+                        Rules = node.Rules,
+                        StepQueues = steps,
+                    }
+            )
         );
+
+        // The first interceptor is the outermost one.
+        plugins.Add(new TenantRunCheck(), new EvictableRuns(), new ManagedBatches());
+        if (parts.Middleware is { } middleware)
+        {
+            plugins.Add(middleware);
+        }
+
+        var services = new RunServices
+        {
+            Commits = writes.Commits,
+            Contention = Contention,
+            Listeners = Listeners,
+            Waiter = new(parts.Threads),
+        };
+
+        // Functions call functions, so the calls are created after the hosts.
+        return new(services, Budget, writes.Blobs, new(() => Calls), parts.WatchThreads)
+        {
+            HasMiddleware = parts.Middleware is not null,
+        };
     }
 
     private InvocationListeners CreateListeners(NodeFoundation node)

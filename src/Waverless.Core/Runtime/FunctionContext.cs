@@ -182,7 +182,7 @@ public sealed class FunctionContext : IInputErrors
 
     internal IInvocationHost Host { get; }
 
-    /// <inheritdoc cref="INodeHost.Middleware"/>
+    /// <summary>Null if the host has no middleware, and for the turn of a workflow.</summary>
     internal InvocationMiddleware? Middleware =>
         Call.HasMiddleware ? (Host as INodeHost)?.Middleware : null;
 

@@ -1,3 +1,4 @@
+using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Runtime;
 
@@ -11,11 +12,11 @@ internal sealed class DatabaseCommit(
     InvocationRun run,
     ISharedTransaction shared,
     Func<ValueTask> release
-)
+) : ICommitCoordinator
 {
     private Task? _released;
 
-    /// <inheritdoc cref="INodeHost.Joined"/>
+    /// <summary>The context that has begun the transaction.</summary>
     public FunctionContext? Owner { get; init; }
 
     /// <summary>
@@ -29,7 +30,32 @@ internal sealed class DatabaseCommit(
         || run.Locks is { IsEmpty: false }
         || (run.Attempt.ResultSlot is { } response && response.Partition == run.Call.Home);
 
-    /// <summary>Commits the transaction and the invocation's writes together, or rolls both back.</summary>
+    /// <summary>Whether the call would run again on a new owner of its partition.</summary>
+    private bool CanMove =>
+        run is { Calls: null, Attempt.Claim: null, Function.Affinity.IsUnrestricted: true }
+        && run.Call.Request is { Filter: null, IsLastAttempt: false }
+        && run.Call
+            is { CanRunAgain: true, Trigger: not TriggerKind.Rpc, Request.Payload.Reader: null };
+
+    public void Bind(Commit commit) =>
+        (commit.Transaction, commit.MovableFunction) = (shared, CanMove ? run.Function : null);
+
+    public FunctionOutcome? Explain(in CommitResult rejected) =>
+        rejected.Rejection switch
+        {
+            CommitRejection.TransactionFailed when shared.Failure is { } failure => Rejected(
+                failure
+            ),
+            CommitRejection.Unavailable when run.Calls is null => new FunctionOutcome(
+                CommitFailures.ToResult(rejected, run.Call.Address) with
+                {
+                    HasMoved = true,
+                },
+                false
+            ),
+            _ => null,
+        };
+
     public async ValueTask<FunctionOutcome> FinishAsync(InvocationResult result)
     {
         if (result.IsCompleted && run.Call.Batch is { FirstFailure: { } failed } batch)
@@ -44,13 +70,13 @@ internal sealed class DatabaseCommit(
                     );
         }
 
-        var final = new FinalCommit(run, shared);
+        var final = new FinalCommit(run, this);
         var mustWait = false;
         try
         {
             if (shared.Failure is { Status: InvocationStatus.Conflict } conflict)
             {
-                return final.Rejected(conflict);
+                return Rejected(conflict);
             }
 
             // Another invocation may have exclusive access to the partition and be waiting for this
@@ -62,7 +88,7 @@ internal sealed class DatabaseCommit(
                 && run.Contention.CommitRights.IsTaken(run.Call.Home);
             if (mustWait)
             {
-                return final.Rejected(
+                return Rejected(
                     new TransactionFailure(
                         InvocationStatus.Conflict,
                         $"Another call had the exclusive right to commit in {run.Call.Home}."
@@ -106,7 +132,7 @@ internal sealed class DatabaseCommit(
             }
 
             return shared.Failure is { } failure
-                ? final.Rejected(failure)
+                ? Rejected(failure)
                 : await final.FinishAsync(result);
         }
         finally
@@ -122,6 +148,18 @@ internal sealed class DatabaseCommit(
                 await final.WaitForCommitRightAsync();
             }
         }
+    }
+
+    private FunctionOutcome Rejected(TransactionFailure failure)
+    {
+        run.ReleaseLocks();
+        var final = new FinalCommit(run);
+        return failure.Status == InvocationStatus.Conflict
+            ? final.Conflicted(failure.Reason) with
+            {
+                IsStatementError = failure.IsStatementError,
+            }
+            : final.Failed(failure.Status, failure.Reason);
     }
 
     /// <summary>Lets the next function run on the connection while this commit gets its revision.</summary>

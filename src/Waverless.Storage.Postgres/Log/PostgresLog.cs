@@ -124,7 +124,7 @@ internal sealed class PostgresLog(
         ulong before,
         ulong revision,
         ReadOnlyMemory<byte> records,
-        ISharedTransaction? within
+        IExternalTransaction? within
     )
     {
         var entry = new LogEntry(head, before, revision, records)
@@ -143,7 +143,7 @@ internal sealed class PostgresLog(
     public ValueTask<LogOutcome> StageAsync(
         LogHead head,
         StagedCommit commit,
-        ISharedTransaction within
+        IExternalTransaction within
     ) =>
         within is RemoteTransaction remote
             ? remote.StageAsync(head, commit, resolver, connections.Confirmed)

@@ -76,7 +76,7 @@ internal sealed class PartitionLog
         ulong before,
         ulong revision,
         ReadOnlyMemory<byte> records,
-        ISharedTransaction? within = null,
+        IExternalTransaction? within = null,
         long[]? tickets = null
     )
     {
@@ -113,7 +113,10 @@ internal sealed class PartitionLog
     }
 
     /// <summary>Stages a commit in its transaction. Never fails. Thread-safe.</summary>
-    public async ValueTask<WriteOutcome> StageAsync(StagedCommit commit, ISharedTransaction within)
+    public async ValueTask<WriteOutcome> StageAsync(
+        StagedCommit commit,
+        IExternalTransaction within
+    )
     {
         var outcome = LogOutcome.Unknown;
         try
@@ -144,7 +147,7 @@ internal sealed class PartitionLog
         RecordBatch batch,
         ulong before,
         ulong revision,
-        ISharedTransaction within
+        IExternalTransaction within
     )
     {
         if (_isLost)

@@ -57,7 +57,7 @@ internal sealed class StagingRig : ISharedLog, IStagingLog, IAsyncDisposable
         }
     }
 
-    public Task<CommitResult> CommitAsync(Action<Commit> build, ISharedTransaction? within = null)
+    public Task<CommitResult> CommitAsync(Action<Commit> build, IExternalTransaction? within = null)
     {
         var commit = new Commit { Transaction = within };
         build(commit);
@@ -110,7 +110,7 @@ internal sealed class StagingRig : ISharedLog, IStagingLog, IAsyncDisposable
     public async ValueTask<LogOutcome> StageAsync(
         LogHead head,
         StagedCommit commit,
-        ISharedTransaction within
+        IExternalTransaction within
     )
     {
         var held = (HeldTransaction)within;
@@ -148,7 +148,7 @@ internal sealed class StagingRig : ISharedLog, IStagingLog, IAsyncDisposable
         ulong before,
         ulong revision,
         ReadOnlyMemory<byte> records,
-        ISharedTransaction? within
+        IExternalTransaction? within
     ) =>
         AppendOutcome is { } outcome
             ? new(outcome)

@@ -60,7 +60,7 @@ internal sealed class TestLog : ISharedLog
         ulong before,
         ulong revision,
         ReadOnlyMemory<byte> records,
-        ISharedTransaction? within
+        IExternalTransaction? within
     )
     {
         await Gate;

@@ -16,7 +16,7 @@ namespace Waverless.Transactions;
 /// When the invocation runs again, it receives the recorded results instead of repeating the calls.
 /// The records survive a restart if <see cref="IsDurable"/> is true.
 /// </remarks>
-internal sealed class CallLog(Invocation caller)
+internal sealed class CallLog(Invocation caller) : ICommitParticipant
 {
     /// <summary>Maximum size of a call that <see cref="Identify"/> copies instead of hashing it.</summary>
     private const int CopiedBytesMax = 512;
@@ -41,7 +41,11 @@ internal sealed class CallLog(Invocation caller)
     /// <summary>
     /// Whether the store contains records that must be deleted when the event completes.
     /// </summary>
-    public bool HasStored => Volatile.Read(ref _stored) > 0 && caller.Batch?.Succeeded(0) != false;
+    public bool NeedsCommit =>
+        Volatile.Read(ref _stored) > 0 && caller.Batch?.Succeeded(0) != false;
+
+    /// <summary>Whether the caller's commit completes its event. False in a replay.</summary>
+    public bool CompletesEvent { get; init; }
 
     /// <summary>Size of the responses in memory.</summary>
     public long ResultBytes { get; private set; }
@@ -122,9 +126,9 @@ internal sealed class CallLog(Invocation caller)
     /// <summary>
     /// Adds operations that delete the stored call records to the commit that completes the caller's event.
     /// </summary>
-    public void AppendRemovals(Commit commit)
+    public void Append(Commit commit, PartitionId home, in InvocationResult result)
     {
-        foreach (var ordinal in HasStored ? Stored() : [])
+        foreach (var ordinal in CompletesEvent && NeedsCommit ? Stored() : [])
         {
             commit.Delete(KeyOf(ordinal), KeyArea.System);
         }

@@ -8,7 +8,9 @@ namespace Waverless.Transactions;
 /// The locks held by one invocation. A commit of the invocation fails if one of the locks has been
 /// lost. The number of locks is limited. All remaining locks are released when the invocation ends.
 /// </summary>
-internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtomic) : ICommitGuard
+internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtomic)
+    : ICommitGuard,
+        ICommitParticipant
 {
     private const int LocksMax = 64;
 
@@ -140,11 +142,11 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
     /// Makes the invocation's last commit release the locks in the given partition by deleting
     /// their records.
     /// </summary>
-    public void AppendReleases(Commit commit, PartitionId partition)
+    public void Append(Commit commit, PartitionId home, in InvocationResult result)
     {
         foreach (var holder in Holders())
         {
-            if (holder.Name.Partition == partition)
+            if (holder.Name.Partition == home)
             {
                 commit.Delete(holder.Record, KeyArea.System);
             }

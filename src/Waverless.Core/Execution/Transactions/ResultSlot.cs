@@ -13,7 +13,7 @@ internal sealed class ResultSlot(
     byte[] hash,
     long deadlineMs,
     int bytesMax
-)
+) : ICommitParticipant
 {
     public PartitionId Partition => partition;
 
@@ -21,7 +21,17 @@ internal sealed class ResultSlot(
     public long DeadlineMs => deadlineMs;
 
     /// <summary>Whether the result was stored as part of the called function's commit.</summary>
-    public bool IsRecorded { get; set; }
+    public bool IsRecorded { get; private set; }
+
+    public void Append(Commit commit, PartitionId home, in InvocationResult result)
+    {
+        if (home == partition)
+        {
+            AppendTo(commit, result);
+        }
+    }
+
+    public void Committed(PartitionId home) => IsRecorded |= home == partition;
 
     /// <summary>Stores the result as part of the given commit.</summary>
     public void AppendTo(Commit commit, in InvocationResult response) =>

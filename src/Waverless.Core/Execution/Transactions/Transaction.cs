@@ -40,9 +40,6 @@ internal sealed class Transaction(
     /// <summary>Whether the commit can no longer succeed, so that the function must run again.</summary>
     public bool IsConflicted { get; private set; }
 
-    /// <summary>Runs after a successful commit. Null for no action.</summary>
-    public Action? Committed { get; set; }
-
     /// <summary>Called when the run has ended, with or without a commit.</summary>
     public Action? Ended { get; set; }
 
@@ -187,12 +184,15 @@ internal sealed class Transaction(
     }
 
     /// <summary>Returns a commit that contains the run's writes, with its reads as conditions.</summary>
-    public async ValueTask<Commit> CompleteAsync(bool hasSql)
+    public async ValueTask<Commit> CompleteAsync(bool hasExternalEffects)
     {
         var commit = Writes.Complete();
-        if (hasSql || !Writes.IsReadOnly || !run.Behaviors.LongTransactions)
+        if (hasExternalEffects || !Writes.IsReadOnly || !run.Behaviors.LongTransactions)
         {
-            if (_reads.HasOverflowed || (_reads.LacksInputs && (hasSql || !CanBackdate())))
+            if (
+                _reads.HasOverflowed
+                || (_reads.LacksInputs && (hasExternalEffects || !CanBackdate()))
+            )
             {
                 throw _reads.TooManyBytes();
             }
@@ -479,7 +479,7 @@ internal sealed class Transaction(
 
     private bool CanBackdate() =>
         run.CommitsOnce
-        && (_reads.LacksInputs || run.IsNested || run.EndedJob is not null || run.IsLong)
+        && (_reads.LacksInputs || run.IsNested || run.KeepsResult || run.IsLong)
         && _reads.HasBulkInput
         && Backdating.Allows(run.Function, run.Catalog, Writes);
 

@@ -43,22 +43,8 @@ internal interface INodeHost : IInvocationHost
 
     InvocationLog Logs { get; }
 
-    IWorkflowHost Workflows { get; }
-
-    /// <summary>Null if the host has no middleware, and for the turn of a workflow.</summary>
-    InvocationMiddleware? Middleware { get; set; }
-
-    /// <summary>The context whose transaction is part of the commit. Null if there is none.</summary>
-    FunctionContext? Joined { get; }
-
     /// <summary>Tracks the threads of the function. Null if the node does not use the thread pool.</summary>
     IFunctionThreads? Threads { get; }
-
-    /// <summary>Whether the function has requested a database transaction before.</summary>
-    bool UsesTransaction { get; }
-
-    /// <inheritdoc cref="DeployedFunction.ConnectsLate"/>
-    bool ConnectsLate { get; set; }
 
     /// <summary>Whether the run has transactional reads or writes, so that its commit can fail.</summary>
     bool HasUsedStore { get; }
@@ -82,31 +68,8 @@ internal interface INodeHost : IInvocationHost
         CancellationToken ct
     );
 
-    /// <summary>Called when the function requests its database transaction.</summary>
-    /// <exception cref="InvocationRefusedException">
-    /// The function is not atomic: it commits each write immediately.
-    /// </exception>
-    void DemandTransaction();
-
     /// <summary>Takes locks and key holds before the function can lock rows.</summary>
     ValueTask TakeAsync(FirstClaims claims, CancellationToken ct);
-
-    /// <summary>
-    /// Adds the transaction to the commit of the invocation. Called after the function has ended.
-    /// </summary>
-    /// <param name="transaction">Database transaction of the function.</param>
-    /// <param name="release">
-    /// Releases the services of the invocation, including the transaction. Called after the commit.
-    /// </param>
-    /// <param name="owner">The new value of <see cref="Joined"/>.</param>
-    void Join(
-        ISharedTransaction transaction,
-        Func<ValueTask> release,
-        FunctionContext? owner = null
-    );
-
-    /// <summary>Undoes <see cref="Join"/>. The caller must release the context that is returned.</summary>
-    FunctionContext? TakeJoined();
 
     /// <summary>Waits until all data that the function has read is durable.</summary>
     /// <exception cref="InvocationRefusedException">A commit that the function has read was lost.</exception>
@@ -127,9 +90,6 @@ internal interface INodeHost : IInvocationHost
         Action<int>? onRead,
         CancellationToken ct
     );
-
-    /// <summary>Enqueues a job with an idempotency key, and returns the id of the key's first job.</summary>
-    ValueTask<string> EnqueueOnceAsync(Message job, CancellationToken ct);
 
     /// <summary>
     /// Counts memory toward the share of a sandboxed app until the run ends. A negative amount releases

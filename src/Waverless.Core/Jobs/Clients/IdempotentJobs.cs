@@ -14,6 +14,10 @@ internal sealed class IdempotentJobs(InvocationRun run)
     // The position of each job among the transaction's messages, by the record of its key.
     private readonly Dictionary<KvKey, (int Index, Message Job)> _buffered = [];
 
+    public static IdempotentJobs Of(InvocationRun run) =>
+        run.Find<IdempotentJobs>() ?? run.Attach(new IdempotentJobs(run));
+
+    /// <summary>Enqueues a job, and returns the id of the first job with its key.</summary>
     public async ValueTask<string> EnqueueAsync(Message job, CancellationToken ct)
     {
         var context = run.Outgoing();

@@ -6,11 +6,17 @@ using Waverless.Kv;
 namespace Waverless.Invocations;
 
 /// <summary>Stores the progress and the result of the job that an invocation runs.</summary>
-internal sealed class InvocationJob(InvocationRun run)
+internal sealed class InvocationJob(InvocationRun run, JobRuns jobs, JobRecords records)
+    : ICommitParticipant
 {
     private JobProgress? _progress;
 
-    public void ReportProgress(JobRuns jobs, double value, string? text)
+    /// <summary>The job that the run ends. Null before the function returns, and if its event fails.</summary>
+    public JobTag? Ended { get; set; }
+
+    public bool NeedsCommit => Ended is not null;
+
+    public void ReportProgress(double value, string? text)
     {
         if (JobTag.Of(run.Call.Event) is not { Caller: null } tag)
         {
@@ -25,16 +31,21 @@ internal sealed class InvocationJob(InvocationRun run)
         );
     }
 
-    public void AppendResult(Commit commit, JobTag tag, in InvocationResult result)
+    public void Append(Commit commit, PartitionId home, in InvocationResult result)
     {
-        if (run.Commits.Jobs.ValidateResult(run.Call.Address, tag, result) is { } tooLarge)
+        if (Ended is not { } tag)
+        {
+            return;
+        }
+
+        if (records.ValidateResult(run.Call.Address, tag, result) is { } tooLarge)
         {
             throw new InvocationRefusedException(tooLarge.Status, tooLarge.Error!);
         }
 
-        run.Commits.Jobs.Succeeded(
+        records.Succeeded(
             commit,
-            run.Call.Home,
+            home,
             run.Call.Address.Function,
             run.Call.Event!,
             tag,

@@ -83,7 +83,7 @@ public sealed class Commit
     /// Database transaction of the function, which takes effect together with the commit. Null if
     /// there is none. Not encoded.
     /// </summary>
-    internal Logs.ISharedTransaction? Transaction { get; set; }
+    internal Logs.IExternalTransaction? Transaction { get; set; }
 
     /// <summary>
     /// The function of <see cref="Transaction"/> if its call can run again on a new owner of the partition.

@@ -61,7 +61,7 @@ internal interface ISharedLog
         ulong before,
         ulong revision,
         ReadOnlyMemory<byte> records,
-        ISharedTransaction? within
+        IExternalTransaction? within
     );
 
     /// <summary>

@@ -11,7 +11,11 @@ internal interface IStagingLog
     bool CanStage { get; }
 
     /// <summary>Stores a commit in a function's transaction, and commits that transaction.</summary>
-    ValueTask<LogOutcome> StageAsync(LogHead head, StagedCommit commit, ISharedTransaction within);
+    ValueTask<LogOutcome> StageAsync(
+        LogHead head,
+        StagedCommit commit,
+        IExternalTransaction within
+    );
 
     /// <summary>
     /// Appends an entry like <see cref="ISharedLog.AppendAsync"/>, and atomically deletes the staged

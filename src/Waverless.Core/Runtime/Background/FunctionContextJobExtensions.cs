@@ -43,7 +43,7 @@ public static class FunctionContextJobExtensions
         var id = context.Host.NewJobId(function, chosen, payload);
         if (
             chosen.IdempotencyKey is not null
-            && context.Host is INodeHost node
+            && context.Host is InvocationHost node
             && JobId.TryParse(id, out var parsed)
         )
         {
@@ -51,10 +51,12 @@ public static class FunctionContextJobExtensions
             await context.Gate.WaitAsync(context.Address);
             try
             {
-                return await node.EnqueueOnceAsync(
-                    JobMessage.Create(parsed, function, payload.ToArray(), chosen),
-                    context.Resources.WaitToken
-                );
+                return await IdempotentJobs
+                    .Of(node.Run)
+                    .EnqueueAsync(
+                        JobMessage.Create(parsed, function, payload.ToArray(), chosen),
+                        context.Resources.WaitToken
+                    );
             }
             finally
             {

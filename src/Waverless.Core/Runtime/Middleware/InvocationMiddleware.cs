@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
 
@@ -16,7 +17,7 @@ internal sealed class InvocationMiddleware(
     Invocation call,
     INodeHost host,
     CancellationToken ct
-) : MiddlewareRun(pipeline, call)
+) : MiddlewareRun(pipeline, call), IOutcomeFilter
 {
     private FunctionContext? _context;
     private Func<ValueTask<InvocationResult>>? _runtime;
@@ -99,6 +100,40 @@ internal sealed class InvocationMiddleware(
                 $"'{Call.Address}' returned while its database transaction was in use."
             )
             : result;
+    }
+
+    public async ValueTask<FunctionOutcome> FilterAsync(
+        InvocationRun run,
+        InvocationStatus returned,
+        ValueTask<FunctionOutcome> settling
+    )
+    {
+        var outcome = await settling;
+        if (!outcome.IsConflict)
+        {
+            // A callback can wait for another commit in the partition.
+            run.ReleaseRevocable();
+        }
+
+        var isCommitted =
+            outcome is { Result.IsCompleted: true, IsDuplicate: false, IsRolledBack: false }
+            && !run.Call.IsDryRun;
+        if (run.Commits.Contexts.Tenants is not null)
+        {
+            AmbientContext.Enter(run.Call.Inherited);
+        }
+
+        await ReportAsync(new RunOutcome(outcome.Result.Status, isCommitted));
+        return
+            Replacement is { } response
+            && outcome is { IsConflict: false, Result.HasMoved: false }
+            && outcome.Result.Status == returned
+            ? outcome with
+            {
+                Result = response,
+                IsReplaced = true,
+            }
+            : outcome;
     }
 
     public override async ValueTask<IList<object?>> GetArgumentsAsync()

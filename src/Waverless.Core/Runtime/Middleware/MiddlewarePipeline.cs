@@ -6,7 +6,7 @@ using Waverless.Runtime.Managed;
 
 namespace Waverless.Runtime.Middleware;
 
-/// <summary>An app that calls <see cref="INodeHost.Middleware"/> itself when its code is ready.</summary>
+/// <summary>An app that calls the run's middleware itself when its code is ready.</summary>
 internal interface IMiddlewareApp : ILoadedApp;
 
 /// <summary>A middleware that the host has added.</summary>
@@ -18,7 +18,7 @@ internal sealed record MiddlewareRegistration(
 internal sealed class MiddlewarePipeline(
     MiddlewareRegistration[] middleware,
     ManagedEnvironment environment
-)
+) : IRunInterceptor
 {
     private readonly MiddlewareNext[] _next = [.. middleware.Select((_, at) => NextOf(at))];
     private readonly Lazy<ConditionalWeakTable<DeployedApp, ManagedApp>> _runners = new(() => []);
@@ -31,23 +31,18 @@ internal sealed class MiddlewarePipeline(
         middleware[position].Invoke(context, _next[position]);
 
     /// <summary>Runs a function inside the middleware.</summary>
-    public ValueTask<InvocationResult> InvokeAsync(
-        DeployedFunction function,
-        Invocation call,
-        INodeHost host,
-        CancellationToken ct
-    )
+    public ValueTask<InvocationResult> InvokeAsync(RunChain rest, CancellationToken ct)
     {
-        var app = function.App.Loaded;
+        var (host, function, call) = (rest.Host, rest.Run.Function, rest.Run.Call);
         if (IsTurn(call))
         {
-            return app.InvokeAsync(call, host, ct);
+            return rest.InvokeAsync(ct);
         }
 
         var run = host.Middleware = new(this, function, call, host, ct);
-        return app is IMiddlewareApp
-            ? app.InvokeAsync(call, host, ct)
-            : run.SurroundAsync(() => app.InvokeAsync(call, host, ct));
+        return function.App.Loaded is IMiddlewareApp
+            ? rest.InvokeAsync(ct)
+            : run.SurroundAsync(() => rest.InvokeAsync(ct));
     }
 
     /// <summary>Adds endpoint filters to a run, also in a host without middleware.</summary>
@@ -63,8 +58,8 @@ internal sealed class MiddlewarePipeline(
         if (!IsTurn(call) && call.Request is not { Trigger: TriggerKind.Http, Hops: > 0 })
         {
             var function = call.App!.Functions[call.Address.Function];
-            host.Middleware ??= new(new([], environment), function, call, host, ct);
-            (host.Middleware.Filter, call.HasMiddleware) = (filter, true);
+            var run = host.Middleware ??= new(new([], environment), function, call, host, ct);
+            (run.Filter, call.HasMiddleware) = (filter, true);
         }
     }
 

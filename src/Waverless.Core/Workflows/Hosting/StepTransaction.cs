@@ -13,16 +13,7 @@ internal sealed class StepTransaction : IStepTransaction
     public StepTransaction(InvocationRun turn, InvocationHosts node, CancellationToken ct)
     {
         var call = new FunctionCall(turn.Call, null, null, ct);
-        var run = new InvocationRun(
-            turn.Commits,
-            turn.Contention,
-            turn.Listeners,
-            turn.Waiter,
-            turn.Function,
-            call,
-            turn.Activity,
-            turn
-        )
+        var run = new InvocationRun(turn.Node, turn.Function, call, turn.Activity, turn)
         {
             IdleTime = turn.Time.GetElapsedTime(turn.Call.StartTimestamp),
         };

@@ -15,8 +15,12 @@ using Waverless.Runtime.Middleware;
 namespace Waverless.Invocations;
 
 /// <summary>Gives a turn of a workflow access to the node.</summary>
-internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node) : IWorkflowHost
+internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node)
+    : IWorkflowHost,
+        ICommitParticipant
 {
+    private Action? _committed;
+
     public CatalogSnapshot Catalog => run.Commits.Catalog;
 
     public TimeProvider Time => run.Time;
@@ -83,7 +87,13 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node) : IW
         };
     }
 
-    public void OnCommitted(Action action) => run.EnsureTransaction().Committed += action;
+    public void OnCommitted(Action action)
+    {
+        run.EnsureTransaction();
+        _committed += action;
+    }
+
+    public void Committed(PartitionId home) => _committed?.Invoke();
 
     public DeployedFunction Function => run.Function;
 

@@ -98,7 +98,7 @@ internal sealed class SimLog(SimDatabase database, NodeId self) : ISharedLog
         ulong before,
         ulong revision,
         ReadOnlyMemory<byte> records,
-        ISharedTransaction? within
+        IExternalTransaction? within
     )
     {
         var entry = records.ToArray();

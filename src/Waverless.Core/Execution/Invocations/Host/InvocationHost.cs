@@ -18,17 +18,16 @@ using Waverless.Tenancy;
 namespace Waverless.Invocations;
 
 /// <summary>Passes each request of a running function to the part that handles it.</summary>
-internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bool isCold)
+internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts node, bool isCold)
     : INodeHost
 {
-    private InvocationBlobs? _blobs;
-    private IdempotentJobs? _jobs;
-    private DatabaseCommit? _database;
     private StoreUse? _stores;
     private bool _hasWaited;
     private bool _isForwarded;
 
     public InvocationRun Run => run;
+
+    public InvocationHosts Node => node;
 
     public CatalogSnapshot Catalog => run.Catalog;
 
@@ -56,25 +55,12 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
 
     public InvocationLog Logs => run.Log;
 
-    public IWorkflowHost Workflows => field ??= node.OpenWorkflows(run);
-
-    public InvocationMiddleware? Middleware { get; set; }
-
-    public FunctionContext? Joined => _database?.Owner;
+    /// <summary>Null unless code around the run needs the outcome of its commit.</summary>
+    public IOutcomeFilter? Filter { get; set; }
 
     public IFunctionThreads? Threads => node.ThreadsOf(run.Function);
 
-    // False for workflows, because each workflow step opens its own database connection.
-    public bool UsesTransaction =>
-        run.Function is { HasExternalTransaction: true, Manifest.IsWorkflow: false };
-
-    public bool ConnectsLate
-    {
-        get => run.Function.ConnectsLate;
-        set => run.Function.ConnectsLate = value;
-    }
-
-    private InvocationBlobs Blobs => _blobs ??= node.OpenBlobs(run);
+    private InvocationBlobs Blobs => run.Find<InvocationBlobs>() ?? run.Attach(node.OpenBlobs(run));
 
     public void Hold(long bytes) => run.Hold(bytes);
 
@@ -149,39 +135,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
 
     public void ExpectLogs() => run.ExpectLogs();
 
-    public ValueTask<string> EnqueueOnceAsync(Message job, CancellationToken ct) =>
-        (_jobs ??= new(run)).EnqueueAsync(job, ct);
-
-    public void ReportProgress(double value, string? text)
-    {
-        run.ThrowIfEnded();
-        node.ReportProgress(run, value, text);
-    }
-
-    public void Join(
-        ISharedTransaction transaction,
-        Func<ValueTask> release,
-        FunctionContext? owner
-    ) => _database = new DatabaseCommit(run, transaction, release) { Owner = owner };
-
-    public FunctionContext? TakeJoined() => Interlocked.Exchange(ref _database, null)?.Owner;
-
     public ValueTask ConfirmAsync(CancellationToken ct) => run.ConfirmAsync(ct);
-
-    public void DemandTransaction()
-    {
-        var function = run.Function;
-        if (!run.IsAtomic)
-        {
-            throw new InvocationRefusedException(
-                InvocationStatus.PermissionDenied,
-                $"'{function.Address}' commits each write immediately, so it cannot use a database "
-                    + "transaction. Use 'commit: atomic', which is the default."
-            );
-        }
-
-        function.HasExternalTransaction = true;
-    }
 
     public async ValueTask TakeAsync(FirstClaims claims, CancellationToken ct)
     {
@@ -191,20 +145,6 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
             await run.EnsureTransaction().QueueAsync(new(from, to), ct);
         }
     }
-
-    public string NewJobId(string function, JobOptions options, ReadOnlyMemory<byte> payload) =>
-        JobMessage
-            .NewId(
-                run.Catalog,
-                run.Commits.Jobs,
-                run.Function.Address.App,
-                function,
-                options,
-                payload,
-                run.Call.PartitionKey,
-                run.CompartmentContext
-            )
-            .ToString();
 
     public ValueTask<LockGrant> LockAsync(KvKey key, LockMode mode, CancellationToken ct)
     {
@@ -350,46 +290,18 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
     }
 
     /// <summary>Runs the function in its runtime.</summary>
-    public ValueTask<InvocationResult> InvokeAsync() => node.InvokeAsync(this);
+    public ValueTask<InvocationResult> InvokeAsync() =>
+        run.ClosedReason is { } closed
+            ? new(InvocationResult.Fail(InvocationStatus.Unavailable, closed))
+            : new RunChain(this).InvokeAsync(run.Attempt.Cancellation);
 
     /// <summary>
     /// Ends the invocation. Commits its buffered writes and then releases its locks.
     /// </summary>
     public ValueTask<FunctionOutcome> FinishAsync(in InvocationResult result) =>
-        Middleware is null ? SettleAsync(result) : SettleAndReportAsync(result, Middleware);
-
-    private async ValueTask<FunctionOutcome> SettleAndReportAsync(
-        InvocationResult result,
-        InvocationMiddleware middleware
-    )
-    {
-        var outcome = await SettleAsync(result);
-        if (!outcome.IsConflict)
-        {
-            // A callback can wait for another commit in the partition.
-            run.ReleaseRevocable();
-        }
-
-        var isCommitted =
-            outcome is { Result.IsCompleted: true, IsDuplicate: false, IsRolledBack: false }
-            && !run.Call.IsDryRun;
-        if (run.Commits.Contexts.Tenants is not null)
-        {
-            AmbientContext.Enter(run.Call.Inherited);
-        }
-
-        await middleware.ReportAsync(new(outcome.Result.Status, isCommitted));
-        return
-            middleware.Replacement is { } response
-            && outcome is { IsConflict: false, Result.HasMoved: false }
-            && outcome.Result.Status == result.Status
-            ? outcome with
-            {
-                Result = response,
-                IsReplaced = true,
-            }
-            : outcome;
-    }
+        Filter is null
+            ? SettleAsync(result)
+            : Filter.FilterAsync(run, result.Status, SettleAsync(result));
 
     private ValueTask<FunctionOutcome> SettleAsync(InvocationResult result)
     {
@@ -428,15 +340,24 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
             result = run.Repartitioned();
         }
 
+        if (run.IsAtomic)
+        {
+            foreach (var plugin in run.Function.Plan.Of<ICommitPlugin>())
+            {
+                plugin.Enlist(run);
+            }
+        }
+
+        var coordinator = run.Find<ICommitCoordinator>();
         var written = run.Contention.FindWritten(run);
         if (written is not null || run.Holds is not null)
         {
-            return new ContendedCommit(run, _database).FinishAsync(result, written);
+            return new ContendedCommit(run, coordinator).FinishAsync(result, written);
         }
 
-        return _database is { } database
-            ? database.FinishAsync(result)
-            : new FinalCommit(run, shared: null).FinishAsync(result);
+        return coordinator is null
+            ? new FinalCommit(run).FinishAsync(result)
+            : coordinator.FinishAsync(result);
     }
 
     /// <summary>
@@ -449,9 +370,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
         var ticks = now - run.Call.StartTimestamp;
         var end = new InvocationEnd
         {
-            Result = outcome.IsReplaced
-                ? run.Log.WithoutSecrets(Middleware!.Replaced)
-                : outcome.Result,
+            Result = outcome.IsReplaced ? run.Log.WithoutSecrets(Filter!.Replaced) : outcome.Result,
             IsHandled = outcome.IsReplaced,
             IsConflict = outcome.IsConflict,
             Function = run.Function,
@@ -476,7 +395,7 @@ internal sealed class InvocationHost(InvocationRun run, InvocationHosts node, bo
     /// <summary>Releases what the run holds, without reporting its end.</summary>
     public void Close()
     {
-        _blobs?.Close();
+        run.Find<InvocationBlobs>()?.Close();
         run.Dispose();
     }
 

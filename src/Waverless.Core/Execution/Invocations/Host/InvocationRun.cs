@@ -27,42 +27,41 @@ internal sealed class InvocationRun : IDisposable
     private readonly long _began;
     private HostTraffic _traffic;
     private HeldMemory _held;
-    private InvocationLog? _log;
-    private InvocationJob? _job;
-    private HeldLocks? _locks;
+    private RareState? _rare;
     private KeyPermissions? _permissions;
     private bool _areLocksReleased;
 
     public InvocationRun(
-        CommitPipeline commits,
-        Contention contention,
-        InvocationListeners listeners,
-        ThreadWaiter waiter,
+        RunServices node,
         DeployedFunction function,
         in FunctionCall call,
         Activity? activity,
-        InvocationRun? turn = null
+        InvocationRun? outer = null
     )
     {
-        (IsNested, _log) = (turn is not null, turn?.Log);
-        (Commits, Contention, Listeners, Waiter) = (commits, contention, listeners, waiter);
+        (Node, IsNested) = (node, outer is not null);
+        if (outer is not null)
+        {
+            Rare.Log = outer.Log;
+        }
+
         (_function, _call, _isTraced) = (function, call, activity is not null);
         _ambientActivity = activity ?? Activity.Current;
-        _began = turn?._began ?? commits.Lockouts.Version;
+        _began = outer?._began ?? Commits.Lockouts.Version;
         var trace = activity is null
-            ? listeners.Recorder?.TraceOf(Call) ?? Call.Trace
+            ? Listeners.Recorder?.TraceOf(Call) ?? Call.Trace
             : TraceRef.From(activity.Context);
         Inherit(trace);
         IsAtomic = function.Commit == CommitMode.Atomic;
         IsEarly = call.RunsEarly;
         if (
-            contention.Hot.Count > 0
+            Contention.Hot.Count > 0
             && IsAtomic
             && !IsNested
             && Commits.Engine is IEarlyEvents { AnnouncesEarly: true }
         )
         {
-            EarlyRead = new EarlyRead(Call.Home);
+            Rare.EarlyRead = new EarlyRead(Call.Home);
         }
 
         if (call.Rerun is { } rerun)
@@ -75,7 +74,9 @@ internal sealed class InvocationRun : IDisposable
         }
     }
 
-    public Contention Contention { get; }
+    public RunServices Node { get; }
+
+    public Contention Contention => Node.Contention;
 
     /// <summary>Whether the run is inside another run of its invocation, whose checkpoint commits it.</summary>
     public bool IsNested { get; }
@@ -83,18 +84,22 @@ internal sealed class InvocationRun : IDisposable
     /// <summary>Whether the run makes no checkpoints, so that all its effects can still be undone.</summary>
     public bool CommitsOnce => IsNested || !Call.Function.Traits.HasCheckpoints;
 
-    public InvocationListeners Listeners { get; }
+    public InvocationListeners Listeners => Node.Listeners;
 
-    public ThreadWaiter Waiter { get; }
+    public ThreadWaiter Waiter => Node.Waiter;
 
     public TimeProvider Time => _function.App.Time;
 
-    public CommitPipeline Commits { get; }
+    public CommitPipeline Commits => Node.Commits;
 
     public Behaviors Behaviors => Commits.Behaviors;
 
     /// <summary>Time before a step began, and time spent waiting for locks and commit rights.</summary>
-    public TimeSpan IdleTime { get; set; }
+    public TimeSpan IdleTime
+    {
+        get => _rare?.IdleTime ?? default;
+        set => Rare.IdleTime = value;
+    }
 
     /// <summary>Duration of the run, without its waits for key holds.</summary>
     public TimeSpan RunTime =>
@@ -161,7 +166,7 @@ internal sealed class InvocationRun : IDisposable
     public bool IsEarly { get; }
 
     /// <summary>Null if a key hold must wait for the previous commit to be durable.</summary>
-    public EarlyRead? EarlyRead { get; }
+    public EarlyRead? EarlyRead => _rare?.EarlyRead;
 
     public bool HasEnded { get; private set; }
 
@@ -176,7 +181,7 @@ internal sealed class InvocationRun : IDisposable
             : null;
 
     /// <summary>Null until the function requests a lock.</summary>
-    public HeldLocks? Locks => _locks;
+    public HeldLocks? Locks => _rare?.Locks;
 
     public KeyPermissions Permissions =>
         _permissions ??= new(_function, Call, Commits, RecordsKeys);
@@ -190,18 +195,22 @@ internal sealed class InvocationRun : IDisposable
     public Transaction? Transaction { get; private set; }
 
     /// <summary>Null until an atomic function uses a hot key.</summary>
-    public RunHolds? Holds { get; private set; }
+    public RunHolds? Holds => _rare?.Holds;
 
     /// <summary>Calls of other functions. Null until an atomic function makes one.</summary>
-    public CallLog? Calls { get; set; }
+    public CallLog? Calls
+    {
+        get => _rare?.Calls;
+        set => Rare.Calls = value;
+    }
 
     public ref HostTraffic Traffic => ref _traffic;
 
     /// <summary>The log of the run. Thread-safe.</summary>
     public InvocationLog Log =>
-        _log
+        UsedLog
         ?? Publish(
-            ref _log,
+            ref Rare.Log,
             new InvocationLog(
                 _function,
                 Call,
@@ -216,20 +225,20 @@ internal sealed class InvocationRun : IDisposable
         );
 
     /// <summary>Null if <see cref="Log"/> has not been used.</summary>
-    public InvocationLog? UsedLog => _log;
+    public InvocationLog? UsedLog => _rare?.Log;
 
     public bool StoresLines =>
         IsDraft
         || (Listeners.Recorder is not null && _function.Manifest.History == HistoryMode.Full);
 
-    /// <summary>The progress and status of the job that the function runs. Thread-safe.</summary>
-    public InvocationJob Job => _job ?? Publish(ref _job, new InvocationJob(this));
+    /// <summary>Whether the commit that completes the run's event also stores the result.</summary>
+    public bool KeepsResult =>
+        Call.Event?.Has(EventTraits.KeepsResult) == true && Call.Batch?.Succeeded(0) != false;
 
-    /// <summary>
-    /// The job that this invocation ends, or null if there is none. The job's status must be written
-    /// in the same commit that completes the event.
-    /// </summary>
-    public JobTag? EndedJob => Call.Batch?.Succeeded(0) != false ? JobTag.Of(Call.Event) : null;
+    /// <summary>The state that features have attached, in that order. Must not be modified.</summary>
+    public object[] Attached => _rare?.Attached ?? [];
+
+    private RareState Rare => _rare ?? Publish(ref _rare, new());
 
     /// <summary>
     /// Value of the triggering key. Null unless the key's owner sent the value with the event. The
@@ -246,7 +255,23 @@ internal sealed class InvocationRun : IDisposable
     public byte Hops { get; set; }
 
     /// <summary>Null unless the function is a confined module or component that may not loop.</summary>
-    public Action<KvBatch>? CheckLoops { get; set; }
+    public Action<KvBatch>? CheckLoops
+    {
+        get => _rare?.CheckLoops;
+        set => Rare.CheckLoops = value;
+    }
+
+    /// <summary>Returns the attached state of a type, or null.</summary>
+    public T? Find<T>()
+        where T : class => _rare?.Find<T>();
+
+    /// <inheritdoc cref="RareState.Attach"/>
+    public T Attach<T>(T state)
+        where T : class => Rare.Attach(state);
+
+    /// <inheritdoc cref="RareState.Detach"/>
+    public T? Detach<T>()
+        where T : class => _rare?.Detach<T>();
 
     /// <inheritdoc cref="INodeHost.Hold"/>
     public void Hold(long bytes)
@@ -258,8 +283,8 @@ internal sealed class InvocationRun : IDisposable
     }
 
     /// <inheritdoc cref="HeldMemory.AllowEviction"/>
-    public CancellationToken AllowEviction() =>
-        _held.AllowEviction(Contention.Memory, Call.Address.App, _call.Cancellation);
+    public CancellationToken AllowEviction(CancellationToken ct) =>
+        _held.AllowEviction(Contention.Memory, Call.Address.App, ct);
 
     public bool TryHold(long bytes) =>
         !_function.App.Traits.IsSandboxed
@@ -281,7 +306,7 @@ internal sealed class InvocationRun : IDisposable
     }
 
     public RunHolds EnsureHolds() =>
-        Holds ??= new(Contention.Hot.Queues, Function, Call, Time, _call.Cancellation)
+        Rare.Holds ??= new(Contention.Hot.Queues, Function, Call, Time, _call.Cancellation)
         {
             YieldsIfLong = Behaviors.LongTransactions,
         };
@@ -343,7 +368,7 @@ internal sealed class InvocationRun : IDisposable
 
     public HeldLocks EnsureLocks()
     {
-        var locks = _locks ?? Publish(ref _locks, Contention.CreateLocks(IsAtomic));
+        var locks = Locks ?? Publish(ref Rare.Locks, Contention.CreateLocks(IsAtomic));
 
         // A function that runs past its deadline can request its first lock after ReleaseLocks.
         if (Volatile.Read(ref _areLocksReleased))
@@ -358,7 +383,7 @@ internal sealed class InvocationRun : IDisposable
     public void ReleaseLocks(PartitionId? removedIn = null)
     {
         Interlocked.Exchange(ref _areLocksReleased, true);
-        _locks?.ReleaseAll(removedIn);
+        Locks?.ReleaseAll(removedIn);
     }
 
     public void ThrowIfLockLost()

@@ -81,7 +81,7 @@ internal static class LateBody
     /// <summary>Lets the repetitions of an idempotent call notice that its blob has changed.</summary>
     public static void PinBlob(FunctionContext context, KvKey key)
     {
-        if (context is not { Call.Idempotency: not null, Behaviors.KeepLargeResults: true })
+        if (context is not { Call.Participant: not null, Behaviors.KeepLargeResults: true })
         {
             return;
         }

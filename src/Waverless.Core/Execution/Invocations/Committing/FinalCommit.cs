@@ -9,25 +9,32 @@ namespace Waverless.Invocations;
 
 /// <summary>Ends an invocation. Commits its buffered writes and then releases its locks.</summary>
 /// <param name="run">The run that has ended.</param>
-/// <param name="shared">Database transaction that is part of the commit. Null if there is none.</param>
-internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shared)
+/// <param name="coordinator">Null if the run has no effects outside the store.</param>
+internal readonly struct FinalCommit(InvocationRun run, ICommitCoordinator? coordinator = null)
 {
     public bool MustWaitForCommitRight =>
         !run.Contention.CommitRights.IsEmpty
         && run.Attempt.Rerun?.CommitRight is not { IsHeld: true };
 
-    /// <summary>Whether the call would run again on a new owner of its partition.</summary>
-    private bool CanMove =>
-        run is { Calls: null, Attempt.Claim: null, Function.Affinity.IsUnrestricted: true }
-        && run.Call.Request is { Filter: null, IsLastAttempt: false }
-        && run.Call
-            is { CanRunAgain: true, Trigger: not TriggerKind.Rpc, Request.Payload.Reader: null };
+    private CommitParticipants Participants => new(run);
 
-    public bool HasToCommit() =>
-        run.Transaction is { HasWrites: true }
-        || run.Calls is { HasStored: true }
-        || run.Call.Idempotency is not null
-        || run.EndedJob is not null;
+    public bool HasToCommit()
+    {
+        if (run.Transaction is { HasWrites: true })
+        {
+            return true;
+        }
+
+        foreach (var participant in Participants)
+        {
+            if (participant.NeedsCommit)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     public ValueTask<FunctionOutcome> FinishAsync(InvocationResult result)
     {
@@ -68,7 +75,7 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
         var removedIn = default(PartitionId?);
         try
         {
-            if (shared is null && await WaitForCommitRightAsync() is { } tooLate)
+            if (coordinator is null && await WaitForCommitRightAsync() is { } tooLate)
             {
                 return new FunctionOutcome(tooLate, false);
             }
@@ -80,33 +87,24 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
                 return new FunctionOutcome(result, false);
             }
 
-            if (
-                run.Call.Idempotency is not null
-                && run.Commits.Jobs.ValidateStored(run.Call.Address, result) is { } tooLarge
-            )
+            foreach (var participant in Participants)
             {
-                return Failed(tooLarge.Status, tooLarge.Error!);
+                participant.Prepare(result);
             }
 
             while (true)
             {
-                var commit = await transaction.CompleteAsync(hasSql: shared is not null);
+                var commit = await transaction.CompleteAsync(
+                    hasExternalEffects: coordinator is not null
+                );
                 run.Traffic.RecordWrite(commit);
                 var reads = commit.ConditionCount;
                 run.AppendClaims(commit);
                 var claims = commit.ConditionCount;
-                run.Call.Idempotency?.AddTo(
-                    commit,
-                    result,
-                    run.Commits.Limits,
-                    run.Behaviors.KeepLargeResults
-                );
-                var own = commit.ConditionCount;
-                Append(commit, result);
+                var owners = Append(commit, result);
                 commit.GuestThreads = run.Waiter.CurrentPool;
                 commit.IsAwaited = !run.Function.App.Loaded.Traits.RunsSynchronously;
-                commit.Transaction = shared;
-                commit.MovableFunction = shared is not null && CanMove ? run.Function : null;
+                coordinator?.Bind(commit);
                 var committed = await run.Commits.CommitAsync(
                     run.Function.Address.App,
                     run.Call.Home,
@@ -121,9 +119,9 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
                 );
                 Failpoints.Hit(Failpoint.AtomicCommitted);
                 removedIn = committed.IsCommitted ? run.Call.Home : default(PartitionId?);
-                if (shared is not null || !transaction.TryBackdate(committed, reads))
+                if (coordinator is not null || !transaction.TryBackdate(committed, reads))
                 {
-                    return OutcomeOf(committed, reads, claims, own, result);
+                    return OutcomeOf(committed, reads, claims, owners, result);
                 }
             }
         }
@@ -177,17 +175,6 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
         }
     }
 
-    public FunctionOutcome Rejected(TransactionFailure failure)
-    {
-        run.ReleaseLocks();
-        return failure.Status == InvocationStatus.Conflict
-            ? Conflicted(failure.Reason) with
-            {
-                IsStatementError = failure.IsStatementError,
-            }
-            : Failed(failure.Status, failure.Reason);
-    }
-
     private static bool MayRunAgain(InvocationStatus status) =>
         status
             is not (
@@ -213,74 +200,57 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
                 "Another run has already processed an event in this batch."
             );
 
-    /// <summary>
-    /// Adds the platform's own changes to the commit: the job status, the deletion of recorded calls,
-    /// the stored response and the lock releases.
-    /// </summary>
-    private void Append(Commit commit, in InvocationResult result)
+    /// <summary>Returns the participant of each condition that it adds. Null if there is none.</summary>
+    private List<ICommitParticipant>? Append(Commit commit, in InvocationResult result)
     {
-        if (run.EndedJob is { } job)
+        List<ICommitParticipant>? owners = null;
+        foreach (var participant in Participants)
         {
-            run.Job.AppendResult(commit, job, result);
+            var condition = commit.ConditionCount;
+            participant.Append(commit, run.Call.Home, result);
+            for (; condition < commit.ConditionCount; condition++)
+            {
+                (owners ??= []).Add(participant);
+            }
         }
 
-        if (run.Attempt.Lane is not null || run.Attempt.Claim is not null)
-        {
-            run.Calls?.AppendRemovals(commit);
-        }
-
-        if (run.Attempt.ResultSlot is { } response && response.Partition == run.Call.Home)
-        {
-            response.AppendTo(commit, result);
-        }
-
-        run.Locks?.AppendReleases(commit, run.Call.Home);
+        return owners;
     }
 
-    /// <summary>
-    /// Converts the commit result to an outcome. The index of a failed condition identifies the
-    /// cause, because conditions are added in this order: reads, events, idempotency key, locks.
-    /// </summary>
+    // The conditions are those of the reads, the events and the participants. The pipeline adds the locks.
     private FunctionOutcome OutcomeOf(
         in CommitResult committed,
         int reads,
         int claims,
-        int own,
-        InvocationResult result
+        List<ICommitParticipant>? owners,
+        in InvocationResult result
     )
     {
         switch (committed.Status)
         {
             case CommitStatus.Committed:
-                if (run.Attempt.ResultSlot is { } response && response.Partition == run.Call.Home)
+                foreach (var participant in Participants)
                 {
-                    response.IsRecorded = true;
+                    participant.Committed(run.Call.Home);
                 }
 
-                run.Transaction?.Committed?.Invoke();
                 return new FunctionOutcome(result, true);
             case CommitStatus.ConditionFailed when committed.FailedCondition < reads:
                 run.Transaction!.RecordConflict(reads - committed.FailedCondition);
                 return Conflicted();
             case CommitStatus.ConditionFailed when committed.FailedCondition < claims:
                 return AlreadyCompleted();
-            case CommitStatus.ConditionFailed when committed.FailedCondition >= own:
-                var lost = run.LockLost();
-                return Failed(lost.Status, lost.Message);
-            case CommitStatus.Rejected
-                when committed.Rejection == CommitRejection.TransactionFailed
-                    && shared?.Failure is { } failure:
-                return Rejected(failure);
+            case CommitStatus.ConditionFailed:
+                var owner = owners?.ElementAtOrDefault(committed.FailedCondition - claims);
+                return owner?.Explain(committed) is { } explained
+                    ? new FunctionOutcome(explained, false)
+                    : Failed(InvocationStatus.LockLost, run.LockLost().Message);
             case CommitStatus.Rejected when committed.Code == FailureCode.Contended:
                 return Conflicted(committed.Reason!);
             case CommitStatus.Rejected when committed.Code == FailureCode.Repartitioned:
                 return new FunctionOutcome(run.Repartitioned(), false);
-            case CommitStatus.Rejected
-                when committed.Rejection == CommitRejection.Unavailable
-                    && shared is not null
-                    && run.Calls is null:
-                var moved = CommitFailures.ToResult(committed, run.Call.Address);
-                return new FunctionOutcome(moved with { HasMoved = true }, false);
+            case CommitStatus.Rejected when coordinator?.Explain(committed) is { } outcome:
+                return outcome;
             default:
                 return new FunctionOutcome(
                     CommitFailures.ToResult(committed, run.Call.Address),
@@ -299,7 +269,7 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
                     + "function may act on older data."
             );
 
-    private FunctionOutcome Conflicted(string reason) =>
+    public FunctionOutcome Conflicted(string reason) =>
         new(
             InvocationResult.Fail(InvocationStatus.Conflict, reason).WithFunction(run.Call.Address),
             false,
@@ -307,6 +277,6 @@ internal readonly struct FinalCommit(InvocationRun run, ISharedTransaction? shar
             Calls: run.Calls
         );
 
-    private FunctionOutcome Failed(InvocationStatus status, string message) =>
+    public FunctionOutcome Failed(InvocationStatus status, string message) =>
         new(InvocationResult.Fail(status, message).WithFunction(run.Call.Address), false);
 }

@@ -7,18 +7,13 @@ using Waverless.Runtime.Middleware;
 namespace Waverless.Invocations;
 
 /// <summary>Calls a .NET function for a whole batch, or for each event in a shared transaction.</summary>
-/// <param name="run">The run with the batch.</param>
-/// <param name="host">Host of the run.</param>
-/// <param name="invoke">Runs the middleware and the function, with a new context, scope and save.</param>
-internal sealed class ManagedBatch(
-    InvocationRun run,
-    INodeHost host,
-    Func<ValueTask<InvocationResult>> invoke
-)
+/// <param name="rest">Runs the middleware and the function, with a new context, scope and save.</param>
+/// <param name="ct">Cancels the run.</param>
+internal sealed class ManagedBatch(RunChain rest, CancellationToken ct)
 {
-    private readonly EventBatch _batch = run.Call.Batch!;
+    private readonly EventBatch _batch = rest.Run.Call.Batch!;
 
-    private bool CanRollBack => run.IsAtomic && !_batch.HasCalled;
+    private bool CanRollBack => rest.Run.IsAtomic && !_batch.HasCalled;
 
     // A commit passes on one partition key and one priority.
     private bool CanShareCommit =>
@@ -29,11 +24,11 @@ internal sealed class ManagedBatch(
         );
 
     // Settings, roles and deferred constraints end only with their SQL transaction.
-    private bool MustCommitSql => run.Behaviors.StrictBatches && host.Joined is not null;
+    private bool MustCommitSql => rest.Run.Behaviors.StrictBatches && rest.Host.Joined is not null;
 
     public async ValueTask<InvocationResult> RunAsync(ManagedFunction function)
     {
-        var isStrict = run.Behaviors.StrictBatches;
+        var isStrict = rest.Run.Behaviors.StrictBatches;
         if (function.TakesOneEvent || (isStrict && !function.TakesEventList))
         {
             if (!CanShareCommit)
@@ -42,11 +37,11 @@ internal sealed class ManagedBatch(
             }
 
             _batch.BeginOnly(0);
-            return await RunRestAsync(await invoke());
+            return await RunRestAsync(await rest.InvokeAsync(ct));
         }
 
         var reads = _batch.Reads = isStrict ? null : new(_batch.Events.Count);
-        var result = await invoke();
+        var result = await rest.InvokeAsync(ct);
         if (_batch.HasSaved && result.HttpStatus >= 400)
         {
             // An error status abandons the changes that the function has not saved itself.
@@ -68,9 +63,9 @@ internal sealed class ManagedBatch(
         var last = Array.FindLastIndex(all, reads.Contains);
         if (last < 0 && all.Length > 1 && !reads.HasListed)
         {
-            run.Behaviors.Traps.Report(
+            rest.Run.Behaviors.Traps.Report(
                 nameof(Behaviors.StrictBatches),
-                $"'{run.Call.Address}' has read none of its events, so one call completes its whole batch."
+                $"'{rest.Run.Call.Address}' has read none of its events, so one call completes its whole batch."
             );
         }
 
@@ -89,7 +84,7 @@ internal sealed class ManagedBatch(
         {
             return InvocationResult.Fail(
                 InvocationStatus.Failed,
-                $"'{run.Call.Address}' has read only some events of its batch. Use ForEachAsync."
+                $"'{rest.Run.Call.Address}' has read only some events of its batch. Use ForEachAsync."
             );
         }
 
@@ -113,7 +108,7 @@ internal sealed class ManagedBatch(
         for (var index = 0; _batch.Events.Count > 1; )
         {
             // A named limit pauses all events. Otherwise, only this event waits.
-            if (result.Throttle is not null && run.Call.Permit is null)
+            if (result.Throttle is not null && rest.Run.Call.Permit is null)
             {
                 _batch.Fail(_batch.Events[index], result);
                 result = InvocationResult.Completed();
@@ -121,7 +116,7 @@ internal sealed class ManagedBatch(
 
             if (
                 _batch.HasFailed
-                && (host.Joined is not null || host.Middleware is { HasCallbacks: true })
+                && (rest.Host.Joined is not null || rest.Host.Middleware is { HasCallbacks: true })
             )
             {
                 // The SQL of one event cannot be undone, and all callbacks get the same outcome.
@@ -138,14 +133,14 @@ internal sealed class ManagedBatch(
                 break;
             }
 
-            if (host.Middleware is { } middleware)
+            if (rest.Host.Middleware is { } middleware)
             {
                 (earlier ??= []).Add(middleware);
-                host.Middleware = null;
+                rest.Host.Middleware = null;
             }
 
             _batch.BeginOnly(index = next);
-            result = await invoke();
+            result = await rest.InvokeAsync(ct);
         }
 
         if (earlier is not null)
@@ -171,7 +166,7 @@ internal sealed class ManagedBatch(
 
     /// <summary>Passes the outcome of the commit on to the middleware of the earlier events.</summary>
     private void ReportTo(List<InvocationMiddleware> earlier) =>
-        (host.Middleware ??= earlier[^1]).AddCallback(async outcome =>
+        (rest.Host.Middleware ??= earlier[^1]).AddCallback(async outcome =>
         {
             foreach (var middleware in earlier)
             {

@@ -5,8 +5,8 @@ namespace Waverless.Invocations;
 
 /// <summary>Ends an invocation that has read or written hot keys.</summary>
 /// <param name="run">The run that has ended.</param>
-/// <param name="database">Commits the function's database transaction. Null if there is none.</param>
-internal readonly struct ContendedCommit(InvocationRun run, DatabaseCommit? database)
+/// <param name="coordinator">Null if the run has no effects outside the store.</param>
+internal readonly struct ContendedCommit(InvocationRun run, ICommitCoordinator? coordinator)
 {
     /// <summary>Commits under the key holds. Returns when the data that the run read is durable.</summary>
     /// <param name="result">Result of the function.</param>
@@ -17,13 +17,14 @@ internal readonly struct ContendedCommit(InvocationRun run, DatabaseCommit? data
     )
     {
         var (holds, transaction) = (run.EnsureHolds(), run.EnsureTransaction());
-        var final = new FinalCommit(run, shared: null);
+        var final = new FinalCommit(run);
         FunctionOutcome outcome;
         try
         {
             if (!transaction.IsConflicted)
             {
-                var commits = result.IsCompleted && (database is not null || final.HasToCommit());
+                var commits =
+                    result.IsCompleted && (coordinator is not null || final.HasToCommit());
                 run.Contention.RecordUses(run, holds, commits);
                 for (var i = 0; commits && i < written?.Count; i++)
                 {
@@ -36,13 +37,13 @@ internal readonly struct ContendedCommit(InvocationRun run, DatabaseCommit? data
                 _ = transaction.MarkConflicted();
             }
 
-            // The function's rows would outlast the loss of a commit that the function has read.
-            if (database is not null && !await transaction.IsDurableAsync())
+            // The external effects would outlast the loss of a commit that the function has read.
+            if (coordinator is not null && !await transaction.IsDurableAsync())
             {
                 result = Lost(InvocationStatus.Unavailable);
             }
 
-            outcome = await (database?.FinishAsync(result) ?? final.FinishAsync(result));
+            outcome = await (coordinator?.FinishAsync(result) ?? final.FinishAsync(result));
         }
         finally
         {

@@ -1,0 +1,24 @@
+using Waverless.Kv;
+
+namespace Waverless.Invocations;
+
+/// <summary>Adds records to the commit that ends an atomic run.</summary>
+/// <remarks>An <see cref="InvocationRefusedException"/> fails the run, and nothing is committed.</remarks>
+internal interface ICommitParticipant
+{
+    /// <summary>Whether the run must commit even if its function has written nothing.</summary>
+    bool NeedsCommit => false;
+
+    /// <summary>Checks the function's result before the commit is built.</summary>
+    void Prepare(in InvocationResult result) { }
+
+    /// <summary>Adds operations and conditions. Called again if the commit is rebuilt.</summary>
+    void Append(Commit commit, PartitionId home, in InvocationResult result) { }
+
+    /// <summary>Returns the run's result after one of the participant's conditions has failed.</summary>
+    /// <returns>Null to report a lost lock.</returns>
+    InvocationResult? Explain(in CommitResult failure) => null;
+
+    /// <summary>Called after the commit has taken effect. Must not throw.</summary>
+    void Committed(PartitionId home) { }
+}
