@@ -65,24 +65,12 @@ public sealed class EntityQuery<T>
     /// <remarks>Without the defaults of 1.2, it continues a descending order as descending.</remarks>
     /// <param name="field">The property.</param>
     /// <exception cref="InvalidOperationException">The query is unsorted or descending.</exception>
-    public EntityQuery<T> ThenBy([AllowNull] EntityField<T> field)
-    {
-        var isDescending = _query.IsDescending && !_source.Behaviors.StrictEntities;
-        var sorted = SortFurther(field, isDescending);
-        if (
-            isDescending
-            && _source.Behaviors.Traps.IsWatched(nameof(_source.Behaviors.StrictEntities))
-        )
-        {
-            _source.Behaviors.Traps.Report(
-                nameof(_source.Behaviors.StrictEntities),
-                $"A query of {typeof(T).Name} calls ThenBy after OrderByDescending, which sorts descending.",
-                "Call ThenByDescending instead"
-            );
-        }
-
-        return sorted;
-    }
+    public EntityQuery<T> ThenBy([AllowNull] EntityField<T> field) =>
+        _source.Rules.ThenBy(
+            typeof(T).Name,
+            _query.IsDescending,
+            isDescending => SortFurther(field, isDescending)
+        );
 
     /// <summary>Like <see cref="ThenBy"/>, but after <see cref="OrderByDescending"/>.</summary>
     /// <param name="field">The property.</param>

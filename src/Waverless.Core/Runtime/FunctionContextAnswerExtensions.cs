@@ -160,7 +160,7 @@ public static class FunctionContextAnswerExtensions
 
     // A caller in .NET distinguishes null from an empty value by the missing media type.
     private static string? TypeOfNull(FunctionContext context) =>
-        context.Behaviors.StrictCalls && !WebPayload.IsRequest(context)
+        context.Resources.Environment.Calls.ReturnsNull && !WebPayload.IsRequest(context)
             ? null
             : context.ContentType;
 

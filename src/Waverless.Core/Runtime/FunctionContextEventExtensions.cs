@@ -119,11 +119,8 @@ public static class FunctionContextEventExtensions
             : item.Kind == EventKind.KeySet;
     }
 
-    // A status without an error class, such as an overload, keeps the retry rules of 'failed'.
     private static InvocationStatus StatusOf(FunctionContext context, Exception failure) =>
-        context.Behaviors.ClassifyBatchErrors
-        && InvocationOutcome.OfRefusal(context, failure) is { Status: var status }
-        && ErrorClasses.Of(status) != ErrorClass.Other
-            ? status
+        InvocationOutcome.OfRefusal(context, failure) is { } refusal
+            ? context.Resources.Environment.Failures.StatusInBatch(refusal.Status)
             : InvocationStatus.Failed;
 }

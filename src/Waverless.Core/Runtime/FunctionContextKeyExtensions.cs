@@ -65,12 +65,12 @@ public static class FunctionContextKeyExtensions
         var text = TextOf(context, placeholder);
         if (text is not null && !T.TryParse(text, CultureInfo.InvariantCulture, out part))
         {
-            part = (T)ParseId(
+            part = (T)DemandId(
                 context,
                 placeholder,
                 text,
                 typeof(T),
-                context.Behaviors.StrictEntities
+                context.Resources.Environment.Entities.WrapId(typeof(T), text)
             );
         }
 
@@ -89,7 +89,8 @@ public static class FunctionContextKeyExtensions
         [DynamicallyAccessedMembers(TypedId.Members)] Type type,
         bool isOptional
     ) =>
-        TextOf(context, placeholder) is { } text ? ParseId(context, placeholder, text, type)
+        TextOf(context, placeholder) is { } text
+            ? DemandId(context, placeholder, text, type, TypedId.Of(type)?.FromValue(text))
         : isOptional ? null
         : throw NoKey(context, $"'{placeholder}' of the key", TypeText.Of(type) + "?");
 
@@ -97,9 +98,9 @@ public static class FunctionContextKeyExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(placeholder);
-        return !context.Placeholders.TryRead(context, placeholder, out var utf8) ? null
-            : context.Behaviors.KeepKeyPartsEscaped ? Encoding.UTF8.GetString(utf8)
-            : KeyPart.Read(utf8)
+        return !context.Placeholders.TryRead(context, placeholder, out var utf8)
+            ? null
+            : context.Resources.Environment.ReadKeyPart(utf8)
                 ?? context.Placeholders.LongParts?.GetValueOrDefault(Encoding.UTF8.GetString(utf8))
                 ?? throw new InvocationRefusedException(
                     InvocationStatus.BadPayload,
@@ -108,14 +109,14 @@ public static class FunctionContextKeyExtensions
                 );
     }
 
-    private static object ParseId(
+    private static object DemandId(
         FunctionContext context,
         string placeholder,
         string text,
         Type type,
-        bool wraps = true
+        object? id
     ) =>
-        (wraps ? TypedId.Of(type)?.FromValue(text) : null)
+        id
         ?? throw new InvocationRefusedException(
             InvocationStatus.BadPayload,
             $"'{context.Address}' was started by the key '{context.Key}', whose "

@@ -284,7 +284,7 @@ internal sealed class EntityKind<T> : EntityKind
                     );
                 }
 
-                foreach (var number in source.Behaviors.StrictEntities ? numbers : [])
+                foreach (var number in source.Rules.PartitionsToCheck(numbers))
                 {
                     await IndexCheck.DemandUniqueAsync<T>(source.Open(layout, number));
                 }

@@ -20,6 +20,8 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
 
     public Behaviors Behaviors => context.Behaviors;
 
+    public IEntityRules Rules => context.Resources.Environment.Entities;
+
     public LossPolicy Losses => context.Behaviors.Losses;
 
     public string? PartitionKey => context.Call.PartitionKey;
@@ -70,12 +72,7 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
             $"'{context.Address}' {(names is [_] ? "has" : "can inherit")} the partition key '{name}', but "
             + $"queries {type}, which is partitioned by {property}. Add Where({type}.By.{property} == ...) "
             + $"or AcrossPartitions(), or partition the function by '{property}'.";
-        if (Behaviors.StrictEntities)
-        {
-            throw new InvalidOperationException(message);
-        }
-
-        Behaviors.Traps.Report(nameof(Behaviors.StrictEntities), message);
+        Rules.RefuseKeyKind(message);
     }
 
     public ValueTask<KvEntry?> GetAsync(KvKey key) => context.GetAsync(key);

@@ -23,6 +23,8 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
 
     public Behaviors Behaviors => Inner?.Behaviors ?? Initial;
 
+    public IEntityRules Rules => LenientEntities.Select(Behaviors);
+
     public LossPolicy Losses =>
         Behaviors.RefuseLossyValues == true ? Behaviors.Losses : LossPolicy.Of(store);
 

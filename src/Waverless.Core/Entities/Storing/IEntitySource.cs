@@ -15,6 +15,8 @@ internal interface IEntitySource : IHasLossPolicy
 
     Behaviors Behaviors { get; }
 
+    IEntityRules Rules { get; }
+
     /// <summary>The caller's view, once the node is ready. Null if the app has no tenants.</summary>
     TenantView? Tenant { get; }
 

@@ -232,7 +232,7 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, string key,
 
     private bool IsPoison(object work, bool isOrdered)
     {
-        var (isPoison, behaviors) = (true, limiter.Parts.Behaviors);
+        var isPoison = true;
         lock (limiter.Parts.Gate)
         {
             foreach (var (bucket, _) in charges)
@@ -242,15 +242,7 @@ internal sealed class LimitPermit(Limiter limiter, Charge[] charges, string key,
             }
         }
 
-        if (isPoison && !behaviors.EndLimitHolds)
-        {
-            behaviors.Traps.Report(
-                nameof(behaviors.EndLimitHolds),
-                $"The event or step {work} has failed for 12 hours, and a circuit breaker keeps it waiting."
-            );
-        }
-
-        return isPoison && behaviors.EndLimitHolds;
+        return isPoison && limiter.Parts.Outages.StopExcusing(work);
     }
 
     private bool CountFailure()

@@ -111,14 +111,9 @@ internal sealed class LimitState
         {
             _parts.Tasks.Health.Clear(LimitWork.Circuit, Name);
         }
-        else if (change > 0 && _parts.Behaviors.EndLimitHolds)
+        else if (change > 0)
         {
-            _parts.Tasks.Health.GiveUp(
-                LimitWork.Circuit,
-                Name,
-                "No run has succeeded for 12 hours. If the service works, remove the circuit breaker until "
-                    + "the failing events are dead letters."
-            );
+            _parts.Outages.ReportStuck(_parts.Tasks.Health, Name);
         }
     }
 
@@ -153,7 +148,7 @@ internal sealed class LimitState
     {
         foreach (var (key, bucket) in _keys)
         {
-            if (bucket.CanForget(now, _parts.Behaviors.EndLimitHolds))
+            if (bucket.CanForget(now, _parts.Outages))
             {
                 bucket.IsOpen = false;
                 _keys.Remove(key);

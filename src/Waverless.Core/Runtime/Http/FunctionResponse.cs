@@ -8,6 +8,7 @@ using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Runtime.Managed.Rules;
 
 namespace Waverless.Functions;
 
@@ -190,20 +191,21 @@ public sealed class FunctionResponse
         }
 
         // Host code can pass the response on to its client, as it does with an IResult.
-        var isOfHost =
-            context.Behaviors.UseHostJson
-            && (context.Call.Trigger == TriggerKind.Host || WebPayload.IsRequest(context));
+        var isForHostCode = context.Call.Trigger == TriggerKind.Host;
+        var host =
+            context.Resources.Environment.Contracts is { } contracts
+            && (isForHostCode || WebPayload.IsRequest(context))
+                ? contracts
+                : null;
         var declared = types(_value.GetType());
-        var type = isOfHost
-            ? context.Resources.Environment.Json.ContractOf(declared)
-            : WebPayload.Resolve(context, declared);
+        var type = host?.Replace(declared) ?? declared;
         var body =
-            isOfHost && context.Call.Trigger == TriggerKind.Host
+            host is not null && isForHostCode
                 ? JsonSerializer.SerializeToUtf8Bytes(_value, type)
                 : LateBody.WriteJson(context, _value, type);
         var result = InvocationResult.Completed(
             body,
-            isOfHost ? WebJson.MediaType + "; charset=utf-8" : WebJson.MediaType
+            host is null ? WebJson.MediaType : HostContracts.MediaType
         ) with
         {
             Head = head,

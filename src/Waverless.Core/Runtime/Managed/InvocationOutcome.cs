@@ -62,13 +62,9 @@ internal static class InvocationOutcome
         }
 
         var result = ResultOf(environment, context, exception, isHandled, caller);
-        if (
-            environment.Behaviors.RethrowExceptions
-            && context.Call.Trigger is TriggerKind.Http or TriggerKind.Host
-            && (result.Status == InvocationStatus.Conflict || !IsRoutine(result.Status))
-        )
+        if (result.Status == InvocationStatus.Conflict || !IsRoutine(result.Status))
         {
-            result = result with { Exception = exception };
+            result = environment.Failures.Attach(result, exception, context.Call.Trigger);
         }
 
         return IsRoutine(result.Status)
@@ -90,11 +86,8 @@ internal static class InvocationOutcome
                 {
                     Invalid = refused.Invalid,
                 };
-            case KvWriteException { Result.Status: CommitStatus.ConditionFailed } refusal
-                when context.Behaviors.ThrowOnRefusedWrites:
-                return CommitFailures.ToResult(refusal);
             case KvWriteException refused:
-                return CommitFailures.ToResult(refused.Result, call.Address);
+                return context.Resources.Environment.Failures.OfWrite(refused, call.Address);
             case StorageException { Error: StorageError.Unavailable } failure:
                 return InvocationResult.Fail(
                     InvocationStatus.Unavailable,

@@ -40,7 +40,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
     public AppTraits Traits { get; } = TraitsOf(functions);
 
     /// <inheritdoc/>
-    public bool ReturnsNull => environment.Behaviors.StrictCalls;
+    public bool ReturnsNull => environment.Calls.ReturnsNull;
 
     public ManagedFunction FunctionOf(Invocation call) => functions[call.FunctionIndex];
 
@@ -62,23 +62,11 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
     }
 
     /// <inheritdoc/>
-    /// <remarks>An <c>IResult</c> has the host's JSON, and adds the charset.</remarks>
     public JsonTypeInfo<T> ContractOf<T>(in InvocationResult result, JsonTypeInfo<T> declared) =>
-        environment.Behaviors.UseHostJson
-        && result is { Head: not null, ContentType: "application/json; charset=utf-8" }
-            ? (JsonTypeInfo<T>)environment.Json.ContractOf(declared)
-            : declared;
+        environment.Contracts?.ContractOf(result, declared) ?? declared;
 
     public InvocationResult WithContracts(in InvocationResult result) =>
-        environment.Behaviors.UseHostJson && result.ContentType == "application/json; charset=utf-8"
-            ? result with
-            {
-                Head = (result.Head ?? new(200, [])) with
-                {
-                    Contracts = environment.Json.ContractOf,
-                },
-            }
-            : result;
+        environment.Contracts?.AttachTo(result) ?? result;
 
     /// <inheritdoc/>
     public ValueTask WarmAsync(int instances, CancellationToken ct) => ValueTask.CompletedTask;

@@ -2,7 +2,11 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Compatibility;
+using Waverless.Entities.Keys;
+using Waverless.Entities.Storing;
 using Waverless.Invocations;
+using Waverless.Kv;
+using Waverless.Runtime.Managed.Rules;
 
 namespace Waverless.Runtime.Managed;
 
@@ -39,6 +43,18 @@ internal sealed record ManagedEnvironment(
     public bool HasClients { get; init; }
 
     public Behaviors Behaviors { get; init; } = new();
+
+    public ICallConvention Calls { get; init; } = new CallConvention();
+
+    public IFailureMapping Failures { get; init; } = new FailureMapping();
+
+    public IEntityRules Entities { get; init; } = EntityRules.Instance;
+
+    /// <summary>Null if the contracts that code passes also apply to HTTP requests.</summary>
+    public HostContracts? Contracts { get; init; } = new(Json);
+
+    /// <summary>Returns the text of a part of a trigger's key. Null if the part is a hash.</summary>
+    public Func<ReadOnlySpan<byte>, string?> ReadKeyPart { get; init; } = KeyPart.Read;
 
     public ContextRule Contexts { get; init; } = new(new());
 

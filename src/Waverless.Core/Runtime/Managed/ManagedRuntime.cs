@@ -34,7 +34,7 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
         _apps = all.Select(registration => registration.Address.App)
             .ToFrozenSet(StringComparer.Ordinal);
         _knownServices = services.GetService<IServiceProviderIsService>();
-        _environment = new ManagedEnvironment(
+        var current = new ManagedEnvironment(
             services.GetRequiredService<IServiceScopeFactory>(),
             time,
             new DeadlineSourcePool(time, log),
@@ -48,10 +48,9 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
             SourceTargets = [.. services.GetService<IEnumerable<SourceTarget>>() ?? []],
             HasClients = _knownServices?.IsService(typeof(Invocations.FunctionCaller)) == true,
             HasTransactions = _knownServices?.IsService(typeof(ITransactionScope)) == true,
-            LeaveAmbient = services.GetService<Behaviors>() is { CompleteContexts: true }
-                ? services.GetService<AmbientSuppression>()
-                : null,
+            LeaveAmbient = services.GetService<AmbientSuppression>(),
         };
+        _environment = RuntimeAdapters.Apply(current);
         _filters = _environment.Behaviors.RunFiltersInFunction
             ? services.GetService<IWebFramework>()
             : null;

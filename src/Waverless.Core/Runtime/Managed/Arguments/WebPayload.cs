@@ -39,8 +39,8 @@ internal static class WebPayload
     /// <summary>Returns the contract that applies in place of a contract that code has passed.</summary>
     public static TInfo Resolve<TInfo>(FunctionContext context, TInfo declared)
         where TInfo : JsonTypeInfo =>
-        context.Behaviors.UseHostJson && IsRequest(context)
-            ? (TInfo)context.Resources.Environment.Json.ContractOf(declared)
+        context.Resources.Environment.Contracts is { } host && IsRequest(context)
+            ? (TInfo)host.Replace(declared)
             : declared;
 
     /// <summary>

@@ -139,11 +139,7 @@ internal static class KeyCopies
         FunctionContext context,
         ReadOnlySequence<byte> json
     ) =>
-        context
-            is {
-                Behaviors.StrictCalls: true,
-                Call: { PartitionKey: not null, Function.PartitionBy.Member: { } member }
-            }
+        context.Resources.Environment.Calls.FindKeyMember(context.Call) is { } member
         && !WebPayload.IsRequest(context)
         && member.Read(default, json.IsSingleSegment ? json.FirstSpan : json.ToArray()) == default
             ? member

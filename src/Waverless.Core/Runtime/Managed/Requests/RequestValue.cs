@@ -165,13 +165,8 @@ internal static class RequestValue
         bool isList
     ) =>
         !WebPayload.IsRequest(context)
-        && context
-            is {
-                Behaviors.StrictCalls: true,
-                Trigger: TriggerKind.Host or TriggerKind.Rpc or TriggerKind.Message,
-                Query: null,
-                Inputs: { } inputs
-            }
+        && context.Resources.Environment.Calls.HasParametersInPayload(context.Trigger)
+        && context is { Query: null, Inputs: { } inputs }
             ? inputs.FindInPayload(context.Input, context.Payload, name, isList)
             : WebPayload.QueryValuesOf(context, name);
 

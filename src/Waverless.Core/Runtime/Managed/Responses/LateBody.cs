@@ -51,10 +51,7 @@ internal static class LateBody
     /// <summary>Makes a blob the body, unless the caller can stream the blob or ignores the result.</summary>
     public static bool TryAddBlob(FunctionContext context, KvKey key)
     {
-        if (
-            !context.Behaviors.StrictCalls
-            || (context.Call.Trigger != TriggerKind.Rpc && JobTag.Of(context.Call.Event) is null)
-        )
+        if (!context.Resources.Environment.Calls.NeedsBlobContent(context.Call))
         {
             return false;
         }
