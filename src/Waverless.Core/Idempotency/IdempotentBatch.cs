@@ -7,20 +7,12 @@ using Waverless.Kv;
 namespace Waverless.Invocations.Idempotency;
 
 /// <summary>Commits batches that host code submits with an idempotency key.</summary>
-internal static class IdempotentBatch
+/// <remarks>If the key was already used, the result is that of the first commit.</remarks>
+internal sealed class IdempotentBatch(CommitPipeline commits) : IBatchCommitter
 {
-    /// <summary>
-    /// Commits a batch. If its idempotency key was already used, returns the result of the first
-    /// commit instead.
-    /// </summary>
-    /// <param name="commits">The commit pipeline.</param>
-    /// <param name="app">App whose keys are written.</param>
-    /// <param name="batch">Batch with an idempotency key.</param>
-    /// <param name="origin">Origin of the commit.</param>
-    /// <param name="ct">Cancels the wait before the commit starts.</param>
-    /// <exception cref="StorageException">The store is closed or has failed.</exception>
-    public static async ValueTask<CommitResult> CommitAsync(
-        CommitPipeline commits,
+    public bool Accepts(KvBatch batch) => batch.IdempotencyKey is not null;
+
+    public async ValueTask<CommitResult> CommitAsync(
         string app,
         KvBatch batch,
         CommitOrigin origin,
@@ -41,20 +33,20 @@ internal static class IdempotentBatch
 
         var conditions = commit.ConditionCount;
         origin = commits.Binder.Bind(commits.Catalog, app, commit, origin, spread: key);
-        var home = commits.HomeOf(app, commit, origin.Messages, batch.Timers, origin.InheritedKey);
+        var home = commits.HomeOf(app, commit, origin);
         var own = FingerprintOf(batch, isShort: false);
         var fingerprint = new PayloadFingerprint(
             own,
             batch.Messages.Count == 0 ? own : FingerprintOf(batch, isShort: true)
         );
-        var (scope, earlier) = PlacesOf(commits, app, home, commit, origin);
+        var (scope, earlier) = PlacesOf(app, home, commit, origin);
         var recordKey = IdempotencyScope.OfBatch(key, scope);
         var mark = commit.Mark();
         try
         {
             // Check first whether the batch was already committed. A retried batch could otherwise
             // fail its conditions, because the first attempt has changed the keys.
-            if (await FindAsync(commits, home, recordKey, fingerprint, ct) is { } before)
+            if (await FindAsync(home, recordKey, fingerprint, ct) is { } before)
             {
                 return before;
             }
@@ -62,7 +54,7 @@ internal static class IdempotentBatch
             foreach (var at in earlier)
             {
                 var formerKey = IdempotencyScope.OfBatch(key, at.Scope);
-                if (await FindAsync(commits, at.Home, formerKey, fingerprint, ct) is { } stored)
+                if (await FindAsync(at.Home, formerKey, fingerprint, ct) is { } stored)
                 {
                     return stored;
                 }
@@ -81,7 +73,7 @@ internal static class IdempotentBatch
             {
                 var formerKey = IdempotencyScope.OfBatch(key, at.Scope);
                 if (
-                    await FindAsync(commits, at.Home, formerKey, fingerprint, ct) is
+                    await FindAsync(at.Home, formerKey, fingerprint, ct) is
                     { IsCommitted: true } stored
                 )
                 {
@@ -98,7 +90,7 @@ internal static class IdempotentBatch
             );
             var result = await commits.CommitAsync(app, home, commit, origin, ct);
             return result.Status == CommitStatus.ConditionFailed
-                ? await FindAsync(commits, home, recordKey, fingerprint, ct)
+                ? await FindAsync(home, recordKey, fingerprint, ct)
                     ?? (result.FailedCondition < conditions ? result : RecordExpired(key))
                 : result;
         }
@@ -109,8 +101,7 @@ internal static class IdempotentBatch
     }
 
     /// <summary>Returns the scope of a batch's record, and where earlier layouts kept the record.</summary>
-    private static (RecordScope, IEnumerable<(PartitionId Home, RecordScope Scope)>) PlacesOf(
-        CommitPipeline commits,
+    private (RecordScope, IEnumerable<(PartitionId Home, RecordScope Scope)>) PlacesOf(
         string app,
         PartitionId home,
         Commit commit,
@@ -118,7 +109,7 @@ internal static class IdempotentBatch
     )
     {
         var layout = commits.Catalog.Apps.GetValueOrDefault(home.App)?.Partitions;
-        var first = origin is { Messages: [var message, ..], Timers: null or [] } ? message : null;
+        var first = origin is { Messages: [var message, ..], Records: null } ? message : null;
         var reader = commit.Read();
         while (first is not null && reader.TryRead(out var operation))
         {
@@ -149,8 +140,7 @@ internal static class IdempotentBatch
         );
     }
 
-    private static async ValueTask<CommitResult?> FindAsync(
-        CommitPipeline commits,
+    private async ValueTask<CommitResult?> FindAsync(
         PartitionId home,
         byte[] recordKey,
         PayloadFingerprint fingerprint,
@@ -206,11 +196,13 @@ internal static class IdempotentBatch
             Append(hash, Encoding.UTF8.GetBytes(TextOf(message.Options, isShort)));
         }
 
-        foreach (var (name, timer) in batch.Timers ?? [])
+        foreach (var change in batch.Records ?? [])
         {
-            Append(hash, Encoding.UTF8.GetBytes(name));
-            Append(hash, Encoding.UTF8.GetBytes($"{timer?.Function} {timer?.When}"));
-            Append(hash, timer is null ? default : timer.Payload.Span);
+            Append(hash, Encoding.UTF8.GetBytes(change.Name));
+            foreach (var value in change.GetContent())
+            {
+                Append(hash, value.Span);
+            }
         }
 
         return hash.GetHashAndReset();

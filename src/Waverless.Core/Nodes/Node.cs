@@ -202,7 +202,14 @@ internal sealed class Node : IAsyncDisposable
     public AppKvStore StoredKeys(string app) =>
         _stores.GetOrAdd(
             app,
-            name => new AppKvStore(name, _writes.Commits, Locks, _writes.Blobs, Readiness)
+            name => new AppKvStore(
+                name,
+                _writes.Commits,
+                Locks,
+                _writes.Blobs,
+                Readiness,
+                readsBlobs: Commits.Behaviors.CompleteReads && name != PartitionId.MetadataApp
+            )
             {
                 Entities = _node.Parts.Entities.Of(name),
                 Eraser = _writes.Eraser,

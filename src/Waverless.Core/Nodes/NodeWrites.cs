@@ -49,7 +49,7 @@ internal sealed class NodeWrites
         )
         {
             Binder = new(settings.Behaviors, parts.Contexts),
-            GuardedEntities = settings.Behaviors.StrictEntities ? parts.Entities : null,
+
             Jobs = events.Jobs,
             Quotas = events.Quotas,
             Contexts = parts.Contexts,
@@ -83,6 +83,7 @@ internal sealed class NodeWrites
         }
 
         Owners = new EventOwners(node.Catalog.Plugins);
+        node.Catalog.Plugins.Add(CommitPlugins.Select(Commits, parts));
         Sweeps = new OwnerSweeps(events.Parts, events.Queues, Owners);
         Blobs = new BlobStore(
             parts.Engine,

@@ -309,7 +309,8 @@ internal sealed class AppTimers(
             partition != 0
             && Layout is { IsKeyed: true }
             && (
-                batch.Timers is not [{ Timer: null }] || await GetAsync(name, partition, ct) is null
+                batch.Records is not [TimerChange { Timer: null }]
+                || await GetAsync(name, partition, ct) is null
             )
         )
         {
@@ -318,7 +319,7 @@ internal sealed class AppTimers(
 
         var origin = new CommitOrigin(null, default, context)
         {
-            Timers = batch.Timers,
+            Records = batch.Records,
             InheritedKey = NormalKey,
         };
         var result = await commits.CommitAsync(app, home, batch.Commit, origin, ct);

@@ -6,9 +6,6 @@ internal static class TimerLimits
     /// <summary>Maximum length of a timer's name in UTF-8 bytes.</summary>
     public const int NameBytesMax = 256;
 
-    /// <summary>Maximum number of timers that a batch can set and delete.</summary>
-    public const int TimersPerBatchMax = 1_000;
-
     /// <summary>Maximum size of a timer's payload in bytes.</summary>
     public const int PayloadBytesMax = 16 * 1024;
 

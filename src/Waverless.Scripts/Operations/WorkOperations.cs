@@ -142,7 +142,7 @@ internal static class WorkOperations
                 "A timer takes one of 'delay', 'every' and 'cron'."
             ),
         };
-        context.Loops.CheckTimer(target, repeats: delay is null);
+        context.Loops.CheckLater(target, "timer", repeats: delay is null);
         await context.App.Backlog.WriteAsync(
             context,
             target,

@@ -60,7 +60,7 @@ public sealed class KvBoundTests
         Tell(async store =>
         {
             var batch = new KvBatch();
-            for (var i = 0; i <= TimerLimits.TimersPerBatchMax; i++)
+            for (var i = 0; i <= RecordChange.CountMax; i++)
             {
                 batch.SetTimer(TimerStory.Every(60_000, $"t{i}"));
             }
@@ -68,7 +68,7 @@ public sealed class KvBoundTests
             var refused = await store.CommitAsync(batch);
             Assert.Equal(CommitRejection.TooLarge, refused.Rejection);
             Assert.Contains("1001 timers", refused.Reason, StringComparison.Ordinal);
-            batch.Timers!.RemoveAt(0);
+            batch.Records!.RemoveAt(0);
             Assert.True((await store.CommitAsync(batch)).IsCommitted);
         });
     }

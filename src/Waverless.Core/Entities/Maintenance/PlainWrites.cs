@@ -1,28 +1,27 @@
 using System.Buffers;
 using Waverless.Apps;
 using Waverless.Entities.Keys;
+using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Tenancy;
 
 namespace Waverless.Entities.Maintenance;
 
 /// <summary>Finds writes that would change an entity without its index entries.</summary>
-internal static class PlainWrites
+internal sealed class PlainWrites(CommitPipeline commits, EntityCatalog catalog) : IBatchCheck
 {
-    /// <summary>Returns whether a batch changes a key that can belong to an indexed entity.</summary>
-    public static bool NeedCheck(CommitPipeline commits, string app, KvBatch batch) =>
-        FindChanges(commits, app, batch) is not null;
+    public bool ReadsData => true;
 
-    /// <summary>Returns why a batch must not commit, or null. The writer is null for host code.</summary>
-    public static async ValueTask<string?> FindErrorAsync(
-        CommitPipeline commits,
-        string app,
+    public bool IsNeeded(string app, KvBatch batch, Invocation? call) =>
+        FindChanges(app, batch) is not null;
+
+    public async ValueTask<string?> FindErrorAsync(
         KvBatch batch,
-        DeployedFunction? writer,
+        BatchWriter writer,
         CancellationToken ct
     )
     {
-        foreach (var (owner, prefix, kind, change) in FindChanges(commits, app, batch) ?? [])
+        foreach (var (owner, prefix, kind, change) in FindChanges(writer.App, batch) ?? [])
         {
             async ValueTask<KvEntry?> ReadAsync(KvKey key)
             {
@@ -43,7 +42,8 @@ internal static class PlainWrites
             // The first save creates the indexes. That of the writer itself may not be committed yet.
             KvKey state = kind.Area + IndexKeys.State;
             var hasIndexes =
-                writer?.Capabilities.Check(state.Span, KeyOperations.Set, default).Allowed == true
+                writer.Function?.Capabilities.Check(state.Span, KeyOperations.Set, default).Allowed
+                    == true
                 || await ReadAsync(state) is not null;
             if (
                 hasIndexes
@@ -62,13 +62,9 @@ internal static class PlainWrites
         return null;
     }
 
-    private static List<(string, byte[], EntityKind, KvEntry)>? FindChanges(
-        CommitPipeline commits,
-        string app,
-        KvBatch batch
-    )
+    private List<(string, byte[], EntityKind, KvEntry)>? FindChanges(string app, KvBatch batch)
     {
-        if (batch.MaintainsIndexes || commits.GuardedEntities is not { HasIndexes: true } catalog)
+        if (batch.MaintainsIndexes || !catalog.HasIndexes)
         {
             return null;
         }

@@ -92,8 +92,7 @@ internal sealed class LoopGuard(
         foreach (var message in batch.Messages)
         {
             var target = message.Resolve(app);
-            var isDelayed =
-                message.Options.Delay > TimeSpan.Zero || message.Options.Debounce is not null;
+            var isDelayed = message.Options.IsDeferred;
             CheckMessage(target, isDelayed);
             foreach (var next in new[] { message.Job?.Then, message.Job?.OnFailure }.Distinct())
             {
@@ -104,11 +103,11 @@ internal sealed class LoopGuard(
             }
         }
 
-        foreach (var change in batch.Timers ?? [])
+        foreach (var change in batch.Records ?? [])
         {
-            if (change.Timer is { } timer)
+            if (change.Starts is { } later)
             {
-                CheckTimer(new(app, timer.Function), repeats: timer.When.At is null);
+                CheckLater(new(app, later.Function), change.Kind, later.Repeats);
             }
         }
 
@@ -126,11 +125,11 @@ internal sealed class LoopGuard(
         }
     }
 
-    public void CheckTimer(FunctionAddress target, bool repeats)
+    public void CheckLater(FunctionAddress target, string kind, bool repeats)
     {
         if (repeats)
         {
-            Refuse("sets a repeating timer");
+            Refuse($"sets a repeating {kind}");
         }
 
         CheckMessage(target, isDelayed: true);

@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Invocations;
+using Waverless.Kv;
 using Waverless.Tenancy;
 using Waverless.Timers;
 
@@ -22,7 +23,7 @@ internal static class Backdating
     {
         // Timers and ordered messages take effect in the order of their commits.
         if (
-            TimerChange.IsIn(writes.Buffered)
+            catalog.DefersWork(writes.Buffered)
             || writes.Messages.Any(message => message.Options.OrderingKey is not null)
         )
         {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
+using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -25,6 +26,15 @@ internal enum FormatLevel
 /// <param name="Reason">Sentences that name the node and the fix.</param>
 internal sealed record OutdatedNode(FormatLevel Level, string Reason);
 
+/// <summary>Finds the uses of a feature that nodes of a lower level would misread.</summary>
+/// <remarks>The methods return the feature's name for an error message, or null.</remarks>
+internal interface IFormatRule : IPlugin
+{
+    string? FindInEvent(EventRecord record, FormatLevel level) => null;
+
+    string? FindInRecord(in CommitOperation operation, FormatLevel level) => null;
+}
+
 /// <summary>Refuses work that a node of the cluster would misread. Thread-safe.</summary>
 internal sealed partial class FormatGate
 {
@@ -47,8 +57,8 @@ internal sealed partial class FormatGate
             ? null
             : ErrorOf(FeatureOf(baggage, oldest.Level), oldest);
 
-    /// <summary>Returns the rejection of a commit's events and timers, or null.</summary>
-    public CommitResult? Check(Commit commit, bool propagates)
+    /// <summary>Returns the rejection of a commit's events and records, or null.</summary>
+    public CommitResult? Check(Commit commit, Plugins plugins)
     {
         if (Oldest is not { } oldest)
         {
@@ -57,7 +67,7 @@ internal sealed partial class FormatGate
 
         for (var reader = commit.Read(); reader.TryRead(out var operation); )
         {
-            if (ErrorOf(FeatureOf(operation, oldest.Level, propagates), oldest) is { } error)
+            if (ErrorOf(FeatureOf(operation, oldest.Level, plugins), oldest) is { } error)
             {
                 return CommitResult.Rejected(CommitRejection.Unavailable, error);
             }
@@ -69,43 +79,30 @@ internal sealed partial class FormatGate
     private static string? FeatureOf(
         in CommitOperation operation,
         FormatLevel level,
-        bool propagates
+        Plugins plugins
     )
     {
-        if (
-            operation is { Tag: CommitTag.Put, Area: KeyArea.System }
-            && TimerKeys.IsTimer(operation.Key)
-        )
+        var record = operation.Tag == CommitTag.Event ? EventRecord.Decode(operation.Value) : null;
+        foreach (var rule in plugins.Of<IFormatRule>())
         {
-            var baggage = TimerRecord.Decode(operation.Value)?.Context.Baggage ?? default;
-            return baggage.Scoped is null
-                ? FeatureOf(baggage, level)
-                : "CarryScoped() with a timer";
+            if (
+                (
+                    record is null
+                        ? rule.FindInRecord(operation, level)
+                        : rule.FindInEvent(record, level)
+                ) is
+                { } feature
+            )
+            {
+                return feature;
+            }
         }
 
-        if (
-            operation.Tag != CommitTag.Event
-            || EventRecord.Decode(operation.Value) is not { } record
-        )
-        {
-            return null;
-        }
-
-        var isStart = propagates && WorkflowInput.Of(record) is { IsStart: true };
-        return record.Timing is DebounceTiming && level < FormatLevel.Carried ? "debounce"
-            : propagates
-            && record
-                is {
-                    Timing: DebounceTiming,
-                    Kind: EventKind.Message,
-                    Context.Baggage.Scoped: not null
-                }
-                ? "CarryScoped() with debounce"
-            : isStart && record.Context.Baggage.Scoped is not null ? "CarryScoped() with a workflow"
-            : FeatureOf(record.Context.Baggage, level);
+        return record is null ? null : FeatureOf(record.Context.Baggage, level);
     }
 
-    private static string? FeatureOf(Baggage baggage, FormatLevel level) =>
+    /// <summary>Returns the feature in a context that a node would misread, or null.</summary>
+    public static string? FeatureOf(Baggage baggage, FormatLevel level) =>
         baggage.Compartment is not null ? "tenants (UseTenants)"
         : baggage.Owner is not null && baggage[BaggageTag.Header] is null
             ? "the owners of jobs (AuthorizeUsers)"

@@ -33,7 +33,6 @@ internal sealed class IdempotentJobs(InvocationRun run)
             0,
             run.Call.PartitionKey,
             run.Commits.Limits,
-            run.Behaviors,
             run.CompartmentContext
         );
         try

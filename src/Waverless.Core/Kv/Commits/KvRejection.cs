@@ -81,16 +81,10 @@ internal static class KvRejection
             $"Partition {partition} has reached its limit of {max} delayed messages. Try again later."
         );
 
-    public static CommitResult Timers(int count, int max) =>
+    public static CommitResult Count(string noun, int count, int max) =>
         CommitResult.Rejected(
             CommitRejection.TooLarge,
-            $"The batch has {count} timers; expected at most {max}."
-        );
-
-    public static CommitResult Messages(int count, int max) =>
-        CommitResult.Rejected(
-            CommitRejection.TooLarge,
-            $"The batch has {count} messages; expected at most {max}."
+            $"The batch has {count} {noun}s; expected at most {max}."
         );
 
     public static string UnknownApp(string app) => $"App '{app}' is not deployed.";

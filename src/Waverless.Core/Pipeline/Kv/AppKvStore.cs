@@ -16,13 +16,14 @@ using Waverless.Tenancy;
 namespace Waverless.Kv;
 
 /// <summary>Gives host code access to the keys of one app.</summary>
-internal sealed class AppKvStore(
+internal sealed partial class AppKvStore(
     string app,
     CommitPipeline commits,
     LockLeases locks,
     BlobStore blobs,
-    NodeReadiness ready
-) : WorkSender, IIndexingStore, IHasLossPolicy
+    NodeReadiness ready,
+    bool readsBlobs = false
+) : WorkSender, IPartitionedStore, IHasLossPolicy
 {
     public LossPolicy Losses => commits.Behaviors.Losses;
 
@@ -35,28 +36,21 @@ internal sealed class AppKvStore(
     public NodeReadiness Ready => ready;
 
     /// <summary>The same store, in which a read of a blob's key returns the descriptor.</summary>
-    public AppKvStore WithDescriptors =>
-        ReadsBlobs
-            ? new(app, commits, locks, blobs, ready)
-            {
-                Entities = Entities,
-                Eraser = Eraser,
-                ReadsBlobs = false,
-            }
-            : this;
+    public AppKvStore WithDescriptors
+    {
+        get
+        {
+            var copy = (AppKvStore)MemberwiseClone();
+            copy.ReadsBlobs = false;
+            return copy;
+        }
+    }
 
-    private bool ReadsBlobs { get; init; } =
-        commits.Behaviors.CompleteReads && app != PartitionId.MetadataApp;
+    private bool ReadsBlobs { get; set; } = readsBlobs;
 
     string IKvStore.App => DecoratedStore.Report(this, app);
 
     public IKvStore OutsideTransaction() => this;
-
-    /// <summary>The entity types of the app. Null for a store that contains no entities.</summary>
-    public AppEntities? Entities { get; init; }
-
-    /// <summary>Null for the store of the cluster's metadata, which erases no keys.</summary>
-    public KeyEraser? Eraser { get; init; }
 
     public AppLayouts Layouts => AppLayouts.Of(commits.Catalog, app);
 
@@ -219,18 +213,12 @@ internal sealed class AppKvStore(
         Losses.Report(batch.Loss);
         var context = app == PartitionId.MetadataApp ? default : commits.Contexts.OfHost(Scope);
         var write =
-            IsOpen && !PlainWrites.NeedCheck(commits, app, batch)
+            IsOpen && !commits.Catalog.Plugins.NeedCheck(app, batch, call: null)
                 ? Commit(batch, context, ct)
                 : CommitWhenReadyAsync(batch, context, ct);
 
         // The node checks the results of its own writes to the metadata.
         return batch.IsSingle && app != PartitionId.MetadataApp ? write.Under(Behaviors) : write;
-    }
-
-    public async ValueTask<CommitResult> EraseAsync(KvKey key, CancellationToken ct = default)
-    {
-        CallerContext.Leave();
-        return await new KeyEdit(this, key, ct).EraseAsync().Under(Behaviors);
     }
 
     public async ValueTask<int> GetPartitionAsync(KvKey key, CancellationToken ct = default)
@@ -392,13 +380,16 @@ internal sealed class AppKvStore(
         var origin = new CommitOrigin(null, batch.Cascade, context.Named(batch.FairnessKey))
         {
             Messages = batch.Messages,
-            Timers = batch.Timers,
+            Records = batch.Records,
             NamedKeys = batch.NamedKeys,
             IsHostBatch = !batch.IsSingle,
         };
-        if (batch.IdempotencyKey is not null)
+        foreach (var committer in commits.Catalog.Plugins.Of<IBatchCommitter>())
         {
-            return IdempotentBatch.CommitAsync(commits, app, batch, origin, ct);
+            if (committer.Accepts(batch))
+            {
+                return committer.CommitAsync(app, batch, origin, ct);
+            }
         }
 
         batch = batch.MarkFor(commits.Catalog, app);
@@ -471,10 +462,22 @@ internal sealed class AppKvStore(
             return CommitResult.Rejected(CommitRejection.Unavailable, loss);
         }
 
-        return ChangingGate is { } gate && await gate.WaitAsync(null, ct) is { } reason
-                ? CommitResult.Rejected(CommitRejection.Unavailable, reason)
-            : await PlainWrites.FindErrorAsync(commits, app, batch, writer: null, ct) is { } error
-                ? CommitResult.Rejected(CommitRejection.Malformed, error)
-            : await Commit(batch, context, ct);
+        if (ChangingGate is { } gate && await gate.WaitAsync(null, ct) is { } reason)
+        {
+            return CommitResult.Rejected(CommitRejection.Unavailable, reason);
+        }
+
+        foreach (var check in commits.Catalog.Plugins.Of<IBatchCheck>())
+        {
+            if (
+                check.IsNeeded(app, batch, call: null)
+                && await check.FindErrorAsync(batch, new(app, context.Baggage), ct) is { } error
+            )
+            {
+                return CommitResult.Rejected(CommitRejection.Malformed, error);
+            }
+        }
+
+        return await Commit(batch, context, ct);
     }
 }

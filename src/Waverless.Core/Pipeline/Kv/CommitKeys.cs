@@ -67,13 +67,7 @@ internal static class CommitKeys
 
         if (!known)
         {
-            partition = commits.HomeOf(
-                app,
-                commit,
-                origin.Messages,
-                origin.Timers,
-                origin.InheritedKey
-            );
+            partition = commits.HomeOf(app, commit, origin);
         }
 
         var limits = commits.Limits;
@@ -92,9 +86,7 @@ internal static class CommitKeys
         this CommitPipeline commits,
         string app,
         Commit commit,
-        IReadOnlyList<Message>? messages,
-        IReadOnlyList<TimerChange>? timers,
-        string? key = null
+        in CommitOrigin origin
     )
     {
         var reader = commit.Read();
@@ -106,11 +98,11 @@ internal static class CommitKeys
             }
         }
 
-        return messages is [var first, ..] && timers is not { Count: > 0 }
+        return origin is { Messages: [var first, ..], Records: null }
             ? first.PartitionIn(commits.Catalog, app)
             : commits
                 .Catalog.Apps.GetValueOrDefault(app)
-                ?.Partitions.IdOfValue(timers is { Count: > 0 } ? key : null)
+                ?.Partitions.IdOfValue(origin.Records is null ? null : origin.InheritedKey)
                 ?? new PartitionId(app, 0);
     }
 

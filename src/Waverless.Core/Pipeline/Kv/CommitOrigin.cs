@@ -23,8 +23,8 @@ internal readonly record struct CommitOrigin(
     /// <summary>Messages that the commit enqueues. Null if there are none.</summary>
     public IReadOnlyList<Message>? Messages { get; init; }
 
-    /// <summary>Timers that the commit sets and deletes. Null if there are none.</summary>
-    public IReadOnlyList<TimerChange>? Timers { get; init; }
+    /// <summary>Changes to the records of features. Null if there are none.</summary>
+    public IReadOnlyList<RecordChange>? Records { get; init; }
 
     /// <summary>Fairness keys for the events of single data keys. Null if there are none.</summary>
     public Dictionary<KvKey, string>? NamedKeys { get; init; }
@@ -32,7 +32,7 @@ internal readonly record struct CommitOrigin(
     /// <summary>Baggage for the events of single data keys. Null if all have that of the writer.</summary>
     public Dictionary<KvKey, Baggage>? KeyBaggage { get; init; }
 
-    /// <summary>Partition key that the messages and timers inherit. Null if there is none.</summary>
+    /// <summary>Partition key that the messages and records inherit. Null if there is none.</summary>
     public string? InheritedKey { get; init; }
 
     /// <summary>Invocation whose input has the spelling of the inherited key. Null for host code.</summary>

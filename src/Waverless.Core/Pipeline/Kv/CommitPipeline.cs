@@ -48,9 +48,6 @@ internal sealed class CommitPipeline(
     /// <summary>Writes the status of jobs.</summary>
     public required JobRecords Jobs { get; init; }
 
-    /// <summary>The types whose keys accept no plain writes. Null if such writes are allowed.</summary>
-    public EntityCatalog? GuardedEntities { get; init; }
-
     /// <summary>Reads the workflow with a stored name and an id. Returns null if there is none.</summary>
     public required Func<
         FunctionAddress,
@@ -143,7 +140,7 @@ internal sealed class CommitPipeline(
     {
         var began = metrics.Begin();
         var bytes = commit.EncodedBytes - Commit.HeaderBytes;
-        var bound = origin is { Messages.Count: > 0 } or { Timers.Count: > 0 }
+        var bound = origin is { Messages.Count: > 0 } or { Records: not null }
             ? Binder.Bind(Catalog, app, commit, origin)
             : origin;
         var committing =
@@ -196,18 +193,17 @@ internal sealed class CommitPipeline(
             AddEvents(app, partition, commit, origin, nowMs, ref delayed)
             ?? SetMatcher.For(snapshot, app, commit, origin, limits, nowMs)?.Run(backlog, Quotas)
             ?? AddMessages(snapshot, app, partition, commit, origin, nowMs, ref delayed)
-            ?? TimerChange.AddAll(
-                snapshot,
-                app,
-                origin.Timers,
-                origin.InheritedKey,
-                origin.Timers is { Count: > 0 }
-                    ? Contexts.Narrow(origin.Context, "A timer")
-                    : default,
-                commit,
-                nowMs
+            ?? (
+                origin.Records is { } records
+                    ? FeatureRecords.Append(
+                        commit,
+                        records,
+                        new(snapshot, app, origin.InheritedKey, origin.Context, nowMs),
+                        Contexts
+                    )
+                    : null
             )
-            ?? Contexts.Formats.Check(commit, Behaviors.PropagateContext);
+            ?? Contexts.Formats.Check(commit, snapshot.Plugins);
         var built = new BuiltCommit(commit, mark, app, home, partition, snapshot, nowMs, delayed);
         return refusal is { } rejected ? this.OrMergeAsync(new(rejected), built, origin, ct)
             : origin.OnlyMerges ? this.ApplyIfMergedAsync(built, origin, ct)
@@ -237,7 +233,7 @@ internal sealed class CommitPipeline(
             commit.SetWriter(writer, function.Utf8Address);
         }
 
-        if (delayed > 0 || TimerChange.IsIn(commit))
+        if (delayed > 0 || snapshot.DefersWork(commit))
         {
             commit.LimitDeferred(deferred.For(origin.IsRoot), isReserve: !origin.IsRoot);
         }
@@ -251,10 +247,8 @@ internal sealed class CommitPipeline(
             ? partition
             : default(PartitionId?);
         var committing =
-            commit.SystemCount > 0
-            && Behaviors.StrictTimers
-            && origin is { IsRoot: false } or { Timers: not null }
-                ? TimerReplacement.CommitAsync(engine, Queues, snapshot, partition, commit, ct)
+            commit.SystemCount > 0 && origin is { IsRoot: false } or { Records: not null }
+                ? FeatureRecords.CommitAsync(engine, built, ct)
                 : engine.CommitAsync(partition, commit, ct);
         var settling =
             delayed > 0 || touched is not null
@@ -264,7 +258,8 @@ internal sealed class CommitPipeline(
         var result = commit.HasTransfers
             ? Queues.Order.AfterDeliveryAsync(partition, settling)
             : settling;
-        return delayed > 0 && Behaviors.MergeAtQuota && origin.IsRoot && commit.Transaction is null
+        return
+            delayed > 0 && built.Merger is not null && origin.IsRoot && commit.Transaction is null
             ? this.OrMergeAsync(result, built, origin, ct)
             : result;
     }
@@ -395,7 +390,7 @@ internal sealed class CommitPipeline(
         // A commit without a condition would wake the message's lane.
         trial.RequireAbsent("trial"u8, KeyArea.System);
         return AddMessages(snapshot, app, home, trial, origin, NowMs, ref delayed)
-            ?? Contexts.Formats.Check(trial, Behaviors.PropagateContext);
+            ?? Contexts.Formats.Check(trial, snapshot.Plugins);
     }
 
     private CommitResult? AddMessages(
@@ -415,7 +410,7 @@ internal sealed class CommitPipeline(
 
         if (messages.Count > limits.MessagesMax)
         {
-            return KvRejection.Messages(messages.Count, limits.MessagesMax);
+            return KvRejection.Count("message", messages.Count, limits.MessagesMax);
         }
 
         foreach (var message in messages)

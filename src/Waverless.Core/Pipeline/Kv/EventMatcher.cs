@@ -5,6 +5,9 @@ using Waverless.Scheduling.Warming;
 
 namespace Waverless.Kv;
 
+/// <summary>Limits the values in a function's events to <see cref="EventRecord.ValueBytesMax"/>.</summary>
+internal interface IShortValues : IPlugin;
+
 /// <summary>
 /// Adds the events that a commit triggers: one event for each changed key and triggered function.
 /// If the commit changes a key several times, only the last change triggers functions, because the
@@ -210,11 +213,7 @@ internal readonly ref struct EventMatcher(
 
     private bool TakesWhole(TriggerTarget target) =>
         pipeline.Catalog.TryFind(target.Function.App, target.Function.Function, out var function)
-        && (
-            function.Manifest.TakesEntity
-                ? pipeline.Behaviors.StrictEntities
-                : pipeline.Behaviors.CompleteReads
-        );
+        && function.Plan.Find<IShortValues>() is null;
 
     /// <summary>
     /// Returns the key in the form <c>@app/key</c>, which functions of other apps use to read it.

@@ -14,9 +14,20 @@ internal readonly record struct BuiltCommit(
     CatalogSnapshot Catalog,
     long NowMs,
     int DelayedCount
-);
+)
+{
+    /// <summary>Null if no events can pass a full backlog.</summary>
+    public IEventMerger? Merger => Catalog.Plugins.Find<IEventMerger>();
+}
 
-/// <summary>Lets debounced work pass a full backlog if it only replaces waiting work.</summary>
+/// <summary>Recognizes events that replace waiting events.</summary>
+internal interface IEventMerger : IPlugin
+{
+    /// <summary>Returns whether a commit has events, and none of them adds to the backlog.</summary>
+    Task<bool> AreMergedAsync(PartitionId partition, Commit commit);
+}
+
+/// <summary>Lets work pass a full backlog if it only replaces waiting work.</summary>
 internal static class MergingCommits
 {
     /// <summary>Repeats a refused commit without the soft limits if all its events are merged.</summary>
@@ -31,8 +42,8 @@ internal static class MergingCommits
         var result = await attempt;
         if (
             result.Rejection != CommitRejection.Overloaded
-            || !commits.Behaviors.MergeAtQuota
-            || origin is { OnlyMerges: true } or { Timers.Count: > 0 }
+            || built.Merger is null
+            || origin is { OnlyMerges: true } or { Records: not null }
         )
         {
             return result;
@@ -61,43 +72,7 @@ internal static class MergingCommits
         CommitOrigin origin,
         CancellationToken ct
     ) =>
-        await AreMergedAsync(commits.Engine, built.Partition, built.Commit)
+        await built.Merger!.AreMergedAsync(built.Partition, built.Commit)
             ? await commits.ApplyAsync(built, origin, ct)
             : CommitResult.Rejected(CommitRejection.Overloaded, "The backlog is full.");
-
-    private static async Task<bool> AreMergedAsync(
-        IStorageEngine engine,
-        PartitionId partition,
-        Commit commit
-    )
-    {
-        List<(DebounceStore Store, EventRecord Record)> arrivals = [];
-        for (var reader = commit.Read(); reader.TryRead(out var operation); )
-        {
-            if (operation is { Tag: CommitTag.Event, Position.DueMs: HeldEvent.ArrivalMs })
-            {
-                var target = operation.PeerApp.IsEmpty
-                    ? partition
-                    : new(Encoding.UTF8.GetString(operation.PeerApp), operation.PeerPartition);
-                var function = Encoding.UTF8.GetString(operation.Function);
-                arrivals.Add((new(engine, target, function), EventRecord.Decode(operation.Value)!));
-            }
-        }
-
-        var areMerged = arrivals.Count > 0 && arrivals.Count == commit.EventCount;
-        try
-        {
-            foreach (var (store, record) in arrivals)
-            {
-                areMerged = areMerged && await store.HasSlotAsync(record);
-            }
-
-            return areMerged;
-        }
-        catch (StorageException)
-        {
-            // The sender gets the refusal.
-            return false;
-        }
-    }
 }

@@ -26,7 +26,7 @@ internal sealed class BatchChunks(Func<KvBatch, ValueTask> commit)
             _batch.Commit.OperationCount >= OperationsPerCommit
             || _batch.Commit.EncodedBytes >= BytesPerCommit
             || _batch.Messages.Count >= MessagesPerCommit
-            || _batch.Timers?.Count >= MessagesPerCommit
+            || _batch.Records?.Count >= MessagesPerCommit
         )
         {
             await CompleteAsync();

@@ -14,7 +14,7 @@ namespace Waverless.Kv;
 /// keys must belong to the same partition. Messages can go to any partition. Not thread-safe. Can
 /// be reused after <see cref="Clear"/>.
 /// </summary>
-public sealed class KvBatch
+public sealed partial class KvBatch
 {
     private readonly List<Message> _messages = [];
     private List<KvBlob>? _blobs;
@@ -24,8 +24,8 @@ public sealed class KvBatch
 
     internal TypedWrite? Typed { get; set; }
 
-    /// <summary>The timer changes. Null if there are none.</summary>
-    internal List<TimerChange>? Timers { get; private set; }
+    /// <summary>Changes to the records of features, in order. Null if there are none.</summary>
+    internal List<RecordChange>? Records { get; private set; }
 
     /// <summary>The messages, in order.</summary>
     internal IReadOnlyList<Message> Messages => _messages;
@@ -47,7 +47,7 @@ public sealed class KvBatch
         field ??= new(loss => Loss = Loss.Worst(Loss, loss)) { IncludesStale = true };
 
     /// <summary>Number of conditions, writes, messages and timers.</summary>
-    public int Count => Commit.OperationCount + _messages.Count + (Timers?.Count ?? 0);
+    public int Count => Commit.OperationCount + _messages.Count + (Records?.Count ?? 0);
 
     /// <summary>
     /// Key that makes the batch take effect only once, even if it is committed again. The second
@@ -217,33 +217,6 @@ public sealed class KvBatch
         return this;
     }
 
-    /// <summary>Sets a timer, replacing any timer with the same name.</summary>
-    /// <remarks>
-    /// The timer is stored in the partition of the batch's keys. A batch without keys uses the
-    /// invocation's partition, or partition 0 outside an invocation. Intervals and cron schedules
-    /// start when the batch is committed. In an atomic function, they start when the batch is added
-    /// to the transaction.
-    /// </remarks>
-    /// <param name="timer">The timer. Its function must be deployed.</param>
-    public KvBatch SetTimer(NamedTimer timer)
-    {
-        ArgumentNullException.ThrowIfNull(timer);
-        (Timers ??= []).Add(new TimerChange(timer.Name, timer));
-        return this;
-    }
-
-    /// <summary>
-    /// Deletes a timer that was set by code. Has no effect if the timer does not exist.
-    /// </summary>
-    /// <param name="name">Name of the timer.</param>
-    /// <exception cref="ArgumentException">The name is not a valid timer name.</exception>
-    public KvBatch DeleteTimer(string name)
-    {
-        TimerKeys.CheckName(name);
-        (Timers ??= []).Add(new TimerChange(name, null));
-        return this;
-    }
-
     /// <summary>Enqueues a message for a function. The function runs after the commit.</summary>
     /// <param name="function">
     /// Address in the form <c>app/function</c>, or the name of a function in the same app. Host
@@ -292,63 +265,6 @@ public sealed class KvBatch
     public KvBatch Enqueue(string function, ReadOnlySpan<byte> payload, MessageOptions options)
     {
         _messages.Add(Message.Create(function, payload.ToArray(), options));
-        return this;
-    }
-
-    /// <summary>Enqueues a job. The function runs after the commit.</summary>
-    /// <param name="id">
-    /// A new id that <see cref="IJobs.NewId"/> created for the same function and options.
-    /// </param>
-    /// <param name="function">
-    /// Function of the job, as <c>app/function</c>. A name without an app refers to the app for which
-    /// <paramref name="id"/> was created.
-    /// </param>
-    /// <param name="payload">Payload of the job. The bytes are copied.</param>
-    /// <param name="options">
-    /// Delay, order and continuation, without an idempotency key. Null to run the job as soon as
-    /// possible.
-    /// </param>
-    /// <exception cref="ArgumentException">
-    /// The id, an address, a key or the delay is invalid, or the options have an idempotency key.
-    /// </exception>
-    public KvBatch EnqueueJob(
-        string id,
-        string function,
-        ReadOnlySpan<byte> payload,
-        JobOptions? options = null
-    ) => AddJob(id, function, payload, options, isNewId: false);
-
-    internal KvBatch AddJob(
-        string id,
-        string function,
-        ReadOnlySpan<byte> payload,
-        JobOptions? options,
-        bool isNewId
-    )
-    {
-        if (!JobId.TryParse(id, out var parsed))
-        {
-            throw new ArgumentException(
-                $"'{id}' is not a valid job id. Use IJobs.NewId to create an id.",
-                nameof(id)
-            );
-        }
-
-        if (options?.IdempotencyKey is not null)
-        {
-            throw new ArgumentException(
-                "A job in a batch cannot have an idempotency key. Use IJobs.EnqueueAsync.",
-                nameof(options)
-            );
-        }
-
-        var chosen = options ?? JobOptions.Default;
-        _messages.Add(
-            JobMessage.Create(parsed, function, payload.ToArray(), chosen) with
-            {
-                HasGivenId = !isNewId,
-            }
-        );
         return this;
     }
 
@@ -414,9 +330,15 @@ public sealed class KvBatch
     /// <summary>Enqueues a message that the platform created.</summary>
     internal void Add(Message message) => _messages.Add(message);
 
+    internal KvBatch Add(RecordChange change)
+    {
+        (Records ??= []).Add(change);
+        return this;
+    }
+
     internal KvBatch Copy() => (KvBatch)MemberwiseClone();
 
-    /// <summary>Returns a batch with other data keys and the same messages and timers.</summary>
+    /// <summary>Returns a batch with other data keys and the same messages and records.</summary>
     internal KvBatch WithKeys(Func<KvKey, KvKey> map)
     {
         foreach (var blob in CollectionsMarshal.AsSpan(_blobs))
@@ -462,29 +384,20 @@ public sealed class KvBatch
     public void Clear()
     {
         Commit.Clear();
-        Timers?.Clear();
-        (_blobs, Typed) = (null, null);
+        (_blobs, Typed, Records) = (null, null, null);
         _messages.Clear();
         (IdempotencyKey, FairnessKey, NamedKeys, Loss) = (null, null, null, null);
     }
 
-    /// <summary>Adds the content of another batch, including its timers and idempotency key.</summary>
+    /// <summary>Adds the content of another batch, including its records and idempotency key.</summary>
     internal void AppendAll(KvBatch other)
     {
         Append(other);
         Losses.Report(other.Loss);
         IdempotencyKey = other.IdempotencyKey ?? IdempotencyKey;
-        if (other.Timers is { Count: > 0 } timers)
+        foreach (var change in CollectionsMarshal.AsSpan(other.Records))
         {
-            foreach (var timer in timers)
-            {
-                (Timers ??= []).Add(
-                    timer with
-                    {
-                        FairnessKey = timer.FairnessKey ?? other.FairnessKey,
-                    }
-                );
-            }
+            Add(change with { FairnessKey = change.FairnessKey ?? other.FairnessKey });
         }
     }
 

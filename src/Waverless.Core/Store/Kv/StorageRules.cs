@@ -5,7 +5,7 @@ using Waverless.Timers;
 namespace Waverless.Kv;
 
 /// <summary>Rules of the platform that a custom <see cref="IStorageEngine"/> must apply.</summary>
-public static class StorageRules
+public static partial class StorageRules
 {
     /// <summary>Returns whether the <see cref="ICommitListener"/> must receive an applied commit.</summary>
     public static bool MustAnnounce(Commit commit) =>
@@ -20,10 +20,6 @@ public static class StorageRules
     /// <summary>Returns the maximum length in bytes of the keys in an area.</summary>
     public static int KeyBytesMax(KvLimits limits, KeyArea area) =>
         limits.KeyBytesMax + (area == KeyArea.System ? KvLimits.SystemKeyBytesExtra : 0);
-
-    /// <summary>Returns whether a key counts as a timer for <see cref="CommitTag.DeferredMax"/>.</summary>
-    public static bool IsTimer(KeyArea area, ReadOnlySpan<byte> key) =>
-        area == KeyArea.System && TimerKeys.IsTimer(key);
 
     /// <summary>
     /// Returns whether the bytes of a key and its value count toward <see cref="CommitTag.Quota"/>. The

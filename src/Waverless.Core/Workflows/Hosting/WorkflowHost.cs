@@ -128,7 +128,6 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node)
             before: 0,
             run.Call.PartitionKey,
             run.Commits.Limits,
-            run.Behaviors,
             run.CompartmentContext
         );
         run.EnsureTransaction().Writes.Check(batch.Commit, run.Commits);

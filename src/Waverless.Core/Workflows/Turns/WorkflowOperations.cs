@@ -227,7 +227,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
     public void Write(KvBatch batch)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        if (batch.Commit.ReadsBeforeWrite || batch.Timers is { Count: > 0 })
+        if (batch.Commit.ReadsBeforeWrite || batch.Records is { Count: > 0 })
         {
             throw new ArgumentException(
                 "A workflow cannot write a batch with conditions or timers. Call a function instead.",

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Timers;
@@ -124,14 +125,16 @@ public sealed class EventVersionTests
             Context = Records[name].Context,
         };
         TimerChange.Set(timers, TimerKeys.TimerOf("t", null), timer, 1);
+        var rules = new Plugins();
+        rules.Add(new TimerWrites(), new DebounceFormat(), new ScopedFormats());
         foreach (var level in Enum.GetValues<FormatLevel>())
         {
             var gate = new FormatGate
             {
                 FindOldest = () => level < FormatGate.Level ? new(level, "") : null,
             };
-            Assert.Equal((int)level >= eventLevel, gate.Check(events, true) is null);
-            Assert.Equal((int)level >= timerLevel, gate.Check(timers, true) is null);
+            Assert.Equal((int)level >= eventLevel, gate.Check(events, rules) is null);
+            Assert.Equal((int)level >= timerLevel, gate.Check(timers, rules) is null);
         }
     }
 

@@ -3,7 +3,6 @@ using Waverless.Entities.Maintenance;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
-using Waverless.Timers;
 using Waverless.Transactions;
 
 namespace Waverless.Invocations;
@@ -50,41 +49,33 @@ internal readonly struct InvocationWrites(InvocationRun run)
     }
 
     private ValueTask<CommitResult> CommitStoredAsync(KvBatch batch, CancellationToken ct) =>
-        batch.Timers is { Count: > 0 } && RespelledTimers.KeysOf(run.Call) is [_, ..] others
-            ? CheckTimersAndWriteAsync(batch, others, ct)
-            : GuardAndWriteAsync(batch, ct);
-
-    private async ValueTask<CommitResult> CheckTimersAndWriteAsync(
-        KvBatch batch,
-        string[] others,
-        CancellationToken ct
-    )
-    {
-        var tenant = run.Outgoing().Baggage.Tenant;
-        await RespelledTimers.ThrowIfStoredAsync(
-            run.Commits.Engine,
-            run.Call,
-            others,
-            batch.Timers!,
-            tenant,
-            ct
-        );
-        return await GuardAndWriteAsync(batch, ct);
-    }
-
-    private ValueTask<CommitResult> GuardAndWriteAsync(KvBatch batch, CancellationToken ct) =>
-        PlainWrites.NeedCheck(run.Commits, run.Function.Address.App, batch)
+        run.Function.Plan.NeedCheck(run.Function.Address.App, batch, run.Call)
             ? CheckAndWriteAsync(batch, ct)
             : WriteAsync(batch, ct);
 
     private async ValueTask<CommitResult> CheckAndWriteAsync(KvBatch batch, CancellationToken ct)
     {
-        run.Permissions.Demand(batch.Commit);
-        var app = run.Function.Address.App;
-        return
-            await PlainWrites.FindErrorAsync(run.Commits, app, batch, run.Function, ct) is { } error
-            ? throw new InvocationRefusedException(InvocationStatus.PermissionDenied, error)
-            : await WriteAsync(batch, ct);
+        var (function, app) = (run.Function, run.Function.Address.App);
+        foreach (var check in function.Plan.Of<IBatchCheck>())
+        {
+            if (!check.IsNeeded(app, batch, run.Call))
+            {
+                continue;
+            }
+
+            if (check.ReadsData)
+            {
+                run.Permissions.Demand(batch.Commit);
+            }
+
+            var writer = new BatchWriter(app, run.Outgoing().Baggage, function, run.Call);
+            if (await check.FindErrorAsync(batch, writer, ct) is { } error)
+            {
+                throw new InvocationRefusedException(InvocationStatus.PermissionDenied, error);
+            }
+        }
+
+        return await WriteAsync(batch, ct);
     }
 
     private ValueTask<CommitResult> WriteAsync(KvBatch batch, CancellationToken ct)
@@ -100,18 +91,17 @@ internal readonly struct InvocationWrites(InvocationRun run)
             buffered,
             run.Call.PartitionKey,
             run.Commits.Limits,
-            run.Behaviors,
             run.CompartmentContext
         );
-        ThrowIfTimersLackKey(batch);
+        ThrowIfRecordsLackKey(batch);
         if (run.IsAtomic)
         {
             return BufferAsync(run.EnsureTransaction(), batch, ct);
         }
 
-        if (batch.Timers is { Count: > 0 })
+        if (batch.Records is not null)
         {
-            // Timers are stored in the invocation's partition.
+            // Records are stored in the invocation's partition.
             run.Call.DemandOwn(batch.Commit);
         }
 
@@ -158,14 +148,14 @@ internal readonly struct InvocationWrites(InvocationRun run)
         }
 
         run.Traffic.RecordWrite(commit);
-        PartitionId? home = batch.Timers is { Count: > 0 } ? run.Call.Home : null;
+        PartitionId? home = batch.Records is not null ? run.Call.Home : null;
         ValueTask<CommitResult> committing;
         try
         {
             var origin = run.Origin() with
             {
                 Messages = batch.Messages,
-                Timers = batch.Timers,
+                Records = batch.Records,
                 NamedKeys = batch.NamedKeys,
                 Context = run.Outgoing().Named(batch.FairnessKey),
             };
@@ -269,15 +259,18 @@ internal readonly struct InvocationWrites(InvocationRun run)
         try
         {
             if (
-                batch.Timers is not null
-                && TimerChange.AddAll(
-                    run.Catalog,
-                    run.Function.Address.App,
-                    batch.Timers,
-                    run.Call.PartitionKey,
-                    run.Commits.Contexts.Narrow(context, "A timer"),
+                batch.Records is { } records
+                && FeatureRecords.Append(
                     writes,
-                    run.Commits.NowMs
+                    records,
+                    new(
+                        run.Catalog,
+                        run.Function.Address.App,
+                        run.Call.PartitionKey,
+                        context,
+                        run.Commits.NowMs
+                    ),
+                    run.Commits.Contexts
                 )
                     is { } refused
             )
@@ -306,11 +299,11 @@ internal readonly struct InvocationWrites(InvocationRun run)
         }
     }
 
-    // Messages without a key run in any partition, where other invocations would not find the timer.
-    private void ThrowIfTimersLackKey(KvBatch batch)
+    // Messages without a key run in any partition, where other invocations would not find the records.
+    private void ThrowIfRecordsLackKey(KvBatch batch)
     {
         if (
-            batch.Timers is [var first, ..]
+            batch.Records is [var first, ..]
             && run.Call is { PartitionKey: null, Event: { Kind: EventKind.Message } message }
             && (message.Flags & EventFlags.Request) == 0
             && run.Function is { App.Partitions.IsKeyed: true, WritesUnpartitioned: false }
@@ -318,8 +311,8 @@ internal readonly struct InvocationWrites(InvocationRun run)
         {
             throw new InvocationRefusedException(
                 InvocationStatus.PermissionDenied,
-                $"'{run.Call.Address}' cannot change the timer '{first.Name}', because its message has no "
-                    + "partition key. Declare a key for the function, or send the message with PartitionKey."
+                $"'{run.Call.Address}' cannot change the {first.Kind} '{first.Name}', because its message "
+                    + "has no partition key. Declare a key for the function, or send the message with PartitionKey."
             );
         }
     }

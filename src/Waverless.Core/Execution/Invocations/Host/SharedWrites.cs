@@ -13,7 +13,7 @@ internal static class SharedWrites
     /// <summary>Converts writes to another app's shared keys into a commit for that app.</summary>
     /// <param name="commits">The commit pipeline, which determines partitions.</param>
     /// <param name="writer">App of the function.</param>
-    /// <param name="batch">Batch with the messages and timers of the function.</param>
+    /// <param name="batch">Batch with the messages and records of the function.</param>
     /// <param name="commit">Operations of the batch. At least one has a key of another app.</param>
     /// <param name="local">Receives the new commit, which uses the other app's own key names.</param>
     /// <param name="app">Receives the name of the other app.</param>
@@ -52,7 +52,7 @@ internal static class SharedWrites
         }
 
         return batch.Messages.Count > 0 ? RejectMixed("a message")
-            : batch.Timers is { Count: > 0 } ? RejectMixed("a timer")
+            : batch.Records is [var first, ..] ? RejectMixed($"a {first.Kind}")
             : null;
     }
 

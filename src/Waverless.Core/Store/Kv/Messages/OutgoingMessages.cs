@@ -15,7 +15,6 @@ internal static class OutgoingMessages
     /// <param name="before">Number of messages that are already part of the same commit.</param>
     /// <param name="key">Partition key of the sender. Null if it has none.</param>
     /// <param name="limits">Limits of the store.</param>
-    /// <param name="behaviors">Behaviors of the host.</param>
     /// <param name="context">Context of the sender, which has the tenant.</param>
     /// <exception cref="InvocationRefusedException">
     /// A message cannot be delivered, there are too many messages, or the batch has an idempotency
@@ -28,20 +27,19 @@ internal static class OutgoingMessages
         int before,
         string? key,
         KvLimits limits,
-        Behaviors behaviors,
         in WorkContext context = default
     )
     {
-        for (var at = 0; behaviors.StrictCalls && at < batch.Timers?.Count; at++)
+        for (var at = 0; at < batch.Records?.Count; at++)
         {
-            if (batch.Timers[at].Timer is { } timer)
+            if (batch.Records[at].Starts is { } later)
             {
-                DemandKeyIsSet(
+                CheckPayloadKey(
                     catalog,
                     sender,
                     key,
-                    new(sender.Address.App, timer.Function),
-                    timer.Payload.Span
+                    new(sender.Address.App, later.Function),
+                    later.Payload.Span
                 );
             }
         }
@@ -79,8 +77,7 @@ internal static class OutgoingMessages
             }
 
             if (
-                behaviors.StrictCalls
-                && bound
+                bound
                     is {
                         Options.PartitionKey: null,
                         ForwardedFromMs: null,
@@ -90,7 +87,7 @@ internal static class OutgoingMessages
                 && bound.PartitionKey != key
             )
             {
-                DemandKeyIsSet(
+                CheckPayloadKey(
                     catalog,
                     sender,
                     key,
@@ -101,7 +98,7 @@ internal static class OutgoingMessages
         }
     }
 
-    private static void DemandKeyIsSet(
+    private static void CheckPayloadKey(
         CatalogSnapshot catalog,
         DeployedFunction sender,
         string? key,
@@ -111,9 +108,9 @@ internal static class OutgoingMessages
     {
         if (
             key is not null
+            && sender.Plan.Find<IPayloadKeyCheck>() is { } check
             && catalog.TryFind(target.App, target.Function, out var function)
-            && WorkKeys.FindUnset(sender, key, function, WorkKeys.Of(function, payload, key))
-                is { } error
+            && check.FindError(sender, key, function, payload) is { } error
         )
         {
             throw new InvocationRefusedException(InvocationStatus.PermissionDenied, error);

@@ -7,7 +7,9 @@ using Waverless.Kv;
 namespace Waverless.Timers;
 
 /// <summary>Compares the timers that code sets or deletes with the stored timers.</summary>
-internal static class TimerReplacement
+/// <remarks>Unchanged timers keep their occurrences, and others lose their events.</remarks>
+internal sealed class TimerReplacement(IStorageEngine engine, EventQueues queues)
+    : IRecordReconciler
 {
     /// <summary>Time that the commit of a database transaction is assumed not to exceed.</summary>
     private const long CommitMsMax = 5 * TimeSpan.MillisecondsPerMinute;
@@ -15,29 +17,80 @@ internal static class TimerReplacement
     /// <summary>Time for which a deleted timer keeps the id of its last workflow.</summary>
     private const long WorkflowLifetimeMs = 365 * TimeSpan.MillisecondsPerDay;
 
-    /// <summary>Commits. Unchanged timers keep their occurrences, and others lose their events.</summary>
-    public static ValueTask<CommitResult> CommitAsync(
-        IStorageEngine engine,
-        EventQueues queues,
+    public CommitResult Conflict =>
+        CommitResult.Rejected(
+            CommitRejection.Unavailable,
+            "A timer fired or changed while it was being set. Try again.",
+            FailureCode.Contended
+        );
+
+    public bool IsNeeded(Commit commit)
+    {
+        for (var reader = commit.Read(); reader.TryRead(out var operation); )
+        {
+            if (ChangesTimer(operation))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    public async ValueTask AppendAsync(
         CatalogSnapshot catalog,
         PartitionId partition,
         Commit commit,
         CancellationToken ct
     )
     {
-        Dictionary<KvKey, Change>? changes = null;
+        var records = new RecordReader(engine, partition);
+        var isKeyed = catalog.Apps.GetValueOrDefault(partition.App) is { Partitions.IsKeyed: true };
+        foreach (var chunk in ChangesIn(commit).Chunk(TimerLimits.FiringsPerCommit))
+        {
+            var stored = await chunk
+                .Select(one => records.ReadEntryAsync(one.Key).AsTask())
+                .AllEndedAsync();
+
+            // This key is read last, because the commit that deletes a fired timer writes it.
+            var hasSent =
+                isKeyed
+                && stored.Any(entry => entry is null)
+                && await records.ReadEntryAsync(TimerKeys.Sent, ct) is not null;
+            foreach (var (change, entry) in chunk.Zip(stored))
+            {
+                var (_, value, number, _) = entry ?? default;
+                var old = TimerRecord.Decode(value.Span);
+                Add(commit, catalog, partition, change, old, number, hasSent);
+                if (
+                    (old is null || change.Timer is null)
+                    && (old ?? change.Timer) is { When.At: null } timer
+                    && catalog.TryFind(partition.App, timer.Function, out var function)
+                    && function.Manifest.IsWorkflow
+                )
+                {
+                    await KeepWorkflowAsync(partition, commit, change);
+                }
+            }
+        }
+    }
+
+    private static bool ChangesTimer(in CommitOperation operation) =>
+        operation is { Area: KeyArea.System, Tag: CommitTag.Put or CommitTag.Delete }
+        && TimerKeys.IsTimer(operation.Key);
+
+    private static Change[] ChangesIn(Commit commit)
+    {
+        Dictionary<KvKey, Change> changes = [];
         for (var reader = commit.Read(); reader.TryRead(out var o); )
         {
-            if (
-                o is { Area: KeyArea.System, Tag: CommitTag.Put or CommitTag.Delete }
-                && TimerKeys.IsTimer(o.Key)
-            )
+            if (ChangesTimer(o))
             {
                 var (key, timer) = (
                     o.Key.ToArray(),
                     o.Tag == CommitTag.Put ? TimerRecord.Decode(o.Value) : null
                 );
-                var earlier = (changes ??= []).GetValueOrDefault(new KvKey(key));
+                var earlier = changes.GetValueOrDefault(new KvKey(key));
                 changes[new KvKey(key)] = new(key, timer, timer is null || earlier.WasDeleted);
                 if (
                     !earlier.WasDeleted
@@ -52,81 +105,11 @@ internal static class TimerReplacement
             }
         }
 
-        return changes is null
-            ? engine.CommitAsync(partition, commit, ct)
-            : CompareAsync(engine, queues, catalog, partition, commit, [.. changes.Values], ct);
-    }
-
-    private static async ValueTask<CommitResult> CompareAsync(
-        IStorageEngine engine,
-        EventQueues queues,
-        CatalogSnapshot catalog,
-        PartitionId partition,
-        Commit commit,
-        Change[] changes,
-        CancellationToken ct
-    )
-    {
-        var records = new RecordReader(engine, partition);
-        var isKeyed = catalog.Apps.GetValueOrDefault(partition.App) is { Partitions.IsKeyed: true };
-        var (mark, id) = (commit.Mark(), commit.CommandId);
-        do
-        {
-            foreach (var chunk in changes.Chunk(TimerLimits.FiringsPerCommit))
-            {
-                var stored = await chunk
-                    .Select(one => records.ReadEntryAsync(one.Key).AsTask())
-                    .AllEndedAsync();
-
-                // This key is read last, because the commit that deletes a fired timer writes it.
-                var hasSent =
-                    isKeyed
-                    && stored.Any(entry => entry is null)
-                    && await records.ReadEntryAsync(TimerKeys.Sent, ct) is not null;
-                foreach (var (change, entry) in chunk.Zip(stored))
-                {
-                    var (_, value, number, _) = entry ?? default;
-                    var old = TimerRecord.Decode(value.Span);
-                    Add(commit, queues, catalog, partition, change, old, number, hasSent);
-                    if (
-                        (old is null || change.Timer is null)
-                        && (old ?? change.Timer) is { When.At: null } timer
-                        && catalog.TryFind(partition.App, timer.Function, out var function)
-                        && function.Manifest.IsWorkflow
-                    )
-                    {
-                        await KeepWorkflowAsync(engine, partition, commit, change);
-                    }
-                }
-            }
-
-            var result = await engine.CommitAsync(partition, commit, ct);
-            if (
-                result.Status != CommitStatus.ConditionFailed
-                || result.FailedCondition < mark.Conditions
-            )
-            {
-                return result;
-            }
-
-            commit.ResetTo(mark);
-            commit.SetCommandId(id);
-        } while (commit.Transaction is null);
-
-        return CommitResult.Rejected(
-            CommitRejection.Unavailable,
-            "A timer fired or changed while it was being set. Try again.",
-            FailureCode.Contended
-        );
+        return [.. changes.Values];
     }
 
     /// <summary>Lets the id of a timer's last workflow expire only while the timer is deleted.</summary>
-    private static async ValueTask KeepWorkflowAsync(
-        IStorageEngine engine,
-        PartitionId partition,
-        Commit commit,
-        Change change
-    )
+    private async ValueTask KeepWorkflowAsync(PartitionId partition, Commit commit, Change change)
     {
         var key = TimerKeys.WorkflowOf(change.Key);
         if (
@@ -147,9 +130,8 @@ internal static class TimerReplacement
         }
     }
 
-    private static void Add(
+    private void Add(
         Commit commit,
-        EventQueues queues,
         CatalogSnapshot catalog,
         PartitionId partition,
         Change change,
