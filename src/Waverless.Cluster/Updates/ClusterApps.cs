@@ -56,7 +56,7 @@ internal sealed class ClusterApps(PartitionOwners owners)
     /// Returns whether this node must store the declared timers of an app, because the owner of the
     /// app's first partition does not have the app.
     /// </summary>
-    public bool DeclaresTimersOf(string app) =>
+    public bool StoresDeclarationsOf(string app) =>
         _roster is { } roster
         && roster.Self.Find(app) is { } own
         && roster.Find(owners.OwnerOf(new PartitionId(app, 0))) is { Host: not null } owner

@@ -15,7 +15,7 @@ internal sealed class RemoteFunctions(ClusterApps apps, EventPlacer placer) : IR
 
     public bool Exists(FunctionAddress function) => HostsOf(function).Any();
 
-    public bool DeclaresTimersOf(string app) => apps.DeclaresTimersOf(app);
+    public bool StoresDeclarationsOf(string app) => apps.StoresDeclarationsOf(app);
 
     public async ValueTask<RemoteRun?> RunAsync(
         FunctionAddress function,

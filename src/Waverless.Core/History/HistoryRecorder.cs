@@ -29,8 +29,6 @@ internal sealed class HistoryRecorder(
     /// <summary>The invocations of a closed tenant are not recorded.</summary>
     public Lockouts? Lockouts { get; init; }
 
-    public LastFirings Firings { get; } = new();
-
     /// <summary>Whether entries contain the keys by which an erasure finds them.</summary>
     public bool RecordsKeys { get; init; }
 
@@ -81,12 +79,9 @@ internal sealed class HistoryRecorder(
         }
 
         var entry = EntryOf(end, failure);
-        if (
-            entry is { Trigger: TriggerKind.Timer, PartitionKey: null }
-            && RecordedCaller.KeyOf(function, end.Call) is { } omitted
-        )
+        foreach (var index in function.Plan.Of<IHistoryIndex>())
         {
-            Firings.Add(entry with { PartitionKey = omitted });
+            index.OnRecorded(entry, function, end.Call);
         }
 
         var record = HistoryCodec.Encode(entry);

@@ -29,8 +29,6 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
     /// <summary>The failures of all nodes. Null unless the cluster has a database.</summary>
     public SharedHistory? Shared { get; init; }
 
-    public LastFirings Firings { get; init; } = new();
-
     /// <summary>Null if no invocations are recorded.</summary>
     public RecentErasures? Erasures { get; init; }
 

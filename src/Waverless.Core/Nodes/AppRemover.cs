@@ -274,7 +274,7 @@ internal sealed class AppRemover(
     {
         foreach (var inbox in InboxesOf(app))
         {
-            inbox.Debouncers.Wake();
+            inbox.Held?.Wake();
         }
 
         foreach (var lane in InboxesOf(app).SelectMany(inbox => inbox.Lanes))

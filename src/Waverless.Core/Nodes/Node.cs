@@ -84,6 +84,8 @@ internal sealed class Node : IAsyncDisposable
 
     public AppCatalog Catalog => _node.Catalog;
 
+    internal LastFirings Firings => _timers.Firings;
+
     /// <summary>Tracks the background work that fails repeatedly.</summary>
     public BackgroundHealth Health => _node.Health;
 

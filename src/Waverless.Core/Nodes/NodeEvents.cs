@@ -1,4 +1,6 @@
+using Waverless.Compatibility;
 using Waverless.Events;
+using Waverless.Flow;
 using Waverless.Jobs;
 
 namespace Waverless.Nodes;
@@ -19,6 +21,7 @@ internal sealed class NodeEvents
             settings.Behaviors,
             settings.Kv
         );
+        var rules = EarlierEventRules.Adapt(new EventRules(), settings.Behaviors);
         Retries = new RetryPolicy(
             settings.AttemptsMax,
             settings.FirstRetryDelay,
@@ -26,7 +29,7 @@ internal sealed class NodeEvents
             new Random(parts.Random.Next())
         )
         {
-            Behaviors = settings.Behaviors,
+            Rules = rules,
         };
         var metrics = new EventMetrics(parts.Meters, parts.Labels);
         Parts = new EventParts
@@ -43,9 +46,7 @@ internal sealed class NodeEvents
             Backlog = node.Backlog,
             Rules = node.Rules,
             Limiter = node.Limiter,
-            SeparatesContexts = node.Parts.Settings.Behaviors.PropagateContext,
-            PrefersStops = settings.Behaviors.StrictCancellation,
-            HasHostLimits = !settings.Limits.IsEmpty,
+            EventRules = rules,
             Cascades = node.Cascades,
             Time = parts.Time,
             Tasks = node.Tasks,
@@ -79,7 +80,11 @@ internal sealed class NodeEvents
             node.Parts.Settings.JobRetention,
             () => parts.Contexts.Formats.Oldest is null
         );
-        node.Catalog.Plugins.Add(Starts);
+        node.Catalog.Plugins.Add(
+            Starts,
+            new DebounceHolder(Parts),
+            new StepChecks(Steps, Parts, hasHostLimits: !settings.Limits.IsEmpty)
+        );
         Functions = new FunctionQueues(Parts);
         Gauges = new EventGauges(parts.Meters, parts.Labels);
         node.Rules.Changed += Functions.Reconsider;
@@ -93,7 +98,7 @@ internal sealed class NodeEvents
         );
         node.Backlog.CountShared = settings.Behaviors.SharedBacklog ? null : Quotas.CountShared;
         new QueueMetrics(Parts, Functions, parts.Labels).Observe(parts.Meters);
-        Handover = new PartitionHandover(Parts, Queues, Functions.Steps);
+        Handover = new PartitionHandover(Parts, Queues);
         DeadLetters = new DeadLetters(
             Parts,
             Functions.Parked,
@@ -106,6 +111,8 @@ internal sealed class NodeEvents
     public JobRecords Jobs { get; }
 
     public StartMarkers Starts { get; }
+
+    public StepBacklog Steps { get; } = new();
 
     public RetryPolicy Retries { get; }
 

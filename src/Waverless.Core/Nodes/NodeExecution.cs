@@ -149,7 +149,7 @@ internal sealed class NodeExecution
     {
         var parts = node.Parts;
         var steps = new Lazy<StepQueues>(() =>
-            new(node.Limiter, node.Limits, node.Rules, node.Tasks, events.Functions.Steps)
+            new(node.Limiter, node.Limits, node.Rules, node.Tasks, events.Steps)
         );
 
         var plugins = node.Catalog.Plugins;
@@ -225,7 +225,6 @@ internal sealed class NodeExecution
                 Erasures = recorder.Erasures,
                 Catalog = node.Catalog,
                 Tenants = parts.Contexts.Tenants,
-                Firings = recorder.Firings,
                 Shared = shared,
             };
         }

@@ -1,4 +1,5 @@
 using Waverless.Concurrency;
+using Waverless.History;
 using Waverless.Timers;
 
 namespace Waverless.Nodes;
@@ -34,6 +35,7 @@ internal sealed class NodeTimers
         _readiness = node.Readiness;
         Deadlines = new DeadlineDriver(deadlines);
         events.Parts.Released = Deadlines.Busy.OnReleased;
+        node.Catalog.Plugins.Add(Firings);
         Setup = new TimerSetup(deadlines);
         Missing = new MissingFunctions(deadlines, Deadlines.Unreadable);
         Clock = new ClockGuard(deadlines);
@@ -43,6 +45,8 @@ internal sealed class NodeTimers
     }
 
     public DeadlineDriver Deadlines { get; }
+
+    public LastFirings Firings { get; } = new();
 
     public TimerSetup Setup { get; }
 

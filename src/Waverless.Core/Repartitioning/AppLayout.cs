@@ -397,7 +397,7 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
         for (var number = 0; number < PartitionId.CountMax; number++)
         {
             var inbox = parts.Queues.Find(store.IdOf(number));
-            inbox?.Debouncers.Wake();
+            inbox?.Held?.Wake();
             foreach (var lane in inbox?.Lanes ?? [])
             {
                 lane.Wake();

@@ -116,7 +116,7 @@ public sealed class BacklogQuotaTests
 
             await _sim.Loop.DelayAsync(2.5);
 
-            Assert.True(node.Node.Backlog.HasRoomForTimers("slow"));
+            Assert.True(node.Node.Backlog.HasRoomForDeadlines("slow"));
             Assert.Equal(10, await FillAsync(node.Store("slow"), null));
             await _sim.Loop.DelayAsync(60);
             Assert.Equal(10, await FillAsync(node.Store("slow"), null));

@@ -1,5 +1,4 @@
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 
 namespace Waverless.Events;
@@ -23,7 +22,7 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
     /// <summary>Default maximum delay before any attempt.</summary>
     public static readonly TimeSpan DefaultMaxDelay = TimeSpan.FromSeconds(30);
 
-    public Behaviors Behaviors { get; init; } = new();
+    public IEventRules Rules { get; init; } = new EventRules();
 
     /// <summary>
     /// Returns the delay after the given number of failed attempts, based on the class of the last
@@ -40,18 +39,15 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
         int? attempts = null
     )
     {
-        var rule = retry.Of(error, Behaviors.FailFastOnTooLarge);
+        var rule = Rules.RuleOf(retry, error);
         if (failedAttempts >= (attempts ?? rule.Attempts ?? attemptsMax))
         {
             return null;
         }
 
-        if (error == ErrorClass.TooLarge && attempts is null && !retry.On.ContainsKey(error))
+        if (attempts is null && !retry.On.ContainsKey(error))
         {
-            Behaviors.Traps.Report(
-                nameof(Behaviors.FailFastOnTooLarge),
-                "An event or step has exceeded a limit on sizes or reads, and each retry repeats its effects."
-            );
+            Rules.OnDefaultRetry(error);
         }
 
         var delays = new Backoff(rule.First ?? first, rule.Longest ?? GetMaxDelay(rule));

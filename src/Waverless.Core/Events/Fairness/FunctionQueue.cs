@@ -126,7 +126,7 @@ internal sealed class FunctionQueue : ILimitWaiter
         change.State?.Return(first, rest);
     }
 
-    public bool Untrack(FunctionLane lane, IReadOnlyList<PendingEvent> events)
+    public bool Untrack(FunctionLane lane, ReadOnlySpan<PendingEvent> events)
     {
         using var change = Change(lane);
         return change.State?.Untrack(events) == true;

@@ -15,8 +15,6 @@ internal sealed class FunctionQueues(EventParts parts)
     private readonly List<FunctionQueue> _inOrder = [];
     private Action<FunctionQueue>? _startDrain;
 
-    public StepBacklog Steps { get; } = new();
-
     /// <summary>Events that wait for a retry.</summary>
     public DueQueue Due { get; } = new(parts.Time);
 
@@ -35,7 +33,7 @@ internal sealed class FunctionQueues(EventParts parts)
         OwnedPartition partition,
         string function,
         CompletionBuffer completions,
-        PartitionDebouncers debouncers
+        IHeldEvents? held
     )
     {
         var address = new FunctionAddress(partition.Id.App, function);
@@ -50,7 +48,7 @@ internal sealed class FunctionQueues(EventParts parts)
             var lane = new FunctionLane(partition, queue, Due, Parked, parts)
             {
                 Completions = completions,
-                Debouncers = debouncers,
+                Held = held,
             };
             queue.AddLane(lane);
             return lane;
@@ -92,8 +90,8 @@ internal sealed class FunctionQueues(EventParts parts)
     public List<QueueState> Describe(string? app, int keysMax) =>
         [
             .. from queue in QueuesOf(app)
-            let steps = Steps.Describe(queue.Address)
-            select queue.Survey(survey => survey.Describe(steps, keysMax)) into state
+            let groups = parts.Waiting?.Describe(queue.Address) ?? []
+            select queue.Survey(survey => survey.Describe(groups, keysMax)) into state
             where state is not null
             select state,
         ];
@@ -121,9 +119,11 @@ internal sealed class FunctionQueues(EventParts parts)
             return new(WaitReason.Partition);
         }
 
-        var check = StepChecks.Of(stored);
-        var limit = check is var (id, dueMs) ? Steps.Explain(queue.Address, id, dueMs) : null;
-        return queue.Survey(survey => survey.Explain(partition.Number, stored, limit, parts.NowMs));
+        FlowWait? wait = null;
+        var isProxy = parts.Waiting?.TryExplain(queue.Address, stored, out wait) == true;
+        return queue.Survey(survey =>
+            survey.Explain(partition.Number, stored, isProxy, wait, parts.NowMs)
+        );
     }
 
     /// <summary>Returns the queues of an app, or with null those of all apps.</summary>

@@ -13,10 +13,10 @@ internal sealed class QueueSurvey(
 )
 {
     /// <summary>Returns the state of a queue. Null if it has no events.</summary>
-    public QueueState? Describe(List<WaitingSteps> steps, int keysMax)
+    public QueueState? Describe(List<WaitingGroup> groups, int keysMax)
     {
         var isComplete = !lanes.Any(lane => lane.Index.HasUnseen);
-        if (schedule.Count == 0 && steps.Count == 0 && isComplete)
+        if (schedule.Count == 0 && groups.Count == 0 && isComplete)
         {
             return null;
         }
@@ -41,7 +41,7 @@ internal sealed class QueueSurvey(
             }
         }
 
-        foreach (var waiting in steps)
+        foreach (var waiting in groups)
         {
             var wait = policy.WaitOf(waiting.Key) ?? waiting.Wait;
             CollectionsMarshal
@@ -100,8 +100,15 @@ internal sealed class QueueSurvey(
         ];
     }
 
-    /// <summary>Returns what an event waits for. A limit applies only to the check of a workflow.</summary>
-    public FlowWait? Explain(int partition, PendingEvent stored, FlowWait? limit, long nowMs)
+    /// <summary>Returns what an event waits for. Null if the event does not wait.</summary>
+    /// <remarks>A proxy stands for <see cref="IWaitingWork"/>, which waits for the given limit.</remarks>
+    public FlowWait? Explain(
+        int partition,
+        PendingEvent stored,
+        bool isProxy,
+        FlowWait? limit,
+        long nowMs
+    )
     {
         if (LaneOf(partition) is not { } lane)
         {
@@ -115,7 +122,7 @@ internal sealed class QueueSurvey(
 
         if (stored.Position.DueMs > nowMs)
         {
-            return StepChecks.Of(stored) is null ? DueWait(stored)
+            return !isProxy ? DueWait(stored)
                 : limit is null ? null
                 : policy.WaitOf(stored.Record.FairnessKey) ?? limit;
         }
@@ -159,7 +166,7 @@ internal sealed class QueueSurvey(
         private LaneShare? _share;
         private PendingEvent? _next;
         private (EventStage, bool) _rank;
-        private FlowWait? _stepWait;
+        private FlowWait? _groupWait;
 
         public long Count { get; private set; }
 
@@ -183,11 +190,11 @@ internal sealed class QueueSurvey(
             }
         }
 
-        public void Add(WaitingSteps steps, FlowWait wait)
+        public void Add(WaitingGroup group, FlowWait wait)
         {
-            _oldestMs = Count == 0 ? steps.OldestMs : Math.Min(_oldestMs, steps.OldestMs);
-            Count += steps.Count;
-            _stepWait = _stepWait is { IsForKey: false } ? _stepWait : wait;
+            _oldestMs = Count == 0 ? group.OldestMs : Math.Min(_oldestMs, group.OldestMs);
+            Count += group.Count;
+            _groupWait = _groupWait is { IsForKey: false } ? _groupWait : wait;
         }
 
         public readonly KeyState ToState(QueueSurvey survey, string? key, int running) =>
@@ -196,7 +203,7 @@ internal sealed class QueueSurvey(
                 Count,
                 running,
                 _oldestMs,
-                _stepWait ?? (_share is null ? null : survey.WaitOf(_share, _next))
+                _groupWait ?? (_share is null ? null : survey.WaitOf(_share, _next))
             );
     }
 }

@@ -41,7 +41,8 @@ internal sealed class FunctionLane : IDisposable
 
     public required CompletionBuffer Completions { get; init; }
 
-    public required PartitionDebouncers Debouncers { get; init; }
+    /// <summary>Null if the node has no <see cref="IEventHolder"/>.</summary>
+    public required IHeldEvents? Held { get; init; }
 
     public FunctionAddress Address => Queue.Address;
 
@@ -161,10 +162,10 @@ internal sealed class FunctionLane : IDisposable
         Queue.Return(this, first, rest);
 
     /// <summary>Removes events whose records were deleted from the lane and the backlog.</summary>
-    public void Ended(IReadOnlyList<PendingEvent> events, bool failed = false)
+    public void Ended(ReadOnlySpan<PendingEvent> events, bool failed = false)
     {
         var isCursorDue = Queue.Untrack(this, events);
-        for (var index = 0; index < events.Count; index++)
+        for (var index = 0; index < events.Length; index++)
         {
             _delays.Untrack(events[index]);
         }
@@ -174,8 +175,8 @@ internal sealed class FunctionLane : IDisposable
             Completions.AddCursor(this);
         }
 
-        Partition.AdjustBacklog(-events.Count);
-        for (var index = 0; index < events.Count; index++)
+        Partition.AdjustBacklog(-events.Length);
+        for (var index = 0; index < events.Length; index++)
         {
             var pending = events[index];
             if (Function == KeySet.Lane)
@@ -206,7 +207,7 @@ internal sealed class FunctionLane : IDisposable
     {
         if (isCommitted)
         {
-            Ended(events);
+            Ended([.. events]);
         }
         else
         {

@@ -11,7 +11,7 @@ internal sealed class LaneQueue(
     LaneIndex index,
     FairSchedule schedule,
     int bytesMax,
-    bool prefersStops = false
+    IEventRules rules
 )
 {
     // Ordering keys that no event holds, because an earlier event can be on disk.
@@ -92,8 +92,8 @@ internal sealed class LaneQueue(
 
         Enqueue(pending);
         if (
-            prefersStops
-            && pending.Chain is { } chain
+            pending.Chain is { } chain
+            && rules.IsUrgent(pending.Record)
             && chain.CountStop(pending.Record, 1)
             && chain.IsReady
         )

@@ -32,7 +32,7 @@ internal sealed class LaneState : IDisposable
         var bounds = parts.Bounds;
         (Number, Partition, _schedule) = (number, partition, schedule);
         Index = new(number, schedule, bounds);
-        Events = new(Index, schedule, bounds.LaneBytesMax, parts.PrefersStops);
+        Events = new(Index, schedule, bounds.LaneBytesMax, parts.EventRules);
         Spill = new(partition, address, Index, Events, schedule, policy, parts);
         Scan = new(Index, Events, Spill);
         _postponed = new(Events, bounds.LanePostponedMax, bounds.LaneBytesMax);
@@ -204,10 +204,10 @@ internal sealed class LaneState : IDisposable
     }
 
     /// <summary>Removes events whose records are deleted. Returns whether to store the cursors.</summary>
-    public bool Untrack(IReadOnlyList<PendingEvent> events)
+    public bool Untrack(ReadOnlySpan<PendingEvent> events)
     {
         var before = (_postponed.IsFull, _postponed.IsHalfFull);
-        for (var index = 0; index < events.Count; index++)
+        for (var index = 0; index < events.Length; index++)
         {
             if (_postponed.Remove(events[index]))
             {
@@ -218,7 +218,7 @@ internal sealed class LaneState : IDisposable
         }
 
         _wasClosed |= before != (_postponed.IsFull, _postponed.IsHalfFull);
-        _endedSinceCursor += events.Count;
+        _endedSinceCursor += events.Length;
         var isCursorDue = _endedSinceCursor >= Math.Max(EventsPerCursor, Events.Tracked.Count / 8);
         _endedSinceCursor = isCursorDue ? 0 : _endedSinceCursor;
         return isCursorDue;

@@ -62,7 +62,7 @@ internal sealed class KeyChain(KvKey key)
     /// <summary>The event that became ready last.</summary>
     public PendingEvent? Head { get; set; }
 
-    /// <summary>Number of cancellations and terminations of a workflow. No pause holds their key.</summary>
+    /// <summary>Number of cancellations and terminations of a receiver. No pause holds their key.</summary>
     public int Stops { get; private set; }
 
     public int Terminations { get; private set; }

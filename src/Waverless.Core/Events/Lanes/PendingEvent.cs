@@ -37,7 +37,7 @@ internal sealed class PendingEvent
     }
 
     /// <summary>Estimated size in memory in bytes.</summary>
-    /// <remarks>Does not change when a debounced event gets another record.</remarks>
+    /// <remarks>Does not change when a merged event gets another record.</remarks>
     public int Bytes { get; private set; }
 
     /// <summary>Position of the record in the store.</summary>
@@ -129,17 +129,21 @@ internal sealed class PendingEvent
     /// The result must not depend on the app's layout, because a lane can load events before that is known.
     /// Without a declaration, the key of an old message does depend on it.
     /// </remarks>
-    public void ScopeOrder(PartitionKeySource? source, bool hasCompartments = false)
+    public void ScopeOrder(PartitionKeySource? source, bool hasCompartments, Plugins plugins)
     {
-        if (Record.Kind == EventKind.Message && HeldEvent.IsDebounced(Record))
+        if (
+            Record.Kind == EventKind.Message
+            && Record.Has(EventTraits.Merged)
+            && plugins.Find<IEventHolder>() is { } holder
+        )
         {
             var scope = source?.InEvent(Record) ?? Record.PartitionKey;
-            OrderingKey = new KvKey(HeldEvent.ScopedKey(Record, scope));
+            OrderingKey = holder.OrderingKeyOf(Record, scope);
             OrderScope = Record.FairnessKey;
             return;
         }
 
-        // The ordering key of a workflow is its id, which is unique in the whole app.
+        // The ordering key of a receiver is its id, which is unique in the whole app.
         if (
             (source is not null || hasCompartments)
             && OrderScope is null

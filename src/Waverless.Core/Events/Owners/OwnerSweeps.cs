@@ -125,7 +125,7 @@ internal sealed class OwnerSweeps(EventParts parts, EventQueues queues, EventOwn
 
     private bool IsOf(FunctionLane lane, SweepRequest where) =>
         where.Function is ""
-            ? lane.State.Spill.HasSeenTimer
+            ? lane.State.Spill.HasSeenFindable
             : parts.Catalog.Current.CurrentOf(lane.Address)
                 == parts.Catalog.Current.CurrentOf(new(where.App, where.Function));
 
@@ -141,7 +141,7 @@ internal sealed class OwnerSweeps(EventParts parts, EventQueues queues, EventOwn
                 (
                     state.Events.Tracked.All.ToList(),
                     where.Function is ""
-                        ? state.Spill.MayHaveSpilledTimer
+                        ? state.Spill.MayHaveSpilledFindable
                         : state.Index.Ranges.Count > 0
                 )
         );

@@ -26,6 +26,9 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
     private readonly Lock _lock = new();
     private readonly HashSet<FunctionLane> _cursors = [];
     private List<(FunctionLane Lane, PendingEvent Pending)> _waiting = [];
+
+    // The emptied list of an earlier commit.
+    private List<(FunctionLane Lane, PendingEvent Pending)>? _spare;
     private int _cursorCount;
     private bool _isAwaited;
     private long _since;
@@ -90,13 +93,13 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
         FunctionLane[] cursors;
         lock (_lock)
         {
-            cursors = [.. _cursors];
+            cursors = _cursors.Count == 0 ? [] : [.. _cursors];
             _cursors.Clear();
             _cursorCount = 0;
             if (_waiting.Count <= PerCommitMax)
             {
                 taken = _waiting;
-                _waiting = [];
+                _waiting = Interlocked.Exchange(ref _spare, null) ?? [];
                 _isAwaited = false;
             }
             else
@@ -299,6 +302,12 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
             {
                 Failpoints.Hit(Failpoint.CompletionsWritten);
                 End();
+                if (events.Capacity <= FlushThreshold)
+                {
+                    events.Clear();
+                    Volatile.Write(ref buffer._spare, events);
+                }
+
                 return;
             }
 
@@ -326,6 +335,12 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
                 while (end < events.Count && events[end].Lane == lane)
                 {
                     end++;
+                }
+
+                if (end == first + 1)
+                {
+                    lane.Ended([events[first].Pending]);
+                    continue;
                 }
 
                 var run = new PendingEvent[end - first];

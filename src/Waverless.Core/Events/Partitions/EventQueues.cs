@@ -19,7 +19,7 @@ internal sealed class EventQueues(
 {
     private readonly ConcurrentDictionary<PartitionId, PartitionInbox> _inboxes = new();
     private readonly ConcurrentDictionary<PartitionId, Outbox> _outboxes = new();
-    private volatile bool _hasDebouncers;
+    private volatile bool _hasHeldEvents;
 
     public SendOrder Order => parts.Order;
 
@@ -55,9 +55,9 @@ internal sealed class EventQueues(
         ReadOnlySpan<int> skippedOrdinals
     )
     {
-        if (_hasDebouncers && commit.CompletionCount > 0)
+        if (_hasHeldEvents && commit.CompletionCount > 0)
         {
-            Find(p)?.Debouncers.OnCommitted(commit);
+            Find(p)?.Held?.OnCommitted(commit);
         }
 
         if (Erasure.Of(commit) is { } erasure)
@@ -160,29 +160,18 @@ internal sealed class EventQueues(
     public FunctionLane Lane(PartitionId partition, string function) =>
         Inbox(partition).Lane(function);
 
-    /// <summary>Returns the debouncer of a function that has held events.</summary>
-    public Debouncer DebouncerOf(PartitionId partition, string function)
+    /// <inheritdoc cref="IHeldEvents.Add"/>
+    public void AddHeld(PartitionId partition, string function, EventPosition? position = null)
     {
-        _hasDebouncers = true;
-        return Inbox(partition).Debouncers.Of(function);
+        _hasHeldEvents = true;
+        Inbox(partition).Held?.Add(function, position);
     }
 
     /// <summary>Returns the inbox of a partition. Null if it is not in memory.</summary>
     public PartitionInbox? Find(PartitionId partition) => _inboxes.GetValueOrDefault(partition);
 
-    /// <summary>Returns whether the timer with a key has an event in a partition of this node.</summary>
-    public bool HasTimer(PartitionId partition, string function, KvKey key) =>
-        Find(partition)?.FindLane(function) is { } lane
-        && lane.Queue.Use(lane, state => state.Spill.HasTimer(key));
-
-    /// <summary>Returns false if a timer has no event in a partition, also for another function.</summary>
-    public bool MayHaveTimer(PartitionId partition, string function, KvKey key) =>
-        !parts.IsLocal(partition)
-        || Find(partition)
-            ?.Lanes.Any(lane =>
-                (lane.State.Spill.HasSeenTimer || lane.Function == function)
-                && lane.Queue.Use(lane, state => state.Index.HasUnseen || state.Spill.HasTimer(key))
-            ) == true;
+    /// <summary>Returns whether this node owns a partition.</summary>
+    public bool IsLocal(PartitionId partition) => parts.IsLocal(partition);
 
     /// <summary>Removes the data of a partition from memory.</summary>
     /// <param name="partition">The partition.</param>
@@ -327,9 +316,9 @@ internal sealed class EventQueues(
             new FunctionAddress(inbox.Id.App, Encoding.UTF8.GetString(operation.Function)),
             pending
         );
-        if (HeldEvent.IsHeld(operation.State, position))
+        if (operation.State == EventState.Delayed && position.DueMs >= EventPosition.HeldMs)
         {
-            DebouncerOf(inbox.Id, Encoding.UTF8.GetString(operation.Function)).Committed(position);
+            AddHeld(inbox.Id, Encoding.UTF8.GetString(operation.Function), position);
             return;
         }
 

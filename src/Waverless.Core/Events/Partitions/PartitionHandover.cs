@@ -9,7 +9,7 @@ namespace Waverless.Events;
 /// Loads the events of partitions when the node starts or takes over a partition. Removes the
 /// events from memory when another node takes over the partition. The records stay in the store.
 /// </summary>
-internal sealed class PartitionHandover(EventParts parts, EventQueues queues, StepBacklog steps)
+internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
 {
     private static readonly TimeSpan IdlePollInterval = TimeSpan.FromMilliseconds(2);
 
@@ -69,7 +69,7 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues, St
 
         foreach (var function in delayed)
         {
-            var first = new EventPosition(HeldEvent.ReplacementMs, 0, 0, 0);
+            var first = new EventPosition(EventPosition.HeldMs, 0, 0, 0);
             if (
                 await engine.ReadEventsAsync(
                     partition,
@@ -81,7 +81,7 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues, St
                 is not []
             )
             {
-                queues.DebouncerOf(partition, function);
+                queues.AddHeld(partition, function);
             }
         }
 
@@ -142,11 +142,8 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues, St
         foreach (var lane in lanes)
         {
             await lane.RecoverAsync(ct);
-            queues.Find(lane.Partition.Id)?.Debouncers.Wake();
-            if (parts.HasHostLimits)
-            {
-                StepChecks.Recover(lane.Partition, lane.Address, steps, parts);
-            }
+            queues.Find(lane.Partition.Id)?.Held?.Wake();
+            parts.Waiting?.Recover(lane.Partition, lane.Address);
         }
     }
 }

@@ -19,7 +19,7 @@ internal sealed class PartitionInbox : IDisposable
     {
         (Partition, _functions) = (new(id, parts), functions);
         Completions = new CompletionBuffer(Partition, parts);
-        Debouncers = new(Partition, parts, Precedes);
+        Held = parts.Catalog.Plugins.Find<IEventHolder>()?.Open(Partition, Precedes);
     }
 
     public OwnedPartition Partition { get; }
@@ -33,7 +33,8 @@ internal sealed class PartitionInbox : IDisposable
 
     public IEnumerable<FunctionLane> Lanes => _lanes.Values;
 
-    public PartitionDebouncers Debouncers { get; }
+    /// <summary>Null if the node has no <see cref="IEventHolder"/>.</summary>
+    public IHeldEvents? Held { get; }
 
     public FunctionLane? FindLane(string function) => _lanes.GetValueOrDefault(function);
 
@@ -61,7 +62,7 @@ internal sealed class PartitionInbox : IDisposable
     public void Dispose()
     {
         Completions.Dispose();
-        Debouncers.Dispose();
+        Held?.Dispose();
         Partition.Ownership.Dispose();
         _isDisposed = true;
         foreach (var lane in _lanes.Values)
@@ -75,7 +76,7 @@ internal sealed class PartitionInbox : IDisposable
 
     private FunctionLane AddLane(string function)
     {
-        var created = _functions.AddLane(Partition, function, Completions, Debouncers);
+        var created = _functions.AddLane(Partition, function, Completions, Held);
         var lane = _lanes.GetOrAdd(function, created);
         if (lane != created || _isDisposed)
         {

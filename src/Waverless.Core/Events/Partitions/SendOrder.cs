@@ -42,7 +42,7 @@ internal sealed class SendOrder(
     private ITimer? _timer;
     private long? _warnedAt;
 
-    /// <summary>Returns whether an event is an ordered message. Replies to workflows have no order.</summary>
+    /// <summary>Returns whether an event is an ordered message. Replies have no order.</summary>
     public static bool IsOrdered(EventRecord record) =>
         record is { Kind: EventKind.Message, OrderingKey.IsEmpty: false }
         && !record.Has(EventTraits.Replies);

@@ -27,10 +27,10 @@ internal sealed class BacklogQuotas(EventParts parts, FunctionQueues queues, lon
 
     private volatile Dictionary<(FunctionAddress, string), long>? _elsewhere;
 
-    /// <summary>Whether events or workflows wait on this node.</summary>
-    public bool HasBacklog => WaitingWorkflows > 0 || parts.Backlog.All.Any(app => app.Count > 0);
+    /// <summary>Whether events or other work wait on this node.</summary>
+    public bool HasBacklog => OutsideLanes > 0 || parts.Backlog.All.Any(app => app.Count > 0);
 
-    private int WaitingWorkflows => queues.Steps.Count;
+    private int OutsideLanes => parts.Waiting?.Count ?? 0;
 
     /// <summary>Replaces the counts of the other nodes.</summary>
     public void SetElsewhere(IEnumerable<KeyBacklog> counts)
@@ -50,13 +50,13 @@ internal sealed class BacklogQuotas(EventParts parts, FunctionQueues queues, lon
         var factor = ReportDivisor * nodes;
         var lowest = parts.Rules.All.Min(rule => rule.Value.BacklogMax) ?? long.MaxValue;
         bool MayReport(DeployedFunction function) =>
-            (KeyedCountOf(function.Address) + (function.Manifest.IsWorkflow ? WaitingWorkflows : 0))
+            (KeyedCountOf(function.Address) + (function.Plan.Find<IWaitingWork>()?.Count ?? 0))
                 * factor
             >= Math.Min(DeclaredBy(function), lowest);
         var catalog = parts.Catalog.Current;
         var counts =
             from app in parts.Backlog.All
-            where app.Count + WaitingWorkflows > 0
+            where app.Count + OutsideLanes > 0
             let functions = catalog.Apps.GetValueOrDefault(app.App)?.Functions
             where functions is not null && functions.Values.Any(MayReport)
             from queue in queues.Describe(app.App, ReportedKeysMax)
@@ -199,8 +199,7 @@ internal sealed class BacklogQuotas(EventParts parts, FunctionQueues queues, lon
         );
 
         // The app's total needs no lock, and is usually far below the quota.
-        var count =
-            total + WaitingWorkflows + elsewhere < max ? 0 : CountOf(address, key) + elsewhere;
+        var count = total + OutsideLanes + elsewhere < max ? 0 : CountOf(address, key) + elsewhere;
         return count < max ? null : Refuse(address, key, count, quota);
     }
 
@@ -224,7 +223,7 @@ internal sealed class BacklogQuotas(EventParts parts, FunctionQueues queues, lon
     }
 
     private long CountOf(FunctionAddress function, string key) =>
-        queues.CountOf(function, key) + queues.Steps.CountOf(function, key);
+        queues.CountOf(function, key) + (parts.Waiting?.CountOf(function, key) ?? 0);
 
     private long KeyedCountOf(FunctionAddress function) =>
         queues.CountOf(function) - queues.CountOf(function, null);

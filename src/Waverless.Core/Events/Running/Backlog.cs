@@ -64,11 +64,11 @@ internal sealed class Backlog(long softMax, long hardMax)
     /// Returns whether timers and expiring keys may create more events. Many of them can fire at
     /// once, so they may use only half of the soft limit. The other half is reserved for calls.
     /// </summary>
-    public bool HasRoomForTimers(string app) =>
-        IsBelow(app, Of(app), TimersMaxOf(app), hardMax / 4);
+    public bool HasRoomForDeadlines(string app) =>
+        IsBelow(app, Of(app), DeadlinesMaxOf(app), hardMax / 4);
 
     /// <summary>Returns whether operators should know of an app's backlog, whatever its keys.</summary>
-    public bool IsLarge(string app) => Of(app) >= TimersMaxOf(app);
+    public bool IsLarge(string app) => Of(app) >= DeadlinesMaxOf(app);
 
     /// <summary>
     /// Returns the rejection for a commit that creates events. Null if the commit is allowed.
@@ -103,7 +103,7 @@ internal sealed class Backlog(long softMax, long hardMax)
     private bool IsBelow(string app, long count, long sharedMax, long totalMax) =>
         count < sharedMax || (count < totalMax && CountShared?.Invoke(app) < sharedMax);
 
-    private long TimersMaxOf(string app) => Math.Max(1, SoftMaxOf(app) / 2);
+    private long DeadlinesMaxOf(string app) => Math.Max(1, SoftMaxOf(app) / 2);
 
     private long SoftMaxOf(string app) =>
         _counters.TryGetValue(app, out var counter) && Volatile.Read(ref counter.IsSuspended)

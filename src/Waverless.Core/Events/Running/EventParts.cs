@@ -30,14 +30,10 @@ internal sealed record EventParts
 
     public required Limiter Limiter { get; init; }
 
-    /// <summary>Whether the host declares named limits. Workflow steps can use no others.</summary>
-    public bool HasHostLimits { get; init; }
+    public required IEventRules EventRules { get; init; }
 
-    /// <summary>Whether the cancellations and terminations of workflows pass pauses and backlogs.</summary>
-    public bool PrefersStops { get; init; }
-
-    /// <summary>Whether the events of a batch must have the same carried values and culture.</summary>
-    public bool SeparatesContexts { get; init; }
+    /// <summary>Null if all work waits in lanes.</summary>
+    public IWaitingWork? Waiting => Catalog.Plugins.Find<IWaitingWork>();
 
     public required CascadeRegistry Cascades { get; init; }
 

@@ -14,10 +14,10 @@ internal interface IRemoteFunctions
     bool Exists(FunctionAddress function);
 
     /// <summary>
-    /// Returns whether this node must store the declared timers of an app although another node owns
+    /// Returns whether this node must store the declared records of an app although another node owns
     /// them, because that node does not have the app.
     /// </summary>
-    bool DeclaresTimersOf(string app);
+    bool StoresDeclarationsOf(string app);
 
     /// <summary>Runs an event on a node that has its function.</summary>
     /// <param name="function">Function to run.</param>

@@ -23,7 +23,7 @@ internal sealed class LaneSpill(
     EventParts parts
 )
 {
-    /// <summary>Number of messages for a running workflow that need no room in their share.</summary>
+    /// <summary>Number of messages for a running receiver that need no room in their share.</summary>
     private const int WatchedMax = 16;
 
     private readonly int _earlyMax = parts.Bounds.LaneMemoryMax;
@@ -31,22 +31,22 @@ internal sealed class LaneSpill(
     // New events that entered memory ahead of unseen or spilled events. Reads skip them.
     private readonly HashSet<CommitOrder> _early = [];
 
-    // The ordering keys of spilled timer events.
-    private HashSet<KvKey>? _timers;
+    // The ordering keys of the spilled events that are findable.
+    private HashSet<KvKey>? _findable;
 
     private (ulong Version, PartitionKeySource? Source, bool HasCompartments) _scope;
 
     /// <summary>Null until the lane has had a cancellation or termination that passes pauses.</summary>
     public SpilledStops? Stops { get; private set; }
 
-    /// <summary>Whether the lane has had the event of a timer.</summary>
-    public bool HasSeenTimer { get; private set; }
+    /// <summary>Whether the lane has had a <see cref="EventTraits.Findable"/> event.</summary>
+    public bool HasSeenFindable { get; private set; }
 
-    public bool MayHaveSpilledTimer => _timers is not null;
+    public bool MayHaveSpilledFindable => _findable is not null;
 
-    /// <summary>Returns whether a timer has an event in memory or in a range.</summary>
-    public bool HasTimer(KvKey key) =>
-        queue.Keys.Find(key) is not null || _timers?.Contains(key) == true;
+    /// <summary>Returns whether a key has an event in memory, or a findable one in a range.</summary>
+    public bool HasKey(KvKey key) =>
+        queue.Keys.Find(key) is not null || _findable?.Contains(key) == true;
 
     /// <summary>Adds the partition key of a message to its ordering key.</summary>
     public void Scope(PendingEvent pending)
@@ -67,8 +67,8 @@ internal sealed class LaneSpill(
             );
         }
 
-        HasSeenTimer |= pending.Record.Kind == EventKind.Timer;
-        pending.ScopeOrder(_scope.Source, _scope.HasCompartments);
+        HasSeenFindable |= pending.Record.Has(EventTraits.Findable);
+        pending.ScopeOrder(_scope.Source, _scope.HasCompartments, catalog.Plugins);
     }
 
     /// <summary>Adds an event that was just committed, unless a read has already found it.</summary>
@@ -124,7 +124,7 @@ internal sealed class LaneSpill(
 
         partition.Recovered(pending);
         Scope(pending);
-        var isStop = parts.PrefersStops && pending.Record.Has(EventTraits.Stops);
+        var isStop = parts.EventRules.IsUrgent(pending.Record);
         if (
             !TryPassBacklog(share, pending, isStop)
             && (share.Spilled is not null || !TryPlace(share, pending, scan: null))
@@ -187,7 +187,7 @@ internal sealed class LaneSpill(
     /// <remarks>If a read has already passed the event, it counts until its range ends.</remarks>
     public bool Remove(PendingEvent stored, bool isReading)
     {
-        _timers?.Remove(stored.OrderingKey);
+        _findable?.Remove(stored.OrderingKey);
         if (Find(stored) is not { } range)
         {
             return false;
@@ -223,7 +223,7 @@ internal sealed class LaneSpill(
             queue.Add(pending, range.Share);
         }
 
-        _timers?.Remove(pending.OrderingKey);
+        _findable?.Remove(pending.OrderingKey);
         Leave(range, pending);
         CloseIfEmpty(range);
         return true;
@@ -255,7 +255,7 @@ internal sealed class LaneSpill(
         if (index.Ranges.Count == 0 && !index.HasUnseen)
         {
             _early.Clear();
-            _timers = null;
+            _findable = null;
         }
     }
 
@@ -283,7 +283,7 @@ internal sealed class LaneSpill(
         _early.Count > 0 && _early.Contains(pending.Order);
 
     /// <summary>
-    /// Lets a stop, or a message for a running workflow, pass the backlog of its share.
+    /// Lets a stop, or a message for a running receiver, pass the backlog of its share.
     /// </summary>
     private bool TryPassBacklog(LaneShare share, PendingEvent pending, bool isStop)
     {
@@ -364,9 +364,9 @@ internal sealed class LaneSpill(
 
     private void Append(SpilledRange range, PendingEvent pending)
     {
-        if (pending.Record.Kind == EventKind.Timer)
+        if (pending.Record.Has(EventTraits.Findable))
         {
-            (_timers ??= []).Add(pending.OrderingKey);
+            (_findable ??= []).Add(pending.OrderingKey);
         }
 
         range.Last = pending.Order;

@@ -105,7 +105,7 @@ internal sealed class SpilledOrder(HashSet<SpilledRange> ranges)
 
     /// <summary>
     /// Returns whether an earlier event with the same ordering key is recorded. For an event in memory,
-    /// only other shares count. The messages of workflows are always recorded.
+    /// only other shares count. Addressed messages are always recorded.
     /// </summary>
     public bool HasRecorded(PendingEvent pending) =>
         _table?.Any(

@@ -3,8 +3,8 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>
-/// Selects the spilled messages of workflows up to their cancellation or termination, because a paused lane
-/// never gets room for them. Many workflows share one pass over the disk. Not thread-safe.
+/// Selects the spilled messages of receivers up to their cancellation or termination, because a paused lane
+/// never gets room for them. Many receivers share one pass over the disk. Not thread-safe.
 /// </summary>
 internal sealed class SpilledStops(LaneIndex index, LaneQueue queue, int perPass)
 {
@@ -82,7 +82,7 @@ internal sealed class SpilledStops(LaneIndex index, LaneQueue queue, int perPass
             return;
         }
 
-        // The order cannot show that the remaining spilled messages of a workflow follow its stop.
+        // The order cannot show that the remaining spilled messages of a receiver follow its stop.
         foreach (var (key, stop) in _pass)
         {
             foreach (var pending in queue.Keys.Find(key)?.Waiting ?? [])

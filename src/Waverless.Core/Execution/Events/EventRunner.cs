@@ -27,7 +27,9 @@ internal sealed class EventRunner(
         ThreadWaiter? waiter
     )
     {
-        if (!await waiter.On(settlement.ClaimAsync(lane, first, events)))
+        if (
+            NeedsClaim(lane, first, events) && !await waiter.On(ClaimAsync(lane, events ?? [first]))
+        )
         {
             return;
         }
@@ -107,6 +109,40 @@ internal sealed class EventRunner(
         {
             await RunAsync(lane, first, events: null, waiter);
         }
+    }
+
+    private static bool NeedsClaim(
+        FunctionLane lane,
+        PendingEvent first,
+        List<PendingEvent>? events
+    )
+    {
+        for (var index = 0; index < (events?.Count ?? 1); index++)
+        {
+            if (lane.Held?.Affects(lane.Function, events?[index] ?? first) == true)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Returns false if the events were returned to their lane.</summary>
+    private async ValueTask<bool> ClaimAsync(FunctionLane lane, List<PendingEvent> events)
+    {
+        var claim = await lane.Held!.ClaimAsync(lane.Function, events);
+        if (claim == HeldClaim.Singly)
+        {
+            SingleRuns.ReturnAll(lane, events);
+        }
+        else if (claim == HeldClaim.Later)
+        {
+            var target = new EventTarget(lane.Address, FunctionRetry.Default, default);
+            await settlement.SettleBatchAsync(lane, new EventBatch(events), target, outcome: null);
+        }
+
+        return claim == HeldClaim.Now;
     }
 
     private DeployedFunction? Enter(FunctionLane lane)

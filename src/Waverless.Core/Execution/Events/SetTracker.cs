@@ -35,7 +35,7 @@ internal sealed class SetTracker(
 
         if (isDone)
         {
-            lane.Ended(events);
+            lane.Ended([.. events]);
             lane.Release(events);
         }
         else if (lane.Partition.IsStopped)

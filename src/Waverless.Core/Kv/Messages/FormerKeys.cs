@@ -22,7 +22,7 @@ internal static class FormerKeys
         WorkKeys.PredatesKeyChange(function.App, record.CreatedMs)
         && !record.Kind.IsKeyChange()
         && (
-            WorkflowInput.IsIn(record.Key.Span)
+            record.Has(EventTraits.Addressed)
             || function.Manifest.PartitionBy?.InEvent(record) is null
         );
 }

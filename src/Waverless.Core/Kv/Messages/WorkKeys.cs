@@ -98,12 +98,12 @@ internal static class WorkKeys
             return
                 function.Manifest.PartitionBy is { } source
                 && PredatesKeyChange(app, record.CreatedMs)
-                && !WorkflowInput.IsIn(record.Key.Span)
+                && !record.Has(EventTraits.Addressed)
                 ? source.InEvent(record) ?? record.PartitionKey
                 : record.PartitionKey;
         }
 
-        if (WorkflowInput.IsIn(record.Key.Span) && !WorkflowInput.IsStartIn(record.Key.Span))
+        if (record.Has(EventTraits.Continues))
         {
             return null;
         }

@@ -16,7 +16,7 @@ internal sealed class KeyExpiry(DeadlineParts parts)
     /// </summary>
     public async ValueTask<bool> ExpireAsync(PartitionId partition, IReadOnlyList<ExpiringKey> keys)
     {
-        if (!parts.Backlog.HasRoomForTimers(partition.App))
+        if (!parts.Backlog.HasRoomForDeadlines(partition.App))
         {
             return false;
         }

@@ -34,7 +34,7 @@ internal sealed class TimerFirings(
     public async ValueTask<bool> FireAsync(PartitionId partition, IReadOnlyList<ExpiringKey> alarms)
     {
         var fired = 0;
-        while (fired < alarms.Count && parts.Backlog.HasRoomForTimers(partition.App))
+        while (fired < alarms.Count && parts.Backlog.HasRoomForDeadlines(partition.App))
         {
             var count = await FireSomeAsync(partition, alarms, fired);
             if (count == 0)

@@ -34,7 +34,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
             var isNeeded =
                 stored.Contains(app)
                 || MayDeclareTimers(app)
-                || parts.Remote?.DeclaresTimersOf(app) == true;
+                || parts.Remote?.StoresDeclarationsOf(app) == true;
             if (isNeeded && !await TrySetUpAsync(app, stored[app].Where(parts.IsServed)))
             {
                 parts.Tasks.Start(() => RetryAsync(app));
@@ -135,7 +135,7 @@ internal sealed class TimerSetup(DeadlineParts parts)
     {
         var home = new PartitionId(manifest.Name, 0);
         var isLocal = parts.IsLocal(home);
-        if (!isLocal && parts.Remote?.DeclaresTimersOf(manifest.Name) != true)
+        if (!isLocal && parts.Remote?.StoresDeclarationsOf(manifest.Name) != true)
         {
             return true;
         }

@@ -155,6 +155,7 @@ public sealed record EventRecord
     /// <summary>Returns whether the event has any of the traits.</summary>
     internal bool Has(EventTraits traits) =>
         (Kind == EventKind.Message && EventHeaders.Has(Key.Span, traits))
+        || (Kind == EventKind.Timer && (traits & EventTraits.Findable) != 0)
         || (Timing is not null && (Timing.Traits & traits) != 0);
 
     /// <summary>Returns the record with a partition key. The same instance for null or its own key.</summary>

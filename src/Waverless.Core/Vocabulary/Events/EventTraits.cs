@@ -34,4 +34,7 @@ internal enum EventTraits : byte
 
     /// <summary>The event stands for the earlier events of its key, and later ones can replace it.</summary>
     Merged = 64,
+
+    /// <summary>The sender looks the event up by its ordering key, also while it is only on disk.</summary>
+    Findable = 128,
 }

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Events;
 
 namespace Waverless.Flow;
 
@@ -80,7 +81,7 @@ internal sealed class StepBacklog
     }
 
     /// <summary>Returns the waiting workflows of a function, with one item per key.</summary>
-    public List<WaitingSteps> Describe(FunctionAddress function)
+    public List<WaitingGroup> Describe(FunctionAddress function)
     {
         if (_count == 0)
         {
@@ -92,7 +93,7 @@ internal sealed class StepBacklog
         [
             .. from key in Functions.GetValueOrDefault(function) ?? []
             let oldest = key.Value.Min!
-            select new WaitingSteps(oldest.Queue.Key, key.Value.Count, oldest.SinceMs, oldest.Wait),
+            select new WaitingGroup(oldest.Queue.Key, key.Value.Count, oldest.SinceMs, oldest.Wait),
         ];
     }
 
@@ -112,6 +113,3 @@ internal sealed class StepBacklog
             : null;
     }
 }
-
-/// <summary>The workflows of one function and fairness key that wait for limits.</summary>
-internal sealed record WaitingSteps(string? Key, int Count, long OldestMs, FlowWait Wait);

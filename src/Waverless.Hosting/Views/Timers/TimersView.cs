@@ -26,7 +26,7 @@ internal sealed class TimersView(Node node)
         }
 
         var found = await new UpcomingSearch(node, query, page).RunAsync(ct);
-        await (node.History?.Firings.UpdateAsync(node.History) ?? default);
+        await (node.History is { } history ? node.Firings.UpdateAsync(history) : default);
         var (timers, next) = page.Take(found, one => one.Id);
         return new TimerList([.. timers.Select(Describe)], next);
     }
@@ -78,13 +78,12 @@ internal sealed class TimersView(Node node)
         var (home, key) = TimerChange.PlaceOf(catalog, partition, timer);
         return
             (
-                node.History?.Firings.Find(
+                node.Firings.Find(
                     home,
                     timer.Function,
                     state.Timer.Name,
                     key is null ? null : PartitionKeyText.Normalize(key)
-                )
-                ?? node.History?.Firings.Find(home, timer.Function, state.Timer.Name, state.Scope)
+                ) ?? node.Firings.Find(home, timer.Function, state.Timer.Name, state.Scope)
             )
                 is { } last
             ? new(

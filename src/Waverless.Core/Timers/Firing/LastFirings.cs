@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Timers;
@@ -8,7 +9,7 @@ namespace Waverless.History;
 /// Finds the latest invocation of each timer in this node's history. Each search reads only the entries
 /// since the previous search. Thread-safe.
 /// </summary>
-internal sealed class LastFirings(int capacity = LastFirings.TimersMax)
+internal sealed class LastFirings(int capacity = LastFirings.TimersMax) : IHistoryIndex
 {
     /// <summary>Maximum number of timers whose latest invocation is kept in memory.</summary>
     public const int TimersMax = 10_000;
@@ -59,8 +60,19 @@ internal sealed class LastFirings(int capacity = LastFirings.TimersMax)
         }
     }
 
-    /// <summary>Adds invocations. A key that the history omits thereby stays in memory only.</summary>
-    public void Add(params IEnumerable<HistoryEntry> entries)
+    // A key that the history omits stays in memory only.
+    public void OnRecorded(HistoryEntry entry, DeployedFunction function, Invocation call)
+    {
+        if (
+            entry is { Trigger: TriggerKind.Timer, PartitionKey: null }
+            && RecordedCaller.KeyOf(function, call) is { } omitted
+        )
+        {
+            Add(entry with { PartitionKey = omitted });
+        }
+    }
+
+    private void Add(params IEnumerable<HistoryEntry> entries)
     {
         lock (_firings)
         {

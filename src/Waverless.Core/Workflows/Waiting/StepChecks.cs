@@ -7,42 +7,52 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>Finds the workflows that wait for limits by their checks, which are delayed messages.</summary>
-internal static class StepChecks
+internal sealed class StepChecks(StepBacklog steps, EventParts parts, bool hasHostLimits)
+    : IWaitingWork
 {
     private const int PageMax = 128;
     private const int PageBytesMax = 1024 * 1024;
 
+    public int Count => steps.Count;
+
+    public bool AppliesTo(DeployedFunction function) => function.Manifest.IsWorkflow;
+
+    public int CountOf(FunctionAddress function, string key) => steps.CountOf(function, key);
+
+    public List<WaitingGroup> Describe(FunctionAddress function) => steps.Describe(function);
+
+    public bool TryExplain(FunctionAddress function, PendingEvent stored, out FlowWait? wait)
+    {
+        var check = Of(stored);
+        wait = check is var (id, dueMs) ? steps.Explain(function, id, dueMs) : null;
+        return check is not null;
+    }
+
+    /// <summary>Resumes the workflows whose tickets were lost in a restart or a move.</summary>
+    /// <remarks>The checks stay stored, so they still resume the workflows if this fails.</remarks>
+    public void Recover(OwnedPartition partition, FunctionAddress function)
+    {
+        // Steps can use only the limits that the host declares.
+        if (
+            hasHostLimits
+            && (
+                !parts.Catalog.Current.TryFind(function.App, function.Function, out var found)
+                || AppliesTo(found)
+            )
+        )
+        {
+            parts.Tasks.Start(() => ResumeAsync(partition, function));
+        }
+    }
+
     /// <summary>Returns the workflow and the due time of a check. Null for any other event.</summary>
-    public static (string Id, long DueMs)? Of(PendingEvent pending) =>
+    private static (string Id, long DueMs)? Of(PendingEvent pending) =>
         pending.State == EventState.Delayed
         && WorkflowInput.Of(pending.Record) is { Kind: WorkflowInputKind.Wake, Step: > 0 } check
             ? (Encoding.UTF8.GetString(pending.Record.OrderingKey.Span), check.Step)
             : null;
 
-    /// <summary>Resumes the workflows whose tickets were lost in a restart or a move.</summary>
-    /// <remarks>The checks stay stored, so they still resume the workflows if this fails.</remarks>
-    public static void Recover(
-        OwnedPartition partition,
-        FunctionAddress address,
-        StepBacklog steps,
-        EventParts parts
-    )
-    {
-        if (
-            !parts.Catalog.Current.TryFind(address.App, address.Function, out var function)
-            || function.Manifest.IsWorkflow
-        )
-        {
-            parts.Tasks.Start(() => ResumeAsync(partition, address, steps, parts));
-        }
-    }
-
-    private static async Task ResumeAsync(
-        OwnedPartition partition,
-        FunctionAddress address,
-        StepBacklog steps,
-        EventParts parts
-    )
+    private async Task ResumeAsync(OwnedPartition partition, FunctionAddress address)
     {
         var (name, nowMs) = (Encoding.UTF8.GetBytes(address.Function), parts.NowMs);
         var after = new EventPosition(nowMs, 0, 0, 0);
