@@ -79,6 +79,30 @@ public sealed class SkippedCheckTests
         Assert.Equal(Insert, await host.Store("shop").GetTextAsync("last", Ct));
     }
 
+    [FullRunTheory]
+    [InlineData("22P02", "waverless: the commit was not staged")]
+    [InlineData("42704", "waverless: the function has ended its transaction")]
+    public async Task A_trigger_whose_error_resembles_the_check_fails_once(
+        string state,
+        string text
+    )
+    {
+        await using var host = await StartAsync();
+        await using var other = await MakeBusyAsync(host);
+        await SqlDatabase.RunAsync(
+            _database,
+            $"""
+            CREATE FUNCTION fault() RETURNS trigger LANGUAGE plpgsql
+                AS $$BEGIN RAISE '{text}' USING ERRCODE = '{state}'; END$$;
+            CREATE CONSTRAINT TRIGGER fault AFTER INSERT ON orders INITIALLY DEFERRED
+                FOR EACH ROW EXECUTE FUNCTION fault()
+            """
+        );
+        var result = await CallAsync(host, Insert);
+        Assert.Contains(text, result.Error);
+        Assert.Equal((InvocationStatus.Failed, 1), (result.Status, _runs));
+    }
+
     private static Task<InvocationResult> CallAsync(PostgresHost host, string sql) =>
         host.CallAsync("shop/sql", new SqlFunction.Input(sql)).AsTask();
 

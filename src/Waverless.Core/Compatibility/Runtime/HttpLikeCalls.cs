@@ -11,7 +11,7 @@ internal sealed class HttpLikeCalls : ICallConvention
 
     public PartitionKeyPlace? FindKeyMember(Invocation call) => null;
 
-    public bool HasParametersInPayload(TriggerKind trigger) => false;
+    public bool HasParametersInPayload(Invocation call) => false;
 
     public bool NeedsBlobContent(Invocation call) => false;
 }

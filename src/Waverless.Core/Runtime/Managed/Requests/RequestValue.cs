@@ -165,7 +165,7 @@ internal static class RequestValue
         bool isList
     ) =>
         !WebPayload.IsRequest(context)
-        && context.Resources.Environment.Calls.HasParametersInPayload(context.Trigger)
+        && context.Resources.Environment.Calls.HasParametersInPayload(context.Call)
         && context is { Query: null, Inputs: { } inputs }
             ? inputs.FindInPayload(context.Input, context.Payload, name, isList)
             : WebPayload.QueryValuesOf(context, name);

@@ -14,7 +14,7 @@ internal interface ICallConvention
     PartitionKeyPlace? FindKeyMember(Invocation call);
 
     /// <summary>Returns whether simple parameters are members of the payload instead of a query.</summary>
-    bool HasParametersInPayload(TriggerKind trigger);
+    bool HasParametersInPayload(Invocation call);
 
     /// <summary>Returns whether the caller gets the content of a blob, because it cannot stream it.</summary>
     bool NeedsBlobContent(Invocation call);
@@ -27,8 +27,8 @@ internal sealed class CallConvention : ICallConvention
     public PartitionKeyPlace? FindKeyMember(Invocation call) =>
         call.PartitionKey is null ? null : call.Function.PartitionBy?.Member;
 
-    public bool HasParametersInPayload(TriggerKind trigger) =>
-        trigger is TriggerKind.Host or TriggerKind.Rpc or TriggerKind.Message;
+    public bool HasParametersInPayload(Invocation call) =>
+        BatchInput.ReadTrigger(call) is TriggerKind.Host or TriggerKind.Rpc or TriggerKind.Message;
 
     public bool NeedsBlobContent(Invocation call) =>
         call.Trigger == TriggerKind.Rpc || JobTag.Of(call.Event) is not null;
