@@ -75,10 +75,7 @@ internal static class NodeFactory
                 Engine = engine,
                 Entities = services.GetRequiredService<EntityCatalog>(),
                 Runtimes = HostExtensions.RuntimesOf(services, options.GuestThreadsMax),
-                Confinements = new(
-                    services.GetServices<ConfinementRule>(),
-                    services.GetRequiredService<ContextRule>().Tenants
-                ),
+                Confinements = new(services.GetServices<ConfinementRule>()),
                 Middleware = services.GetService<MiddlewarePipeline>(),
                 Threads = services.GetRequiredService<GuestThreads>(),
                 WatchThreads = services.GetRequiredService<EventThreads>().CreateFunction,

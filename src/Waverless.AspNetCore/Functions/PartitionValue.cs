@@ -90,7 +90,7 @@ internal static class PartitionValue
         var query = context.Request.QueryString.Value?.TrimStart('?');
         if (
             (
-                source.IsTenant
+                source.IsAssigned
                     ? AmbientCompartment.As(source.AppKeyType).Key
                     : place.Read(new(readValues(), query, true), default).Key
             )

@@ -455,8 +455,6 @@ internal sealed class Node : IAsyncDisposable
             Metrics = new DeploymentMetrics(node.Parts.Meters),
             Limits = node.Limits,
             DataCheck = layouts,
-            Tenants = node.Parts.Contexts.Tenants,
-            HasCustomEngine = node.LocalEngine.As<IRepartitionable>() is null,
         };
 
     private static Repartitioner CreateLayouts(

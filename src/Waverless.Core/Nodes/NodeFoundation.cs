@@ -7,6 +7,7 @@ using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Scheduling.Loads;
 using Waverless.Scheduling.Warming;
+using Waverless.Tenancy;
 
 namespace Waverless.Nodes;
 
@@ -19,6 +20,7 @@ internal sealed class NodeFoundation
         (LocalEngine, Stopping) = (local.Engine, stopping);
         Catalog = new() { HidesInheritedKeys = settings.Behaviors.PropagateContext };
         Catalog.Plugins.Add([.. local.Plugins]);
+        Catalog.Plugins.Add(TenantPlugins.Of(local.Contexts.Tenants, LocalEngine));
         Rules = new FlowRules(Catalog, settings.Weights) { IsLoaded = false };
         Readiness = new NodeReadiness { Open = local.OpenOnDemand };
         var bootId = BootId = (ulong)local.Random.NextInt64(1, long.MaxValue);

@@ -18,13 +18,15 @@ internal sealed class NodeWrites
     {
         var (parts, settings) = (node.Parts, node.Parts.Settings);
         var isBuiltIn = node.LocalEngine.As<IRepartitionable>() is not null;
+        var tenants = isBuiltIn ? parts.Contexts.Tenants : null;
+        var quotas = tenants is null
+            ? null
+            : new TenantQuotas(tenants, parts.Contexts.Services, settings.Quota);
         var system = new SystemCommits(parts.Engine, node.Catalog, parts.Time, settings.Quota)
         {
             Lockouts = node.Rules.Lockouts,
-            Tenants =
-                isBuiltIn && parts.Contexts.Tenants is { } tenants
-                    ? new(tenants, parts.Contexts.Services, settings.Quota)
-                    : null,
+            Compartments = tenants,
+            Quotas = quotas,
         };
         Collector = new BlobCollector(
             parts.Engine,
@@ -103,7 +105,7 @@ internal sealed class NodeWrites
             parts.DelayClock,
             node.Stopping
         );
-        Tenants = new NodeTenants(Commits, system.Tenants, node.Readiness, parts.Time);
+        Tenants = new NodeTenants(Commits, quotas, node.Readiness, parts.Time);
         Eraser = new KeyEraser(
             Commits,
             Collector,

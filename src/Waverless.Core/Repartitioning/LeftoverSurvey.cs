@@ -167,7 +167,7 @@ internal sealed class LeftoverSurvey(LayoutParts parts, LayoutStore store)
             await FindMisplacedAsync(app.Partitions) is { } key
                 ? $"An earlier version has stored the key {key} in partition 0. "
                     + "Deploy the app with 1 partition, and afterwards with its present number"
-            : app.KeyClasses is not null
+            : app.Manifest.HasCompartments
             && await new TenantSurvey(store, app.Manifest).FindOrphanAsync(0) is { } orphan
                 ? $"An earlier version has stored the key {orphan} without a tenant. Share the key, or "
                     + "move it below '~tenant/TENANT/' with the management API"

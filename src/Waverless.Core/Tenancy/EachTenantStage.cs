@@ -4,6 +4,7 @@ using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
+using Waverless.Tenancy;
 using Waverless.Timers;
 
 namespace Waverless.Tenancy;

@@ -14,6 +14,9 @@ internal sealed class NodeTenants(
     TimeProvider time
 )
 {
+    /// <summary>Null if the host has no tenants, or a custom storage engine.</summary>
+    public TenantQuotas? Quotas => quotas;
+
     public async Task<IReadOnlyList<string>> ListAsync(CancellationToken ct = default)
     {
         CallerContext.Leave();
@@ -126,7 +129,7 @@ internal sealed class NodeTenants(
         CancellationToken ct
     ) =>
         TenantDirectory.ReadAsync(
-            TenantQuotas.RulesOf(app),
+            CompartmentLayouts.Of(app),
             tenant,
             range => commits.Engine.ScanAsync(app.Partitions.IdOfValue(tenant), range, default, ct)
         );

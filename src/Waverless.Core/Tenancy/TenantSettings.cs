@@ -6,7 +6,7 @@ using Waverless.Tenancy;
 namespace Waverless.Apps;
 
 /// <summary>The declarations of <c>UseTenants</c>. Unchanged after the host has been built.</summary>
-internal sealed class TenantSettings
+internal sealed class TenantSettings : ICompartmentRule
 {
     /// <summary>Names of the apps without tenants.</summary>
     public HashSet<string> Excluded { get; } = new(StringComparer.Ordinal);
@@ -79,6 +79,8 @@ internal sealed class TenantSettings
     public Func<IServiceProvider, string, AppQuota?>? FindQuota { get; set; }
 
     public bool HasQuota => Quota is not null || FindQuota is not null;
+
+    public bool Divides(string app) => !Excluded.Contains(app);
 
     /// <summary>Makes the tenant the partition key of an app, unless the app is excluded.</summary>
     public AppManifest Apply(AppManifest app) =>

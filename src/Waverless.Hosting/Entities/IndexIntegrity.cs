@@ -48,7 +48,10 @@ internal static class IndexIntegrity
                     ct
                 );
                 await audit.RunAsync();
-                if (apps.Current.Apps.GetValueOrDefault(partition.App)?.KeyClasses is not null)
+                if (
+                    apps.Current.Apps.GetValueOrDefault(partition.App)?.Manifest.HasCompartments
+                    == true
+                )
                 {
                     await audit.RunForTenantsAsync();
                 }

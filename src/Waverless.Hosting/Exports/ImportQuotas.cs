@@ -24,7 +24,7 @@ internal sealed class ImportQuotas(ScopeStore store)
         if (
             (
                 app.Rules is not null && catalog.Apps.TryGetValue(app.Name, out var deployed)
-                    ? quiet.Tenants!.Of(deployed, tenant)
+                    ? store.Node.Tenants.Quotas!.Of(deployed, tenant)
                     : quiet.QuotaOf(catalog, app.Name)
             ) is
             { } quota

@@ -325,7 +325,7 @@ internal sealed class ScopeStore(
         ).ReadPlanAsync();
         var deployed = Node.Catalog.Current.Apps.GetValueOrDefault(name);
         var layout = plan?.ToPartitioner(name) ?? deployed?.Partitions ?? new(1, []) { Epoch = 0 };
-        var rules = Node.Commits.SystemCommits.Tenants?.RulesOf(Node.Catalog.Current, name);
+        var rules = Node.Commits.SystemCommits.Compartments?.RulesOf(Node.Catalog.Current, name);
         return plan is null or { Step: LayoutStep.None }
             ? new(
                 name,

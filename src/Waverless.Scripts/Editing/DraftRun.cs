@@ -26,7 +26,7 @@ internal sealed class DraftRun(Node node, AppVersion version, ILoadedApp loaded)
     )
     {
         var app = new DeployedApp(
-            node.Deployer.Tenants?.Apply(version) ?? version,
+            node.Parts.Contexts.Tenants?.Apply(version) ?? version,
             new LoadedCode(loaded),
             node.Deployer.Loader.FindManifest,
             node.Parts.Time,

@@ -244,7 +244,7 @@ internal sealed class ScriptPackager(
         try
         {
             // The script's top level runs before its manifest exists.
-            var granted = node.Deployer.Loader.Confinements.Find(app, hash: "")?.Limits.Memory;
+            var granted = node.Deployer.Loader.FindGrants(app, hash: "")?.Limits.Memory;
             var memory = Math.Min(template.MemoryBytes, granted ?? long.MaxValue);
             return await runtime.InspectAsync(app, script.Files, memory, ct);
         }

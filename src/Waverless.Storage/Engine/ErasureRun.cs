@@ -7,6 +7,7 @@ using Waverless.Kv;
 using Waverless.Repartitioning;
 using Waverless.Storage.Apply;
 using Waverless.Storage.Keyspaces;
+using Waverless.Tenancy;
 
 namespace Waverless.Storage.Engine;
 

@@ -7,6 +7,7 @@ using Waverless.Kv.Transfer;
 using Waverless.Storage.Logs;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Log;
+using Waverless.Tenancy;
 
 namespace Waverless.Storage.Postgres.Sql;
 

@@ -60,12 +60,7 @@ internal sealed record ConfinementRule(
 );
 
 /// <summary>Selects the confined apps.</summary>
-/// <param name="rules">The host's rules.</param>
-/// <param name="tenants">Null if the host has no tenants.</param>
-internal sealed class ConfinementRules(
-    IEnumerable<ConfinementRule> rules,
-    TenantSettings? tenants = null
-)
+internal sealed class ConfinementRules(IEnumerable<ConfinementRule> rules)
 {
     /// <summary>Returns the hash of the host's own version of an app, or null.</summary>
     public Func<string, string?> BuiltInHashOf { get; set; } = static _ => null;
@@ -85,7 +80,7 @@ internal sealed class ConfinementRules(
         }
 
         return found is null ? null
-            : own is null || own == hash ? WithOwner(app, found)
+            : own is null || own == hash ? found
             : throw new AppRejectedException(
                 app,
                 AppRejectionCode.PackageInvalid,
@@ -93,36 +88,8 @@ internal sealed class ConfinementRules(
             );
     }
 
-    private Confinement WithOwner(string app, Confinement grants)
-    {
-        var isShared = grants.HasAnyTenant || grants.HasAllTenants;
-        var owner =
-            grants.OwnerOf is { } select && tenants is not null
-                ? TenantSettings.Parse(Ask(select, app) ?? "", tenants.IdType)
-                : default;
-        var error = (IsOwned: grants.OwnerOf is not null, HasTenants: tenants is not null) switch
-        {
-            (IsOwned: false, HasTenants: true) when !isShared =>
-                "The app is confined and the host has tenants. The host must name the app's tenant with "
-                    + "allow.Tenant(app => ...), or grant allow.AnyTenant().",
-            (IsOwned: false, _) => null,
-            (_, HasTenants: false) =>
-                "The host grants allow.Tenant, but has no tenants. Add UseTenants, or remove the grant.",
-            _ when isShared =>
-                "The host grants both allow.Tenant and AnyTenant or AllTenants. Remove one.",
-            _ when owner.Key is null =>
-                $"The tenant that allow.Tenant returns {owner.Error ?? "is empty"}.",
-            _ => null,
-        };
-        return error is null
-            ? grants with
-            {
-                Owner = owner.Key,
-            }
-            : throw new AppRejectedException(app, AppRejectionCode.StartFailed, [error]);
-    }
-
-    private static T Ask<T>(Func<string, T> apps, string app)
+    /// <summary>Calls a delegate of the host, and rejects the app if the delegate throws.</summary>
+    public static T Ask<T>(Func<string, T> apps, string app)
     {
         try
         {

@@ -62,7 +62,6 @@ internal sealed class DeployedApp
         }
 
         Partitions = Declared = new KeyPartitioner(Manifest);
-        KeyClasses = KeyClasses.Of(Manifest);
         QuotaPerPartition = Manifest.Quota?.PerPartition(Manifest.Partitions);
         foreach (var function in Functions.Values)
         {
@@ -105,9 +104,6 @@ internal sealed class DeployedApp
 
     /// <summary>The layout that this version declares.</summary>
     public KeyPartitioner Declared { get; }
-
-    /// <summary>Null if the app has no tenants.</summary>
-    public KeyClasses? KeyClasses { get; }
 
     /// <summary>
     /// The layout of the stored data. Differs from <see cref="Declared"/> until the data has been

@@ -39,9 +39,9 @@ internal sealed class DeployedFunction
             && manifest.Kvs.IsEmpty
             && manifest.Triggers.IsEmpty
             && manifest.Sends.IsEmpty;
-        if (app.Manifest.Tenancy is not null)
+        if (app.Manifest.HasCompartments)
         {
-            NeedsFirstPartition = WritesUnpartitioned = manifest.Tenants == TenantMode.Across;
+            NeedsFirstPartition = WritesUnpartitioned = manifest.SpansCompartments;
         }
         else if (app.Manifest.IsKeyed && manifest.PartitionBy is null)
         {
@@ -81,12 +81,6 @@ internal sealed class DeployedFunction
     public DeployedApp App { get; }
 
     public FunctionManifest Manifest { get; }
-
-    /// <summary>The declared timer if it fires for each tenant. Otherwise null.</summary>
-    public FunctionTimer? TenantTimer =>
-        Manifest.Tenants == TenantMode.Each && App.Manifest.Tenancy is not null
-            ? Manifest.Timer
-            : null;
 
     public int Index { get; }
 

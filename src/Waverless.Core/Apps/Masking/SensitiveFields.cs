@@ -127,7 +127,7 @@ internal sealed class SensitiveFields
         deployed.Functions.Values.Any(function =>
             function is { Sensitive: { } fields, Manifest.PartitionBy: { } source }
             && (
-                (fields.HidesPayload && !source.IsTenant)
+                (fields.HidesPayload && !source.IsAssigned)
                 || fields.Contains(source.Name)
                 || source.Places.Any(place => fields.Contains(place.Name))
             )

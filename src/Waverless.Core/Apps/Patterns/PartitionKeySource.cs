@@ -32,8 +32,8 @@ internal sealed class PartitionKeySource(string name)
     /// <inheritdoc cref="AppManifest.KeyType"/>
     public Type? AppKeyType { get; set; }
 
-    /// <summary>Whether the key is the tenant, so that every place only has a copy.</summary>
-    public bool IsTenant { get; set; }
+    /// <summary>Whether the key comes from the context, so that every place only has a copy.</summary>
+    public bool IsAssigned { get; set; }
 
     /// <summary>The values that receive the key of an exclusive place, and must not differ from it.</summary>
     public ImmutableArray<PartitionKeyPlace> Copies { get; set; } = [];
@@ -60,8 +60,9 @@ internal sealed class PartitionKeySource(string name)
 
     /// <summary>Returns the key in an event, in normal form. Null if the event has none.</summary>
     public string? InEvent(EventRecord record) =>
-        IsTenant && record is { PartitionKey: { } tenant, Context.Baggage.Compartment: not null }
-            ? tenant
+        IsAssigned
+        && record is { PartitionKey: { } compartment, Context.Baggage.Compartment: not null }
+            ? compartment
             : Find(record).Key;
 
     /// <summary>Searches a key change, a stored request, or the payload of another event.</summary>
@@ -188,11 +189,11 @@ internal sealed class PartitionKeySource(string name)
     /// <summary>Returns the error for a value that contradicts the key of the exclusive place.</summary>
     public FoundKey Mismatch(string place) =>
         new(
-            Error: $"comes from {(IsTenant ? "the caller" : Places[0])}, but {place} differs; "
+            Error: $"comes from {(IsAssigned ? "the caller" : Places[0])}, but {place} differs; "
                 + "expected the same value once, or none"
         )
         {
-            IsDenied = IsTenant || Places[0].Part == KeyInputPart.Claim,
+            IsDenied = IsAssigned || Places[0].Part == KeyInputPart.Claim,
         };
 
     /// <summary>Returns the message for a <see cref="FoundKey.Error"/>.</summary>

@@ -55,11 +55,6 @@ internal sealed class AppDeployer(
     /// <summary>Level of the log line for each deployed version.</summary>
     public LogLevel DeployedLevel { get; set; } = LogLevel.Information;
 
-    /// <summary>Null if the host has no tenants.</summary>
-    public TenantSettings? Tenants { get; init; }
-
-    public bool HasCustomEngine { get; init; }
-
     public AppLoader Loader => loader;
 
     /// <summary>
@@ -82,7 +77,7 @@ internal sealed class AppDeployer(
         Action? prepare = null
     )
     {
-        version = WithTenants(version);
+        version = loader.Adapt(version);
         await _deployGate.EnterAsync(ct);
         try
         {
@@ -104,10 +99,7 @@ internal sealed class AppDeployer(
                 return current;
             }
 
-            version = loader.Confine(version);
-            loader.Check(version.Package.Manifest);
-            Limits.Check(version.Package.Manifest);
-            Tenants?.CheckKeys(version.Package.Manifest);
+            version = ConfineAndCheck(version);
             var tried = _validated.Take(version.App, version.Hash);
             var loaded = tried?.Loaded ?? await LoadAsync(version, ct);
             var app = await PrepareAsync(version, loaded, prepare);
@@ -154,7 +146,7 @@ internal sealed class AppDeployer(
     /// </exception>
     public async Task ValidateAsync(AppVersion version, bool mustStart, CancellationToken ct)
     {
-        version = WithTenants(version);
+        version = loader.Adapt(version);
         catalog.Current.Apps.TryGetValue(version.App, out var current);
         if (current?.Version.Hash == version.Hash)
         {
@@ -163,10 +155,7 @@ internal sealed class AppDeployer(
 
         try
         {
-            version = loader.Confine(version);
-            loader.Check(version.Package.Manifest);
-            Limits.Check(version.Package.Manifest);
-            Tenants?.CheckKeys(version.Package.Manifest);
+            version = ConfineAndCheck(version);
             await DataCheck.CheckAsync(version.Package.Manifest);
             var starts = mustStart || current?.Warmth.Instances > 0;
             var tried = await LoadAndStartAsync(version, starts, ct);
@@ -436,18 +425,17 @@ internal sealed class AppDeployer(
         await app.Loaded.DisposeAsync();
     }
 
-    private AppVersion WithTenants(AppVersion version)
+    private AppVersion ConfineAndCheck(AppVersion version)
     {
-        version = Tenants?.Apply(version) ?? version;
-        return
-            HasCustomEngine
-            && version.Package.Manifest is { Tenancy: not null } app
-            && (app.Quota is not null || Tenants?.HasQuota == true)
-            ? throw new AppRejectedException(
-                app.Name,
-                AppRejectionCode.ManifestInvalid,
-                ["Quotas of tenants need a built-in storage engine. Remove the quota."]
-            )
-            : version;
+        version = loader.Confine(version);
+        var manifest = version.Package.Manifest;
+        loader.Check(manifest);
+        Limits.Check(manifest);
+        foreach (var rule in catalog.Plugins.Of<IDeploymentRule>())
+        {
+            rule.CheckKeys(manifest);
+        }
+
+        return version;
     }
 }

@@ -25,6 +25,8 @@ internal sealed class AppLoader(AppCatalog catalog, IReadOnlyList<IFunctionRunti
 
     public ConfinementRules Confinements { get; init; } = new([]);
 
+    private IDeploymentRule[] Rules => catalog.Plugins.Of<IDeploymentRule>();
+
     private string[] ArtifactFiles =>
         field ??= [
             .. PackageContent.ArtifactPaths.Union(
@@ -42,12 +44,22 @@ internal sealed class AppLoader(AppCatalog catalog, IReadOnlyList<IFunctionRunti
     public AppManifest? FindManifest(string app) =>
         catalog.Current.Apps.TryGetValue(app, out var deployed) ? deployed.Manifest : null;
 
+    /// <inheritdoc cref="IDeploymentRule.Adapt"/>
+    public AppVersion Adapt(AppVersion version) =>
+        Rules.Aggregate(version, (adapted, rule) => rule.Adapt(adapted));
+
+    /// <inheritdoc cref="ConfinementRules.Find"/>
+    public Confinement? FindGrants(string app, string hash) =>
+        Confinements.Find(app, hash) is { } declared
+            ? Rules.Aggregate(declared, (grants, rule) => rule.Grant(app, grants))
+            : null;
+
     /// <summary>Applies the host's rules to a version, before any of its code runs.</summary>
     /// <exception cref="AppRejectedException">The version needs more than the host grants.</exception>
     public AppVersion Confine(AppVersion version)
     {
         var package = version.Package;
-        var grants = Confinements.Find(version.App, version.Hash);
+        var grants = FindGrants(version.App, version.Hash);
         var runtime = RuntimeFor(package);
         if (runtime is not ISandboxRuntime sandbox)
         {
@@ -88,7 +100,11 @@ internal sealed class AppLoader(AppCatalog catalog, IReadOnlyList<IFunctionRunti
     {
         SharingRules.Check(manifest, FindManifest);
         KeySetRules.Check(manifest);
-        TenantDeclarations.Check(manifest);
+        foreach (var rule in Rules)
+        {
+            rule.CheckFunctions(manifest);
+        }
+
         if (manifest.Scheduler is { } name && Schedulers?.Names.Contains(name) == false)
         {
             throw new AppRejectedException(

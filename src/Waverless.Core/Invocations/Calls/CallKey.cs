@@ -36,9 +36,9 @@ internal readonly record struct CallKey(
             return new(PartitionKeyText.Normalize(text));
         }
 
-        if (function.App.Manifest.Tenancy is not null)
+        if (function.Plan.Find<IKeyAuthority>() is { } authority)
         {
-            return OfTenant(function, request);
+            return Assign(authority, function, request);
         }
 
         if (function.Manifest.PartitionBy is not { } source)
@@ -116,17 +116,17 @@ internal readonly record struct CallKey(
         return found.Key == call.PartitionKey ? found.Text : null;
     }
 
-    /// <summary>Searches the input of a call for the declared key, or compares it with a tenant.</summary>
+    /// <summary>Searches the input for the declared key, or compares it with an assigned key.</summary>
     public static FoundKey Find(
         PartitionKeySource source,
         InvocationRequest request,
-        string? tenant = null
+        string? assigned = null
     )
     {
         FoundKey Search(in KeyInput input, ReadOnlySpan<byte> body) =>
-            tenant is null
+            assigned is null
                 ? source.FindChecked(input, body)
-                : source.Compare(new(tenant), input, body);
+                : source.Compare(new(assigned), input, body);
 
         try
         {
@@ -157,30 +157,36 @@ internal readonly record struct CallKey(
         }
     }
 
-    private static CallKey OfTenant(DeployedFunction function, InvocationRequest request)
+    private static CallKey Assign(
+        IKeyAuthority authority,
+        DeployedFunction function,
+        InvocationRequest request
+    )
     {
-        var found = TenantRule.Select(function, request.Context, request.PartitionKey);
+        var found = authority.Assign(function, request.Context, request.PartitionKey, null);
+        if (found == default && !function.NeedsFirstPartition)
+        {
+            return Reject(authority.Describe(function, null), isDenied: true);
+        }
+
         if (found.Key is not null && function.Manifest.PartitionBy is { } source)
         {
             found = Find(source, request, found.Key);
         }
-        else if (found == default && function.NeedsTenant())
-        {
-            found = new(Error: TenantRule.Missing) { IsDenied = true };
-        }
 
-        return found.Error is not { } error
-            ? new(found.Key, NeedsPayload: found.NeedsPayload)
-            : new(
+        return found.Error is { } error
+            ? Reject(authority.Describe(function, error), found.IsDenied)
+            : new(found.Key, NeedsPayload: found.NeedsPayload);
+
+        static CallKey Reject(string reason, bool isDenied) =>
+            new(
                 null,
                 InvocationResult.Fail(
-                    found.IsDenied
-                        ? InvocationStatus.PermissionDenied
-                        : InvocationStatus.BadPayload,
-                    TenantRule.Describe(function, error)
+                    isDenied ? InvocationStatus.PermissionDenied : InvocationStatus.BadPayload,
+                    reason
                 ) with
                 {
-                    IsDenied = found.IsDenied,
+                    IsDenied = isDenied,
                 }
             );
     }

@@ -34,15 +34,6 @@ internal static class PlatformOperations
                 .Number((ulong)allowed.Messages)
                 .Byte(isReserve ? (byte)1 : (byte)0);
 
-        /// <inheritdoc cref="CommitTag.TenantQuota"/>
-        public void LimitTenant(string tenant, KeyPartitioner rules, AppQuota allowed) =>
-            commit
-                .Buffer.Begin(CommitTag.TenantQuota)
-                .Bytes(Encoding.UTF8.GetBytes(tenant))
-                .Bytes(rules.EncodedRules)
-                .Number((ulong)Math.Max(0, allowed.Bytes ?? long.MaxValue))
-                .Number((ulong)Math.Max(0, allowed.Keys ?? long.MaxValue));
-
         /// <summary>
         /// Adds the id of the invocation that makes the commit. The store writes this id to the change
         /// log. Does not count as a condition.
@@ -68,10 +59,6 @@ internal static class PlatformOperations
         /// <param name="until">End of the revision range to remove values from, inclusive.</param>
         public void EraseHistory(ReadOnlySpan<byte> key, ulong after, ulong until) =>
             commit.Buffer.Begin(CommitTag.Forget).Bytes(key).Number(after).Number(until);
-
-        /// <inheritdoc cref="CommitTag.ForgetTenant"/>
-        public void EraseTenant(ReadOnlySpan<byte> owner, ulong after, ulong until) =>
-            commit.Buffer.Begin(CommitTag.ForgetTenant).Bytes(owner).Number(after).Number(until);
 
         /// <inheritdoc cref="CommitTag.RequireOpen"/>
         public void RequireOpen(ReadOnlySpan<byte> fence, long version) =>

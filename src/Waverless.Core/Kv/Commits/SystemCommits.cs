@@ -19,8 +19,11 @@ internal sealed class SystemCommits(
     AppQuota? quota
 )
 {
-    /// <summary>Null if the host has no tenants, or a custom storage engine.</summary>
-    public TenantQuotas? Tenants { get; init; }
+    /// <summary>Null if the host has no compartments, or a custom storage engine.</summary>
+    public ICompartmentRule? Compartments { get; init; }
+
+    /// <summary>Null if each quota applies to a whole app.</summary>
+    public IQuotaRule? Quotas { get; init; }
 
     public required Lockouts Lockouts { get; init; }
 
@@ -51,14 +54,16 @@ internal sealed class SystemCommits(
         Commit commit,
         CatalogSnapshot snapshot,
         string app,
-        string? tenant = null,
+        string? compartment = null,
         string? partitionKey = null,
         long? began = null
     )
     {
-        var rules = Tenants?.RulesOf(snapshot, app);
-        tenant = Tenants is null ? null : (rules is null ? null : partitionKey) ?? tenant;
-        return Lockouts.Guard(commit, app, rules, tenant, began) is { } reason
+        var rules = Compartments?.RulesOf(snapshot, app);
+        compartment = Compartments is null
+            ? null
+            : (rules is null ? null : partitionKey) ?? compartment;
+        return Lockouts.Guard(commit, app, rules, compartment, began) is { } reason
             ? CommitResult.Rejected(CommitRejection.Unavailable, reason)
             : null;
     }
@@ -73,11 +78,12 @@ internal sealed class SystemCommits(
     )
     {
         if (
-            Tenants is not null
-            && snapshot.Apps.GetValueOrDefault(app) is { Manifest.Tenancy: not null } deployed
+            Quotas is not null
+            && snapshot.Apps.TryGetValue(app, out var deployed)
+            && Quotas.Covers(deployed)
         )
         {
-            return Tenants.AddTo(commit, deployed, isFromFunction);
+            return Quotas.AddTo(commit, deployed, isFromFunction);
         }
 
         if (commit.MutationCount > 0 && QuotaOf(snapshot, app) is { } allowed)
@@ -91,7 +97,7 @@ internal sealed class SystemCommits(
         return null;
     }
 
-    /// <summary>Returns the quota of each partition of an app without tenants.</summary>
+    /// <summary>Returns the quota of each partition of an app without compartments.</summary>
     public AppQuota? QuotaOf(CatalogSnapshot snapshot, string app) =>
         snapshot.Apps.TryGetValue(app, out var deployed) ? QuotaOf(deployed) : quota;
 
@@ -102,4 +108,13 @@ internal sealed class SystemCommits(
             : app.QuotaPerPartition ?? DefaultOf(app)?.PerPartition(app.Manifest.Partitions);
 
     private AppQuota? DefaultOf(DeployedApp app) => quota ?? app.DefaultQuota;
+}
+
+/// <summary>Replaces the storage quota of an app with quotas for parts of its data.</summary>
+internal interface IQuotaRule : IPlugin
+{
+    bool Covers(DeployedApp app);
+
+    /// <summary>Adds the quotas as conditions. Returns a rejection if one is unknown, or null.</summary>
+    CommitResult? AddTo(Commit commit, DeployedApp app, bool isFromFunction);
 }

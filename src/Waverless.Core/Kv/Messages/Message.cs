@@ -25,7 +25,7 @@ internal sealed record Message(
     /// </summary>
     public string? Principal { get; init; }
 
-    /// <summary>Tenant to which the idempotency key belongs. Null if tenants share their keys.</summary>
+    /// <summary>Compartment to which the idempotency key belongs. Null if compartments share their keys.</summary>
     public string? KeyCompartment { get; init; }
 
     /// <summary>Flags that the platform sets on the event.</summary>
@@ -222,7 +222,7 @@ internal sealed record Message(
     /// <param name="catalog">Deployed apps.</param>
     /// <param name="app">App of the sender.</param>
     /// <param name="inherited">Partition key of the sender. Null if it has none.</param>
-    /// <param name="writer">Context of the commit's writer, which has the tenant.</param>
+    /// <param name="writer">Context of the commit's writer, which has the compartment.</param>
     public Message Bind(
         CatalogSnapshot catalog,
         string app,
@@ -250,9 +250,14 @@ internal sealed record Message(
             return this;
         }
 
-        if (function.App.Manifest.HasCompartments && TakesKey && ForwardedFromMs is null)
+        if (
+            function.Plan.Find<IKeyAuthority>() is { } authority
+            && TakesKey
+            && ForwardedFromMs is null
+        )
         {
-            return BindTenant(
+            return authority.Bind(
+                this,
                 catalog,
                 function,
                 target.App == app ? inherited : null,
@@ -283,47 +288,7 @@ internal sealed record Message(
         };
     }
 
-    // The commit checks a bound message again, because another scope can have created the message.
-    private Message BindTenant(
-        CatalogSnapshot catalog,
-        DeployedFunction function,
-        string? inherited,
-        WorkContext sender
-    )
-    {
-        sender = (
-            HasFinalKey ? sender with { FairnessKey = null } : sender.Named(Options.FairnessKey)
-        ) with
-        {
-            Baggage = SenderBaggage ?? sender.Baggage,
-        };
-        var found = PartitionKey is { } bound
-            ? TenantRule.Select(function, sender, PartitionKeyText.Display(bound))
-            : WorkKeys.Find(function, Options.PartitionKey, Payload.Span, inherited, sender);
-        var lacksTenant =
-            (found.Key ?? sender.Baggage.Compartment) is null
-            && (NeedsTenant(Job?.Then) || NeedsTenant(Job?.OnFailure));
-        return this with
-        {
-            PartitionKey = found.Key,
-            KeyError =
-                KeyError
-                ?? found.Error
-                ?? (
-                    lacksTenant
-                        ? "is missing, but Then or OnFailure needs one. Use TenantScope.Begin"
-                        : null
-                ),
-            IsBound = true,
-        };
-
-        bool NeedsTenant(FunctionAddress? next) =>
-            next is { } at
-            && catalog.TryFind(at.App, at.Function, out var one)
-            && one.NeedsTenant();
-    }
-
-    /// <summary>Returns the context that a bound message inherits, with its tenant.</summary>
+    /// <summary>Returns the context that a bound message inherits, with its compartment.</summary>
     public WorkContext ContextWith(CatalogSnapshot catalog, string app, in WorkContext writer)
     {
         var sender = Sender?.Value ?? writer;

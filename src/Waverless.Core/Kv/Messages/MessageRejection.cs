@@ -63,7 +63,7 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
         if (
             message is not { IsBound: true, TakesKey: true, ForwardedFromMs: null }
             || !catalog.TryFind(target.App, target.Function, out var found)
-            || found is { Manifest.PartitionBy: null, App.Manifest.HasCompartments: false }
+            || (found.Manifest.PartitionBy is null && found.Plan.Find<IKeyAuthority>() is null)
             || UnreadableKeys.IsMarked(message)
         )
         {

@@ -21,7 +21,7 @@ internal static class UnreadableKeys
             || message is { KeyError: null, PartitionKey: not null }
             || !catalog.TryFind(target.App, target.Function, out var function)
             || function.Manifest
-                is not { PartitionBy: { IsTenant: false } source, IsWorkflow: false }
+                is not { PartitionBy: { IsAssigned: false } source, IsWorkflow: false }
         )
         {
             return null;

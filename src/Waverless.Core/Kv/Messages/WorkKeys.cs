@@ -18,7 +18,7 @@ internal static class WorkKeys
         string? inherited
     ) =>
         (
-            !function.App.Manifest.HasCompartments
+            function.Plan.Find<IKeyAuthority>() is null
                 ? function.Manifest.PartitionBy?.InPayload(payload)
                 : null
         ) ?? (function.NeedsFirstPartition ? null : inherited);
@@ -28,7 +28,7 @@ internal static class WorkKeys
     /// <param name="given">Key that the sender has set, not encoded. Null if there is none.</param>
     /// <param name="payload">Input of the function.</param>
     /// <param name="inherited">Key of the invocation of the same app that starts the work.</param>
-    /// <param name="sender">Context of the sender, which has the tenant.</param>
+    /// <param name="sender">Context of the sender.</param>
     public static FoundKey Find(
         DeployedFunction function,
         string? given,
@@ -37,12 +37,12 @@ internal static class WorkKeys
         in WorkContext sender
     )
     {
-        if (function.App.Manifest.HasCompartments)
+        if (function.Plan.Find<IKeyAuthority>() is { } authority)
         {
-            var tenant = TenantRule.Select(function, sender, given, inherited);
-            return tenant.Key is null
-                ? tenant
-                : function.Manifest.PartitionBy?.Compare(tenant, default, payload) ?? tenant;
+            var assigned = authority.Assign(function, sender, given, inherited);
+            return assigned.Key is null
+                ? assigned
+                : function.Manifest.PartitionBy?.Compare(assigned, default, payload) ?? assigned;
         }
 
         if (function.Manifest.PartitionBy is not { } source)
@@ -69,15 +69,17 @@ internal static class WorkKeys
     public static string? Of(DeployedFunction function, EventRecord record)
     {
         var app = function.App;
+        if (
+            app.Manifest.IsKeyed
+            && function.Plan.Find<IKeyAuthority>() is { } authority
+            && authority.TryFind(function, record, out var assigned)
+        )
+        {
+            return assigned;
+        }
+
         if (record.Kind.IsKeyChange())
         {
-            if (app.Manifest.HasCompartments && !function.NeedsFirstPartition)
-            {
-                return InDataKey(app.Declared, record.Key.Span)
-                    ?? record.Context.Baggage.Compartment
-                    ?? record.PartitionKey;
-            }
-
             var takesKey = app.Manifest.IsKeyed
                 ? !function.NeedsFirstPartition
                 : app.Declared.Count > 1;
@@ -85,11 +87,6 @@ internal static class WorkKeys
                 ? function.Manifest.PartitionBy?.InEvent(record)
                     ?? InDataKey(app.Declared, record.Key.Span)
                 : null;
-        }
-
-        if (function.Manifest.SpansCompartments)
-        {
-            return null;
         }
 
         if (record.PartitionKey is not null || !app.Manifest.IsKeyed)
@@ -106,16 +103,6 @@ internal static class WorkKeys
         if (record.Has(EventTraits.Continues))
         {
             return null;
-        }
-
-        if (app.Manifest.HasCompartments)
-        {
-            // Work from before UseTenants can have the tenant of CarryScoped, or a key in its input.
-            var tenant = TenantRule.OfEarlierWork(app.Manifest, record.Context.Baggage);
-            if (tenant is not null || !PredatesKeys(app.Partitions, record.CreatedMs))
-            {
-                return tenant;
-            }
         }
 
         return function.Manifest.PartitionBy?.InEvent(record)
@@ -256,17 +243,15 @@ internal static class WorkKeys
 
     /// <summary>Returns the reason for refusing work that lacks the key that its function declares.</summary>
     public static string Missing(DeployedFunction function, string fix) =>
-        function.App.Manifest.HasCompartments
-            ? TenantRule.Describe(function)
-            : $"'{function.Address}' is partitioned by '{function.Manifest.PartitionBy?.Name}', but "
-                + $"neither the payload nor the sender has a partition key. {fix}";
+        function.Plan.Find<IKeyAuthority>()?.Describe(function, null)
+        ?? $"'{function.Address}' is partitioned by '{function.Manifest.PartitionBy?.Name}', but "
+            + $"neither the payload nor the sender has a partition key. {fix}";
 
     /// <summary>Returns the reason for refusing work with the given <see cref="FoundKey.Error"/>.</summary>
     public static string Invalid(DeployedFunction function, string error) =>
-        function.App.Manifest.HasCompartments
-            ? TenantRule.Describe(function, error)
-            : $"The partition key '{function.Manifest.PartitionBy?.Name}' of "
-                + $"'{function.Address}' {error}.";
+        function.Plan.Find<IKeyAuthority>()?.Describe(function, error)
+        ?? $"The partition key '{function.Manifest.PartitionBy?.Name}' of "
+            + $"'{function.Address}' {error}.";
 
     public static string? InDataKey(KeyPartitioner declared, ReadOnlySpan<byte> key) =>
         !key.StartsWith("@"u8) && declared.ValueIn(key) is { IsEmpty: false } value

@@ -12,22 +12,9 @@ internal sealed class TenantQuotas(
     TenantSettings settings,
     IServiceProvider? services,
     AppQuota? fallback
-)
+) : IQuotaRule
 {
-    private static readonly KeyPartitioner PrivateKeys = new(1, [PartitionRule.OfCompartments]);
-
-    /// <summary>Returns the rules that assign an app's keys to tenants.</summary>
-    /// <remarks>The stored rules are preferred, because all versions of the app have the same.</remarks>
-    public static KeyPartitioner RulesOf(DeployedApp app) =>
-        app.Partitions is var stored && stored.Rules.Contains(PartitionRule.OfCompartments)
-            ? stored
-            : app.Declared;
-
-    /// <summary>Returns the rules of an app that need not be deployed. Null without tenants.</summary>
-    public KeyPartitioner? RulesOf(CatalogSnapshot catalog, string app) =>
-        settings.Excluded.Contains(app) || app == PartitionId.MetadataApp ? null
-        : catalog.Apps.TryGetValue(app, out var deployed) ? RulesOf(deployed)
-        : PrivateKeys;
+    public bool Covers(DeployedApp app) => app.Manifest.HasCompartments;
 
     /// <summary>Returns the quota of a tenant in normal form, or of the shared keys for "".</summary>
     public AppQuota? Of(DeployedApp app, string tenant) =>
@@ -49,7 +36,7 @@ internal sealed class TenantQuotas(
             return null;
         }
 
-        var rules = RulesOf(app);
+        var rules = CompartmentLayouts.Of(app);
         foreach (var tenant in TenantsIn(commit, rules, isFromFunction))
         {
             try

@@ -171,7 +171,7 @@ internal sealed class NestedCalls(
                 {
                     PartitionKey = caller.PartitionKey,
                     Hops = caller.Hops,
-                    Context = !function.App.Manifest.HasCompartments ? default : context,
+                    Context = function.Plan.Find<IKeyAuthority>() is null ? default : context,
                 },
                 caller.Address.App == function.Address.App ? caller.Invocation?.PartitionKey : null
             )

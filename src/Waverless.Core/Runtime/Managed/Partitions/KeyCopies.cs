@@ -170,7 +170,7 @@ internal static class KeyCopies
     private static PartitionKeySource? SourceOf(FunctionContext context) =>
         context.Call is { PartitionKey: { } key, Function.PartitionBy: { HasCopies: true } source }
         && (
-            source.IsTenant
+            source.IsAssigned
             || WebPayload.IsRequest(context)
             || Read(context, source.Places[0]).Key == key
         )

@@ -50,7 +50,7 @@ internal sealed class PartitionKeyBinding(FunctionDeclaration function, HostJson
                 AppKeyType = appKeyType,
             }
         );
-        (source.AppKeyType, source.IsTenant) = (appKeyType, IsTenant);
+        (source.AppKeyType, source.IsAssigned) = (appKeyType, IsTenant);
         source.Places = Validate(places) is { } reason
             ? throw new SignatureException($"Its partition key '{_key.Name}' {reason}.")
             : [.. places];

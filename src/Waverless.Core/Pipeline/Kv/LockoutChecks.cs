@@ -7,7 +7,7 @@ using Waverless.Kv.Transfer;
 
 namespace Waverless.Tenancy;
 
-/// <summary>Refuses access to a closed tenant by code that has another tenant or none.</summary>
+/// <summary>Refuses access to a closed compartment from another compartment, or from none.</summary>
 internal static class LockoutChecks
 {
     /// <summary>Returns the rejection of a bound message, or null.</summary>
@@ -27,7 +27,7 @@ internal static class LockoutChecks
             : null;
 
     /// <summary>Returns the partition in which to read a stored key.</summary>
-    /// <exception cref="StorageException">The key's app or tenant is closed.</exception>
+    /// <exception cref="StorageException">The key's app or compartment is closed.</exception>
     public static PartitionId OpenPartitionOf(
         this CommitPipeline commits,
         string app,
@@ -44,7 +44,7 @@ internal static class LockoutChecks
         ReadOnlySpan<byte> key
     ) =>
         commits.Lockouts is { WereUsed: true, Active.Count: > 0 } lockouts
-            ? lockouts.FindRefusal(app, TenantOf(commits, app, key))
+            ? lockouts.FindRefusal(app, CompartmentOf(commits, app, key))
             : null;
 
     /// <summary>Returns why a scan of stored keys can have read part of an import, or null.</summary>
@@ -60,15 +60,15 @@ internal static class LockoutChecks
             if (
                 import.Scope.Matches(partition.App, null)
                 && (
-                    import.Scope.Compartment is not { } tenant
+                    import.Scope.Compartment is not { } compartment
                     || (
-                        commits.SystemCommits.Tenants?.RulesOf(commits.Catalog, partition.App)
+                        commits.SystemCommits.Compartments?.RulesOf(commits.Catalog, partition.App)
                             is { } rules
                         && AppLayouts
                             .Of(commits.Catalog, partition.App)
-                            .Stored.IdOfValue(tenant)
+                            .Stored.IdOfValue(compartment)
                             .Number == partition.Number
-                        && rules.CanContain(range.From.Span, range.To.Span, tenant)
+                        && rules.CanContain(range.From.Span, range.To.Span, compartment)
                     )
                 )
             )
@@ -89,7 +89,7 @@ internal static class LockoutChecks
     ) =>
         commits.Lockouts.ImportsSince(began) is [] || app == PartitionId.MetadataApp
             ? null
-            : commits.Lockouts.FindImport(app, TenantOf(commits, app, key), began);
+            : commits.Lockouts.FindImport(app, CompartmentOf(commits, app, key), began);
 
     /// <summary>Ends a watch before a change that can be part of an import.</summary>
     /// <param name="commits">The node's pipeline.</param>
@@ -112,15 +112,19 @@ internal static class LockoutChecks
         }
     }
 
-    /// <summary>Fails a scan whose page has a stored key of a closed tenant.</summary>
+    /// <summary>Fails a scan whose page has a stored key of a closed compartment.</summary>
     public static ValueTask<KvPage> IfOpenAsync(
         this CommitPipeline commits,
         string app,
         ValueTask<KvPage> reading
     ) => commits.Lockouts.Active.Count > 0 ? CheckAsync(commits, app, reading) : reading;
 
-    private static string TenantOf(CommitPipeline commits, string app, ReadOnlySpan<byte> key) =>
-        commits.SystemCommits.Tenants?.RulesOf(commits.Catalog, app) is { } rules
+    private static string CompartmentOf(
+        CommitPipeline commits,
+        string app,
+        ReadOnlySpan<byte> key
+    ) =>
+        commits.SystemCommits.Compartments?.RulesOf(commits.Catalog, app) is { } rules
             ? Encoding.UTF8.GetString(rules.ValueIn(key))
             : "";
 
