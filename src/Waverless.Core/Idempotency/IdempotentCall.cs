@@ -17,9 +17,6 @@ internal sealed class IdempotentCall(
     TimeSpan retention
 )
 {
-    /// <summary>Upper bound for the size of the record without the body, in bytes.</summary>
-    private const int OverheadBytes = 1024;
-
     public PartitionId Home { get; } = home;
 
     public byte[] RecordKey { get; } = recordKey;
@@ -48,11 +45,8 @@ internal sealed class IdempotentCall(
     /// Adds the call's idempotency record to a commit. Also adds a condition that the record does not
     /// exist yet. This condition is the last one in the commit.
     /// </summary>
-    public void AddTo(Commit commit, in InvocationResult result, KvLimits limits, bool keepsLarge)
+    public void AddTo(Commit commit, in InvocationResult result, int bodyBytesMax)
     {
-        var bodyBytesMax = keepsLarge
-            ? limits.ResultBytesMax
-            : Math.Min(IdempotencyLimits.ResponseBytesMax, limits.ValueBytesMax - OverheadBytes);
         var response = StoredResponse.Of(Fingerprint.Exact, result, bodyBytesMax);
         var lifetimeMs = (long)retention.TotalMilliseconds;
         if (JobKey is not null)

@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using Waverless.Apps;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
+using Waverless.Transactions;
 
 namespace Waverless.Invocations.Idempotency;
 
@@ -28,7 +29,11 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
             call.Deadline,
             once =>
             {
-                invocation.Participant = new ResponseRecorder(once, invocation.Address, commits);
+                invocation.Participant = new ResponseRecorder(
+                    once,
+                    invocation.Address,
+                    function.Plan.Find<IResultRules>()!
+                );
                 return starter.RunAsync(function, invocation, call.Slot, time.GetTimestamp(), ct);
             },
             ct
@@ -356,11 +361,9 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
                 + "later."
         );
 
-    private InvocationResult ResponseTooLarge(DeployedFunction function) =>
+    private static InvocationResult ResponseTooLarge(DeployedFunction function) =>
         InvocationResult.Fail(
-            commits.Behaviors.KeepLargeResults
-                ? InvocationStatus.TooLarge
-                : InvocationStatus.IdempotencyKeyBusy,
+            function.Plan.Find<IResultRules>()!.MissingStatus,
             $"A call to '{function.Address}' with the same idempotency key has taken effect, but its "
                 + $"response exceeded {IdempotencyLimits.ResponseBytesMax} bytes and was not stored."
         );

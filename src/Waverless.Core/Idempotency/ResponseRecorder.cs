@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Kv;
+using Waverless.Transactions;
 
 namespace Waverless.Invocations.Idempotency;
 
@@ -7,21 +8,15 @@ namespace Waverless.Invocations.Idempotency;
 internal sealed class ResponseRecorder(
     IdempotentCall call,
     FunctionAddress function,
-    CommitPipeline commits
+    IResultRules rules
 ) : ICommitParticipant
 {
     public bool NeedsCommit => true;
 
-    public void Prepare(in InvocationResult result)
-    {
-        if (commits.Jobs.ValidateStored(function, result) is { } tooLarge)
-        {
-            throw new InvocationRefusedException(tooLarge.Status, tooLarge.Error!);
-        }
-    }
+    public void Prepare(in InvocationResult result) => rules.DemandStorable(function, result);
 
     public void Append(Commit commit, PartitionId home, in InvocationResult result) =>
-        call.AddTo(commit, result, commits.Limits, commits.Behaviors.KeepLargeResults);
+        call.AddTo(commit, result, rules.ReceiptBytesMax);
 
     public InvocationResult? Explain(in CommitResult failure) =>
         CommitFailures.ToResult(failure, function);

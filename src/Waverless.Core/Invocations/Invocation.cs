@@ -378,13 +378,9 @@ public sealed class Invocation
         var own = batch
             .Pending[Math.Max(0, batch.Current)]
             .Record.Context.Baggage.With(BaggageTag.Scoped, Context.Baggage.Scoped);
-        if (batch.Current != EventBatch.AllEvents || batch.Reads is { IsSingle: true })
-        {
-            return own;
-        }
-
-        batch.Reads?.HasSeenOthers |= own != Context.Baggage;
-        return Context.Baggage;
+        return batch.Current != EventBatch.AllEvents
+            ? own
+            : batch.Reads?.AddBaggage(own, Context.Baggage) ?? Context.Baggage;
     }
 }
 

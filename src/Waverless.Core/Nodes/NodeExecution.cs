@@ -170,7 +170,8 @@ internal sealed class NodeExecution
         );
 
         // The first interceptor is the outermost one.
-        plugins.Add(new TenantRunCheck(), new EvictableRuns(), new ManagedBatches());
+        plugins.Add(new TenantRunCheck(), new EvictableRuns());
+        RunPlugins.AddTo(plugins, parts.Settings.Behaviors, writes.Commits.Limits);
         if (parts.Middleware is { } middleware)
         {
             plugins.Add(middleware);
@@ -182,6 +183,8 @@ internal sealed class NodeExecution
             Contention = Contention,
             Listeners = Listeners,
             Waiter = new(parts.Threads),
+            Transactions = RunPlugins.TransactionsOf(writes.Commits, parts.Settings.Behaviors),
+            Batches = RunPlugins.BatchesOf(parts.Settings.Behaviors),
         };
 
         // Functions call functions, so the calls are created after the hosts.

@@ -135,10 +135,10 @@ internal sealed class EventBatch
     /// The called function would not see the writes of earlier events, and would run again after the
     /// failure of a later event.
     /// </remarks>
-    /// <param name="includesLoops">Whether the events of a loop must make their calls alone too.</param>
-    public bool TryBeginCall(bool includesLoops)
+    /// <param name="isIsolated">Whether the call belongs to an event that must make it alone.</param>
+    public bool TryBeginCall(bool isIsolated)
     {
-        if (!HasCalled && !IsSplit && Current != AllEvents && (includesLoops || Only is not null))
+        if (!HasCalled && !IsSplit && isIsolated)
         {
             if (Current == 0 && HidesLaterEvents)
             {

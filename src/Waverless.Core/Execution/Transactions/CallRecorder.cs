@@ -18,7 +18,7 @@ internal sealed class CallRecorder(
     CallLog log
 )
 {
-    private bool KeepsLarge => commits.Behaviors.KeepLargeResults;
+    private IResultRules Rules => commits.Catalog.Plugins.Find<IResultRules>()!;
 
     /// <summary>
     /// Returns the recorded result of a call. If there is none, makes the call and records its
@@ -63,14 +63,7 @@ internal sealed class CallRecorder(
                 return response;
             }
 
-            if (KeepsLarge)
-            {
-                throw new InvocationRefusedException(
-                    InvocationStatus.TooLarge,
-                    $"An earlier run of '{caller.Address}' has called '{callee}', and the response was too "
-                        + "large to record. The call is not repeated. Return the key of a blob instead."
-                );
-            }
+            Rules.DemandRepeatable(caller.Address, callee);
         }
 
         // Let other atomic functions commit to the partition during the call. Otherwise a called
@@ -104,12 +97,7 @@ internal sealed class CallRecorder(
 
         if (result.IsCompleted)
         {
-            var room = KeepsLarge ? TransactionLimits.BytesMax - log.ResultBytes : 0;
-            var call = RecordedCall.Of(
-                hash,
-                result,
-                Math.Max(room, TransactionLimits.ResultBytesMax)
-            );
+            var call = RecordedCall.Of(hash, result, Rules.RoomAfter(log.ResultBytes));
             log.Record(ordinal, slot is null ? call : call with { DeadlineMs = slot.DeadlineMs });
             if (slot is { IsRecorded: false })
             {
@@ -131,7 +119,7 @@ internal sealed class CallRecorder(
             log.KeyOf(ordinal),
             hash,
             deadlineMs,
-            KeepsLarge ? commits.Limits.ResultBytesMax : TransactionLimits.ResultBytesMax
+            Rules.CallBytesMax
         );
     }
 

@@ -1,3 +1,5 @@
+using Waverless.Kv;
+
 namespace Waverless.Transactions;
 
 /// <summary>
@@ -10,6 +12,23 @@ internal readonly record struct ReadMark(ReadKind Kind, ulong Revision)
     /// <summary>Creates a <see cref="ReadMark"/> from the result of reading a key.</summary>
     public static ReadMark OfRead(bool found, ulong number) =>
         found ? new ReadMark(ReadKind.Revision, number) : new ReadMark(ReadKind.Absent, 0);
+
+    /// <summary>Makes a commit conditional on one key still being in this state.</summary>
+    public void AppendTo(Commit commit, KvKey key)
+    {
+        switch (Kind)
+        {
+            case ReadKind.Revision:
+                commit.RequireRevision(key.Span, Revision);
+                break;
+            case ReadKind.Absent:
+                commit.RequireAbsent(key.Span);
+                break;
+            default:
+                commit.RequirePresent(key.Span);
+                break;
+        }
+    }
 }
 
 /// <summary>Kind of a <see cref="ReadMark"/>.</summary>

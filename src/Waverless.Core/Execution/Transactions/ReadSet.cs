@@ -12,8 +12,8 @@ namespace Waverless.Transactions;
 /// run's commit, which takes effect only if the data has not changed since.
 /// </summary>
 /// <param name="run">The run that reads.</param>
-/// <param name="bytesMax">Maximum size of the set. Null limits the numbers of keys and ranges.</param>
-internal sealed class ReadSet(InvocationRun run, int? bytesMax = null)
+/// <param name="bytesMax">Maximum size of the set.</param>
+internal sealed class ReadSet(InvocationRun run, int bytesMax = int.MaxValue)
 {
     // Estimated memory of an entry without its keys.
     private const int EntryBytes = 64;
@@ -109,10 +109,7 @@ internal sealed class ReadSet(InvocationRun run, int? bytesMax = null)
             return;
         }
 
-        if (bytesMax is null && Marks.Count == TransactionLimits.ReadsMax)
-        {
-            throw TooManyReads($"{TransactionLimits.ReadsMax} keys");
-        }
+        run.Node.Transactions.AdmitKey(run.Call.Address, Marks.Count);
 
         Marks.Add(new KvKey(key.Span.ToArray()), (mark, isRequired));
         Grow(BytesOf(key));
@@ -147,10 +144,7 @@ internal sealed class ReadSet(InvocationRun run, int? bytesMax = null)
             (from, to) = (Earlier(known.From, from), Later(known.To, to));
         }
 
-        if (bytesMax is null && _ranges.Count == TransactionLimits.RangesMax)
-        {
-            throw TooManyReads($"{TransactionLimits.RangesMax} ranges");
-        }
+        run.Node.Transactions.AdmitRange(run.Call.Address, _ranges.Count);
 
         _ranges.Add((new KvKey(from.Span.ToArray()), new KvKey(to.Span.ToArray())));
         Grow(BytesOf(from, to));
@@ -218,7 +212,8 @@ internal sealed class ReadSet(InvocationRun run, int? bytesMax = null)
             + Ranges.Sum(range => BytesOf(range.From, range.To));
     }
 
-    public InvocationRefusedException TooManyBytes() => TooManyReads($"{bytesMax} bytes of keys");
+    public InvocationRefusedException TooManyBytes() =>
+        TransactionRules.TooManyReads(run.Call.Address, $"{bytesMax} bytes of keys");
 
     /// <summary>
     /// Makes a commit conditional on the recorded keys and ranges being unchanged. Ranges are
@@ -226,14 +221,16 @@ internal sealed class ReadSet(InvocationRun run, int? bytesMax = null)
     /// </summary>
     public void AppendTo(Commit commit, ulong snapshot)
     {
-        if (_marks is null && _only is { } only)
+        if (_marks is not null)
         {
-            Append(commit, only.Key, only.Mark);
+            foreach (var (key, (mark, _)) in _marks)
+            {
+                mark.AppendTo(commit, key);
+            }
         }
-
-        foreach (var (key, (mark, _)) in _marks ?? [])
+        else if (_only is { } only)
         {
-            Append(commit, key, mark);
+            only.Mark.AppendTo(commit, only.Key);
         }
 
         foreach (var (from, to) in Ranges)
@@ -324,31 +321,6 @@ internal sealed class ReadSet(InvocationRun run, int? bytesMax = null)
 
     private static IEnumerable<(KvKey, ulong)> RevisionsOf(KvPage page) =>
         page.Entries.Select(static entry => (entry.Key, entry.Number));
-
-    /// <summary>Makes a commit conditional on one key still being in its recorded state.</summary>
-    private static void Append(Commit commit, KvKey key, ReadMark mark)
-    {
-        switch (mark.Kind)
-        {
-            case ReadKind.Revision:
-                commit.RequireRevision(key.Span, mark.Revision);
-                break;
-            case ReadKind.Absent:
-                commit.RequireAbsent(key.Span);
-                break;
-            default:
-                commit.RequirePresent(key.Span);
-                break;
-        }
-    }
-
-    private InvocationRefusedException TooManyReads(string bound) =>
-        new(
-            InvocationStatus.TooManyReads,
-            $"'{run.Function.Address}' read more than {bound} in one run. Scan a single range, which can "
-                + "contain any number of keys, or use 'isolation: snapshot'."
-                + (bytesMax is null ? " 'Waverless:Defaults' 1.2 or later raises this limit." : "")
-        );
 
     /// <summary>
     /// Returns whether a range that starts at <paramref name="from"/> overlaps or adjoins an earlier range

@@ -14,28 +14,25 @@ namespace Waverless.Transactions;
 /// against the snapshot. A run that has queued for a hot key moves to a newer snapshot, if its earlier
 /// reads have the same results there.
 /// </remarks>
-internal sealed class Transaction(
-    InvocationRun run,
-    CommitPipeline commits,
-    FunctionCall call,
-    IsolationMode isolation
-) : IDisposable
+internal sealed class Transaction(InvocationRun run) : IDisposable
 {
-    private readonly ReadSet _reads = new(
-        run,
-        run.Behaviors.LongTransactions ? commits.Limits.BatchBytesMax / 4 : null
-    );
+    // Null while the only read is the one in _first.
+    private ReadSet? _reads;
+    private bool _dependsOnFirst;
 
     // The reads of a run with snapshot isolation, which are needed only to move to a newer snapshot. Null if
     // they are not all recorded.
     private ReadSet? _unchecked =
-        isolation != IsolationMode.Serializable && run.Contention.Hot.Count > 0 ? new(run) : null;
-    private bool _hasClaims = call.Rerun is not null;
+        run.Function.Manifest.Isolation != IsolationMode.Serializable
+        && run.Contention.Hot.Count > 0
+            ? new(run)
+            : null;
+    private bool _hasClaims = run.Attempt.Rerun is not null;
     private UnconfirmedState? _unconfirmed;
     private IReadSnapshot? _snapshot;
     private (KvKey Key, ReadMark Mark)? _first;
 
-    public AtomicBuffer Writes { get; } = new(call, numbersWrites: run.HasCompleteReads);
+    public AtomicBuffer Writes { get; } = new(run.Call, numbersWrites: run.ReadFilter is not null);
 
     /// <summary>Whether the commit can no longer succeed, so that the function must run again.</summary>
     public bool IsConflicted { get; private set; }
@@ -49,25 +46,44 @@ internal sealed class Transaction(
     /// <summary>Describes the run's conflict.</summary>
     public string ConflictReason =>
         run.Holds?.Missed is null
-            ? $"Another commit changed data that '{call.Invocation.Address}' had read."
-            : $"'{call.Invocation.Address}' did not get its turn on a contended key in time. Try "
+            ? $"Another commit changed data that '{run.Call.Address}' had read."
+            : $"'{run.Call.Address}' did not get its turn on a contended key in time. Try "
                 + "again later, or spread the writes over more keys.";
+
+    private ITransactionRules Rules => run.Node.Transactions;
+
+    private ReadSet Reads
+    {
+        get
+        {
+            if (_reads is null)
+            {
+                _reads = new(run, Rules.ReadBytesMax);
+                if (_dependsOnFirst)
+                {
+                    _reads.Record(_first!.Value.Key, _first.Value.Mark);
+                }
+            }
+
+            return _reads;
+        }
+    }
 
     private ReadSet? Unchecked => _unchecked is { IsFull: true } ? _unchecked = null : _unchecked;
 
-    private PartitionId Home => call.Invocation.Home;
+    private PartitionId Home => run.Call.Home;
 
-    private bool IsSerializable => isolation == IsolationMode.Serializable;
+    private bool IsSerializable => run.Call.Function.Isolation == IsolationMode.Serializable;
 
     private ReadOptions MinRevisionOptions =>
         new(
-            call.Invocation.Batch?.Pending.Max(item => item.Position.Revision)
-                ?? call.Pending?.Position.Revision
-                ?? call.Claim?.Position.Revision
+            run.Call.Batch?.Pending.Max(item => item.Position.Revision)
+                ?? run.Attempt.Pending?.Position.Revision
+                ?? run.Attempt.Claim?.Position.Revision
                 ?? 0
         )
         {
-            IncludesUnconfirmed = call.RunsEarly,
+            IncludesUnconfirmed = run.Attempt.RunsEarly,
         };
 
     /// <summary>
@@ -86,7 +102,11 @@ internal sealed class Transaction(
 
         await QueueAsync(new KeyScope(key), ct);
         var read = await ReadAsync(key, into, ct);
-        if (IsSerializable)
+        if (IsSerializable && _snapshot is null && _reads is null)
+        {
+            _dependsOnFirst = NeedsCondition(key);
+        }
+        else if (IsSerializable)
         {
             RecordRead(key, ReadMark.OfRead(read.Found, read.Number));
         }
@@ -128,7 +148,7 @@ internal sealed class Transaction(
             return page;
         }
 
-        _reads.RecordRange(from, to);
+        Reads.RecordRange(from, to);
         foreach (var entry in page.Entries)
         {
             // The conflict check for a range does not detect expired values. Each key that can expire
@@ -142,63 +162,29 @@ internal sealed class Transaction(
         return page;
     }
 
-    /// <summary>
-    /// Checks the conditions of a batch against the snapshot and the run's own writes. Conditions
-    /// that hold are checked again at the commit.
-    /// </summary>
-    /// <returns>
-    /// If all conditions hold, -1 and the batch's writes. Otherwise, the index of the first failed
-    /// condition and the unchanged batch.
-    /// </returns>
-    public async ValueTask<(int Failed, Commit Writes)> EvaluateAsync(
-        Commit batch,
-        CancellationToken ct
-    )
-    {
-        Writes.Check(batch, commits);
-        if (!batch.ReadsBeforeWrite)
-        {
-            return (-1, batch);
-        }
-
-        var deletes = new Queue<bool>();
-        var condition = 0;
-        foreach (var step in BatchStep.Of(batch))
-        {
-            var holds = await IsSatisfiedAsync(step, ct);
-            if (step.Tag == CommitTag.DeleteIfRevision)
-            {
-                deletes.Enqueue(holds);
-            }
-            else if (!holds)
-            {
-                return (condition, batch);
-            }
-            else
-            {
-                condition++;
-            }
-        }
-
-        return (-1, BatchStep.WritesOf(batch, deletes));
-    }
-
     /// <summary>Returns a commit that contains the run's writes, with its reads as conditions.</summary>
     public async ValueTask<Commit> CompleteAsync(bool hasExternalEffects)
     {
-        var commit = Writes.Complete();
-        if (hasExternalEffects || !Writes.IsReadOnly || !run.Behaviors.LongTransactions)
+        var commit = Writes.Complete(run.Attempt);
+        var checksReads = hasExternalEffects || Rules.ChecksReads(Writes);
+        if (_reads is null && IsSerializable)
+        {
+            if (checksReads && _dependsOnFirst)
+            {
+                _first!.Value.Mark.AppendTo(commit, _first.Value.Key);
+            }
+        }
+        else if (checksReads)
         {
             if (
-                _reads.HasOverflowed
-                || (_reads.LacksInputs && (hasExternalEffects || !CanBackdate()))
+                Reads.HasOverflowed || (Reads.LacksInputs && (hasExternalEffects || !CanBackdate()))
             )
             {
-                throw _reads.TooManyBytes();
+                throw Reads.TooManyBytes();
             }
 
-            await (IsSerializable && !_reads.LacksInputs ? default : RecordWrittenAsync(default));
-            _reads.AppendTo(commit, _snapshot?.Number ?? 0);
+            await (IsSerializable && !Reads.LacksInputs ? default : RecordWrittenAsync(default));
+            Reads.AppendTo(commit, _snapshot?.Number ?? 0);
         }
 
         if (run.Holds is { } holds)
@@ -216,17 +202,16 @@ internal sealed class Transaction(
         if (
             result.Status != CommitStatus.ConditionFailed
             || result.FailedCondition >= conditions
-            || !run.Behaviors.LongTransactions
-            || _reads.LacksInputs
-            || _reads.Find(conditions - result.FailedCondition) is not { } scope
-            || !_reads.IsInput(scope)
+            || Reads.LacksInputs
+            || Reads.Find(conditions - result.FailedCondition) is not { } scope
+            || !Reads.IsInput(scope)
             || !CanBackdate()
         )
         {
             return false;
         }
 
-        _reads.DropInputs();
+        Reads.DropInputs();
         return true;
     }
 
@@ -234,7 +219,7 @@ internal sealed class Transaction(
     /// <param name="fromEnd">Position of the condition, where 1 is the last one.</param>
     public void RecordConflict(int fromEnd)
     {
-        if (_reads.Find(fromEnd) is { } scope)
+        if (Reads.Find(fromEnd) is { } scope)
         {
             run.Contention.RecordConflict(run, scope);
         }
@@ -285,7 +270,7 @@ internal sealed class Transaction(
         {
             if (_first is { } first && Writes.Wrote(first.Key) is not null)
             {
-                _reads.RecordWritten(first.Key, first.Mark);
+                Reads.RecordWritten(first.Key, first.Mark);
             }
 
             return;
@@ -294,11 +279,12 @@ internal sealed class Transaction(
         foreach (var key in Writes.WrittenKeys.Where(NeedsCondition))
         {
             var read = await ReadAsync(key, new DiscardingBufferWriter(), ct);
-            _reads.RecordWritten(key, ReadMark.OfRead(read.Found, read.Number));
+            Reads.RecordWritten(key, ReadMark.OfRead(read.Found, read.Number));
         }
     }
 
-    private async ValueTask<bool> IsSatisfiedAsync(BatchStep step, CancellationToken ct)
+    /// <summary>Decides a condition of a batch, and records the read for the commit.</summary>
+    public async ValueTask<bool> IsSatisfiedAsync(BatchStep step, CancellationToken ct)
     {
         if (Writes.Wrote(step.Key) is { } isPresent)
         {
@@ -336,7 +322,7 @@ internal sealed class Transaction(
             run.ThrowIfEnded();
         }
 
-        await (call.Rerun!.Contested is { } contested ? QueueAsync(contested, ct) : default);
+        await (run.Attempt.Rerun!.Contested is { } contested ? QueueAsync(contested, ct) : default);
         await QueueAsync(scope, ct);
     }
 
@@ -354,7 +340,7 @@ internal sealed class Transaction(
             run.ThrowIfEnded();
             if (holds.Missed is not null)
             {
-                call.Cancellation.ThrowIfCancellationRequested();
+                run.Attempt.Cancellation.ThrowIfCancellationRequested();
                 throw MarkConflicted();
             }
 
@@ -392,7 +378,7 @@ internal sealed class Transaction(
     private async ValueTask<bool> TryAdvanceAsync(CancellationToken ct)
     {
         var options = MinRevisionOptions with { IncludesUnconfirmed = true };
-        var other = await commits.Engine.SnapshotAsync(Home, options, ct);
+        var other = await run.Commits.Engine.SnapshotAsync(Home, options, ct);
         try
         {
             var unconfirmed = (other as IEarlySnapshot)?.Unconfirmed;
@@ -401,7 +387,7 @@ internal sealed class Transaction(
                 await ConfirmAsync();
             }
 
-            var reads = IsSerializable ? _reads : _unchecked;
+            var reads = IsSerializable ? Reads : _unchecked;
             if (
                 _snapshot is { } old
                 && (reads is null || !await reads.MatchesAsync(old, other, ct))
@@ -442,8 +428,8 @@ internal sealed class Transaction(
 
         var copy = new KvKey(key.Span.ToArray());
         var read =
-            call.Claim?.Value?.Take(copy, into)
-            ?? await commits.Engine.GetAsync(Home, copy, MinRevisionOptions, into, ct);
+            run.Attempt.Claim?.Value?.Take(copy, into)
+            ?? await run.Commits.Engine.GetAsync(Home, copy, MinRevisionOptions, into, ct);
         _first = (copy, ReadMark.OfRead(read.Found, read.Number));
         return read;
     }
@@ -462,7 +448,7 @@ internal sealed class Transaction(
             return present;
         }
 
-        _snapshot = await commits.Engine.SnapshotAsync(Home, MinRevisionOptions, ct);
+        _snapshot = await run.Commits.Engine.SnapshotAsync(Home, MinRevisionOptions, ct);
         if (_first is { } first)
         {
             var discarded = new DiscardingBufferWriter();
@@ -479,21 +465,20 @@ internal sealed class Transaction(
 
     private bool CanBackdate() =>
         run.CommitsOnce
-        && (_reads.LacksInputs || run.IsNested || run.KeepsResult || run.IsLong)
-        && _reads.HasBulkInput
-        && Backdating.Allows(run.Function, run.Catalog, Writes);
+        && (Reads.LacksInputs || run.IsNested || run.KeepsResult || run.IsLong)
+        && Reads.HasBulkInput
+        && Rules.CanBackdate(run.Function, run.Catalog, Writes);
 
     private void RecordRead(KvKey key, ReadMark mark, bool isRequired = false)
     {
         if (NeedsCondition(key))
         {
-            _reads.Record(key, mark, isRequired);
+            Reads.Record(key, mark, isRequired);
         }
     }
 
-    // A key of an invalid length can never be written. Many unique values share a guard, and the
-    // condition on the scanned range already finds a duplicate.
+    // A key of an invalid length can never be written.
     private bool NeedsCondition(KvKey key) =>
-        (uint)(key.Span.Length - 1) < commits.Limits.KeyBytesMax
-        && !(IsSerializable && run.Behaviors.LongTransactions && DerivedKeys.IsGuard(key.Span));
+        (uint)(key.Span.Length - 1) < run.Commits.Limits.KeyBytesMax
+        && (!IsSerializable || Rules.NeedsCondition(key));
 }

@@ -18,7 +18,7 @@ internal interface INodeHost : IInvocationHost
     ValueTask<InvocationResult> CallAsHostAsync(
         FunctionAddress function,
         Payload payload,
-        string? idempotencyKey,
+        string? receiptKey,
         string? partitionKey,
         CancellationToken ct
     );

@@ -18,8 +18,7 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
     : WorkSender,
         IHasLossPolicy
 {
-    private const string Advice =
-        "To do this separately, call OutsideTransaction() on the service.";
+    public const string Advice = "To do this separately, call OutsideTransaction() on the service.";
 
     private HostTransactions? _ofScope;
     private IHostTransaction? _chosen;
@@ -38,9 +37,9 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
     protected NodeReadiness Ready => ready;
 
     /// <summary>The run in which reads take place. Null to read the committed state.</summary>
-    protected FunctionContext? Reader => IsEnabled && Caller is not null ? Current : null;
+    protected FunctionContext? Reader => Caller is null ? null : Rule.Reader;
 
-    private bool IsEnabled => commits.Behaviors.JoinServices;
+    private IJoinRule Rule => commits.Catalog.Plugins.Find<IJoinRule>()!;
 
     /// <summary>The invocation, if the calling code belongs to a transaction that may have ended.</summary>
     private FunctionContext? Caller =>
@@ -139,39 +138,8 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
     /// </exception>
     protected bool Joins(out FunctionContext? run, bool isSend = true)
     {
-        (run, var caller) = (null, Caller);
-        if (IsEnabled && caller is not null)
-        {
-            run =
-                Current
-                ?? throw new InvalidOperationException(
-                    $"A task of '{caller.Address}' made a change after the transaction had ended. "
-                        + $"Await the task. {Advice}"
-                );
-            run.Resources.IsJoined = true;
-            return true;
-        }
-
-        if (
-            IsEnabled
-            && InvocationResources.Running is { Call.IsDryRun: true, Gate.IsClosed: false } dry
-        )
-        {
-            throw CommitPreview.Forbidden(dry.Address, "makes a change outside its transaction");
-        }
-
-        if (
-            caller is { Gate.IsClosed: false }
-            && caller.Behaviors.Traps.IsWatched(nameof(Behaviors.JoinServices))
-        )
-        {
-            caller.Behaviors.Traps.Report(
-                nameof(Behaviors.JoinServices),
-                $"An injected service has made a change outside the transaction of '{caller.Address}'."
-            );
-        }
-
-        if (HostTransaction is not null)
+        run = Rule.Join(Caller);
+        if (run is not null || HostTransaction is not null)
         {
             return true;
         }

@@ -83,7 +83,10 @@ internal readonly struct FinalCommit(InvocationRun run, ICommitCoordinator? coor
             run.ThrowIfLockLost();
             if (run.Call.Replay?.Preview is { } preview)
             {
-                preview.Record(transaction.Writes.Complete(), transaction.Writes.Messages);
+                preview.Record(
+                    transaction.Writes.Complete(run.Attempt),
+                    transaction.Writes.Messages
+                );
                 return new FunctionOutcome(result, false);
             }
 

@@ -66,23 +66,20 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
 
     public KvKey ToStored(KvKey key) => run.ToStored(key);
 
-    public ValueTask<KvRead> GetAsync(KvKey key, IBufferWriter<byte> into, CancellationToken ct) =>
-        run.HasCompleteReads && new BlobContent(into) is var content
-            ? content.CompleteAsync(
-                key,
-                new InvocationReads(run).GetAsync(ToStored(key), content, ct),
-                this,
-                static (host, key, ct) => host.OpenBlobReadAsync(key, ct),
-                ct
-            )
-            : new InvocationReads(run).GetAsync(ToStored(key), into, ct);
+    public ValueTask<KvRead> GetAsync(KvKey key, IBufferWriter<byte> into, CancellationToken ct)
+    {
+        var filter = run.ReadFilter;
+        into = filter?.Wrap(into) ?? into;
+        var reading = new InvocationReads(run).GetAsync(ToStored(key), into, ct);
+        return filter is null ? reading : filter.FilterAsync(reading, key, into, this, ct);
+    }
 
     public ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(
         IReadOnlyCollection<KvKey> keys,
         CancellationToken ct
     ) =>
-        run.HasCompleteReads
-            ? BlobContent.ResolveAsync(GetManyAsync(keys, null, ct), OpenBlobReadAsync, ct)
+        run.ReadFilter is { } filter
+            ? filter.FilterAsync(GetManyAsync(keys, null, ct), this, ct)
             : GetManyAsync(keys, null, ct);
 
     public ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(
@@ -97,9 +94,9 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
     public ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct)
     {
         var page = new InvocationReads(run).ScanAsync(range, ct);
-        return !run.HasCompleteReads ? page
-            : run.Function.App.Traits.Kind == InstanceKind.Managed ? UnloadedBlob.MarkAsync(page)
-            : BlobContent.ResolveAsync(page, OpenBlobReadAsync, ct);
+        return run.ReadFilter is { } filter
+            ? filter.FilterAsync(page, run.Function.App.Traits.Kind, this, ct)
+            : page;
     }
 
     public ValueTask<KvPage> ScanAsync(

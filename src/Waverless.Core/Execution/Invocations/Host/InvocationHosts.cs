@@ -51,7 +51,7 @@ internal sealed class InvocationHosts(
         InvocationRun run,
         FunctionAddress function,
         Payload payload,
-        string? idempotencyKey,
+        string? receiptKey,
         string? partitionKey,
         CancellationToken ct
     )
@@ -66,14 +66,14 @@ internal sealed class InvocationHosts(
                 },
                 function,
                 payload,
-                idempotencyKey,
+                receiptKey,
                 run.Outgoing(),
                 null,
                 ct
             );
         }
 
-        if (run.Call.Batch?.TryBeginCall(run.Behaviors.StrictBatches) == false)
+        if (run.Call.Batch is { } batch && !batch.TryBeginCall(run.Node.Batches.Isolates(batch)))
         {
             throw run.EnsureTransaction().MarkConflicted();
         }
@@ -86,7 +86,7 @@ internal sealed class InvocationHosts(
         return recorder.CallAsync(
             function,
             payload,
-            idempotencyKey,
+            receiptKey,
             partitionKey,
             run.Outgoing(),
             run,

@@ -106,16 +106,11 @@ internal sealed class InvocationRun : IDisposable
         Time.GetElapsedTime(Call.StartTimestamp) - IdleTime - (Holds?.Waited ?? TimeSpan.Zero);
 
     public bool IsLong =>
-        Behaviors.LongTransactions
-        && (
-            RunTime >= TransactionLimits.LongRun
-            || Attempt.Rerun?.CommitRight is { HasExpired: true }
-        );
+        Node.Transactions.LongRun is { } limit
+        && (RunTime >= limit || Attempt.Rerun?.CommitRight is { HasExpired: true });
 
-    /// <summary>Whether reads return the content of blobs, and numbers for own writes.</summary>
-    /// <remarks>Sandboxes replace the descriptors of blobs themselves, within their own limits.</remarks>
-    public bool HasCompleteReads =>
-        Behaviors.CompleteReads && _function.App.Traits.Kind != InstanceKind.Owned;
+    /// <summary>Null if reads return stored values as they are, and no numbers for own writes.</summary>
+    public IReadFilter? ReadFilter => _function.Plan.Find<IReadFilter>();
 
     public CatalogSnapshot Catalog => Call.Replay?.Draft ?? Commits.Catalog;
 
@@ -299,7 +294,7 @@ internal sealed class InvocationRun : IDisposable
         if (Transaction is null)
         {
             Contention.Hot.SweepIfDue();
-            Transaction = new Transaction(this, Commits, _call, Function.Manifest.Isolation);
+            Transaction = new Transaction(this);
         }
 
         return Transaction;
@@ -308,7 +303,7 @@ internal sealed class InvocationRun : IDisposable
     public RunHolds EnsureHolds() =>
         Rare.Holds ??= new(Contention.Hot.Queues, Function, Call, Time, _call.Cancellation)
         {
-            YieldsIfLong = Behaviors.LongTransactions,
+            YieldsIfLong = Node.Transactions.LongRun is not null,
         };
 
     /// <summary>Releases the commit right, key holds and claims before a wait for another run.</summary>
@@ -339,13 +334,9 @@ internal sealed class InvocationRun : IDisposable
             Call.Context = rule.Narrow(Call.Context, "A batch or a workflow");
         }
 
-        if (
-            Call is { PartitionKey: { } key, Event: { } record }
-            && Commits.Behaviors.StrictEntities
-            && FormerKeys.IsKeptBy(Function, record)
-        )
+        foreach (var source in _function.Plan.Of<IContextSource>())
         {
-            Call.Context = FormerKeys.Mark(Call.Context, key);
+            source.AddTo(Call, Function);
         }
 
         Context = rule.WithFormat(Call.Inherited) with { Trace = span };

@@ -28,7 +28,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
     )
     {
         if (
-            (events.Only is not null || run.Behaviors.StrictBatches)
+            run.Node.Batches.Isolates(events)
             && run.Transaction is { Writes: var writes }
             && writes.ReplacesEvent(batch.Commit, run.Catalog.TriggersOn(run.Call.Address.App))
         )
@@ -236,6 +236,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
     {
         try
         {
+            transaction.Writes.Check(batch.Commit, run.Commits);
             var (failed, writes) = await transaction.EvaluateAsync(batch.Commit, ct);
             if (failed >= 0)
             {
@@ -278,10 +279,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
                 return ProcessResult(refused, writes, conditions: 0);
             }
 
-            if (run.Behaviors.LongTransactions)
-            {
-                transaction.Writes.Reserve(batch.Messages, run.Commits);
-            }
+            run.Node.Transactions.AdmitMessages(transaction.Writes, batch.Messages);
 
             run.Hold(AtomicBuffer.MemoryOf(writes, batch.Messages));
             transaction.Writes.Add(

@@ -14,4 +14,8 @@ internal sealed class RunServices
     public required InvocationListeners Listeners { get; init; }
 
     public required ThreadWaiter Waiter { get; init; }
+
+    public required ITransactionRules Transactions { get; init; }
+
+    public required IBatchRules Batches { get; init; }
 }

@@ -8,12 +8,17 @@ namespace Waverless.Invocations;
 
 /// <summary>Calls a .NET function for a whole batch, or for each event in a shared transaction.</summary>
 /// <param name="rest">Runs the middleware and the function, with a new context, scope and save.</param>
+/// <param name="mustCommit">Returns whether no further event can join the transaction.</param>
 /// <param name="ct">Cancels the run.</param>
-internal sealed class ManagedBatch(RunChain rest, CancellationToken ct)
+internal sealed class ManagedBatch(
+    RunChain rest,
+    Predicate<INodeHost> mustCommit,
+    CancellationToken ct
+)
 {
     private readonly EventBatch _batch = rest.Run.Call.Batch!;
 
-    private bool CanRollBack => rest.Run.IsAtomic && !_batch.HasCalled;
+    public bool CanRollBack => rest.Run.IsAtomic && !_batch.HasCalled;
 
     // A commit passes on one partition key and one priority.
     private bool CanShareCommit =>
@@ -23,24 +28,17 @@ internal sealed class ManagedBatch(RunChain rest, CancellationToken ct)
             && one.Position.Priority == _batch.Pending[0].Position.Priority
         );
 
-    // Settings, roles and deferred constraints end only with their SQL transaction.
-    private bool MustCommitSql => rest.Run.Behaviors.StrictBatches && rest.Host.Joined is not null;
-
-    public async ValueTask<InvocationResult> RunAsync(ManagedFunction function)
+    /// <summary>Calls the function for each event.</summary>
+    public async ValueTask<InvocationResult> RunEachAsync()
     {
-        var isStrict = rest.Run.Behaviors.StrictBatches;
-        if (function.TakesOneEvent || (isStrict && !function.TakesEventList))
-        {
-            if (!CanShareCommit)
-            {
-                _batch.KeepFirst();
-            }
+        KeepFirstUnlessShared();
+        _batch.BeginOnly(0);
+        return await RunRestAsync(await rest.InvokeAsync(ct));
+    }
 
-            _batch.BeginOnly(0);
-            return await RunRestAsync(await rest.InvokeAsync(ct));
-        }
-
-        var reads = _batch.Reads = isStrict ? null : new(_batch.Events.Count);
+    /// <summary>Calls the function once for all events.</summary>
+    public async ValueTask<InvocationResult> RunWholeAsync()
+    {
         var result = await rest.InvokeAsync(ct);
         if (_batch.HasSaved && result.HttpStatus >= 400)
         {
@@ -48,58 +46,22 @@ internal sealed class ManagedBatch(RunChain rest, CancellationToken ct)
             _batch.TrySplit();
         }
 
-        return reads is null || !result.IsCompleted || _batch.IsSplit
-            ? result
-            : await RunUnreadAsync(reads, result);
+        return result;
     }
 
-    /// <summary>Keeps a function that has read some of its events from completing the others.</summary>
-    private async ValueTask<InvocationResult> RunUnreadAsync(
-        BatchReads reads,
-        InvocationResult result
-    )
+    /// <summary>Lets the later events run alone if they cannot share the commit of the first.</summary>
+    public void KeepFirstUnlessShared()
     {
-        var all = Enumerable.Range(0, _batch.Events.Count).ToArray();
-        var last = Array.FindLastIndex(all, reads.Contains);
-        if (last < 0 && all.Length > 1 && !reads.HasListed)
-        {
-            rest.Run.Behaviors.Traps.Report(
-                nameof(Behaviors.StrictBatches),
-                $"'{rest.Run.Call.Address}' has read none of its events, so one call completes its whole batch."
-            );
-        }
-
-        if (last < 0 || Array.TrueForAll(all, at => reads.Contains(at) || !_batch.Succeeded(at)))
-        {
-            return result;
-        }
-
-        if (reads.HasSeenOthers && CanRollBack)
-        {
-            _batch.TrySplit();
-            return result;
-        }
-
-        if (last > 0)
-        {
-            return InvocationResult.Fail(
-                InvocationStatus.Failed,
-                $"'{rest.Run.Call.Address}' has read only some events of its batch. Use ForEachAsync."
-            );
-        }
-
         if (!CanShareCommit)
         {
             _batch.KeepFirst();
         }
-
-        return await RunRestAsync(result);
     }
 
     /// <summary>Continues after the first event. A failed result rolls all events back.</summary>
-    private async ValueTask<InvocationResult> RunRestAsync(InvocationResult result)
+    public async ValueTask<InvocationResult> RunRestAsync(InvocationResult result)
     {
-        if (MustCommitSql)
+        if (mustCommit(rest.Host))
         {
             _batch.KeepFirst();
         }
@@ -128,7 +90,7 @@ internal sealed class ManagedBatch(RunChain rest, CancellationToken ct)
                 break;
             }
 
-            if (MustCommitSql && _batch.TrySplit())
+            if (mustCommit(rest.Host) && _batch.TrySplit())
             {
                 break;
             }

@@ -8,8 +8,17 @@ internal sealed class ManagedBatches : IRunInterceptor
 {
     public bool AppliesTo(DeployedFunction function) => function.App.Loaded is ManagedApp;
 
-    public ValueTask<InvocationResult> InvokeAsync(RunChain rest, CancellationToken ct) =>
-        rest.Run is { Call.Batch: not null, Function.App.Loaded: ManagedApp app }
-            ? new ManagedBatch(rest, ct).RunAsync(app.FunctionOf(rest.Run.Call))
-            : rest.InvokeAsync(ct);
+    public ValueTask<InvocationResult> InvokeAsync(RunChain rest, CancellationToken ct)
+    {
+        if (rest.Run is not { Call.Batch: not null, Function.App.Loaded: ManagedApp app })
+        {
+            return rest.InvokeAsync(ct);
+        }
+
+        // Settings, roles and deferred constraints end only with their SQL transaction.
+        var calls = new ManagedBatch(rest, static host => host.Joined is not null, ct);
+        return app.FunctionOf(rest.Run.Call) is { TakesOneEvent: false, TakesEventList: true }
+            ? calls.RunWholeAsync()
+            : calls.RunEachAsync();
+    }
 }

@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
+using Waverless.Transactions;
 
 namespace Waverless.Invocations;
 
@@ -12,7 +13,7 @@ namespace Waverless.Invocations;
 /// </summary>
 /// <param name="call">The run.</param>
 /// <param name="numbersWrites">Whether reads return an <see cref="OwnRevision"/> instead of 0.</param>
-internal sealed class AtomicBuffer(FunctionCall call, bool numbersWrites)
+internal sealed class AtomicBuffer(Invocation call, bool numbersWrites)
 {
     // Estimated size of a message's record without its payload and headers.
     private const int MessageBytes = 128;
@@ -23,25 +24,15 @@ internal sealed class AtomicBuffer(FunctionCall call, bool numbersWrites)
     // A buffer that grows by doubling, the copy for reads, and the copy in the store's batch.
     private const int Copies = 4;
 
-    private readonly BatchSavepoint? _savepoint = call.Invocation.Batch is { } batch
-        ? new BatchSavepoint(batch)
-        : null;
-
     // Created with the first write, because most invocations write nothing.
     private Commit? _commit;
-    private SortedDictionary<KvKey, byte[]?>? _written;
     private List<Message>? _messages;
+    private WriteIndex? _index;
     private long _messageBytes;
-
-    // The written keys for range lookups, from the first lookup on. Can contain keys of failed events.
-    private SortedSet<KvKey>? _ordered;
     private CommitMark? _completed;
 
-    // Each write has its own array, which gets a number when it is first read.
-    private Dictionary<byte[], ulong>? _numbers;
-
     /// <summary>Whether the function has added no batch.</summary>
-    public bool IsReadOnly => _written is null;
+    public bool IsReadOnly { get; private set; } = true;
 
     public bool HasWrites
     {
@@ -53,18 +44,27 @@ internal sealed class AtomicBuffer(FunctionCall call, bool numbersWrites)
     }
 
     /// <summary>All keys that were written or deleted, in order.</summary>
-    public IEnumerable<KvKey> WrittenKeys => _written?.Keys ?? Enumerable.Empty<KvKey>();
+    public IEnumerable<KvKey> WrittenKeys => IsReadOnly ? [] : Index.Keys;
 
     /// <summary>Messages to send, in order.</summary>
-    public IReadOnlyList<Message> Messages => _messages ?? [];
+    public IReadOnlyList<Message> Messages => (IReadOnlyList<Message>?)_messages ?? [];
 
     /// <inheritdoc cref="CommitOrigin.NamedKeys"/>
     public Dictionary<KvKey, string>? NamedKeys { get; set; }
 
     /// <inheritdoc cref="CommitOrigin.KeyBaggage"/>
-    public Dictionary<KvKey, Baggage>? KeyBaggage { get; private set; }
+    public Dictionary<KvKey, Baggage>? KeyBaggage => _index?.KeyBaggage;
 
     public Commit Buffered => _commit ??= new Commit();
+
+    // Most runs never look up their writes. The operations after the completion are not the function's.
+    private WriteIndex Index =>
+        _index ??= new(
+            Buffered,
+            _completed?.Operations ?? Buffered.OperationCount,
+            call.Batch,
+            numbersWrites
+        );
 
     /// <summary>Checks whether a batch can be added to the buffered writes.</summary>
     /// <exception cref="InvocationRefusedException">
@@ -73,8 +73,8 @@ internal sealed class AtomicBuffer(FunctionCall call, bool numbersWrites)
     public void Check(Commit batch, CommitPipeline commits)
     {
         DropFailed();
-        call.Invocation.DemandOwn(batch);
-        var home = call.Invocation.Home;
+        call.DemandOwn(batch);
+        var home = call.Home;
         var reader = batch.Read();
         while (reader.TryRead(out var operation))
         {
@@ -157,10 +157,17 @@ internal sealed class AtomicBuffer(FunctionCall call, bool numbersWrites)
     public void Add(Commit batch, IReadOnlyList<Message> messages, Baggage? baggage = null)
     {
         DropFailed();
-        if (_savepoint is null || _savepoint.Begin(Buffered, Messages.Count))
+        var index = call.Batch is null && baggage is null ? _index : Index;
+        if (index?.Savepoint?.Begin(Buffered, Messages.Count) == false)
         {
-            TrackWrites(batch, baggage);
-            Buffered.Append(batch);
+            return;
+        }
+
+        IsReadOnly = false;
+        index?.Add(batch, batch.OperationCount, baggage);
+        Buffered.Append(batch);
+        if (messages.Count > 0)
+        {
             (_messages ??= []).AddRange(baggage is { } own ? From(own, messages) : messages);
         }
     }
@@ -172,9 +179,7 @@ internal sealed class AtomicBuffer(FunctionCall call, bool numbersWrites)
     public bool? Wrote(KvKey key)
     {
         DropFailed();
-        return _written is not null && _written.TryGetValue(key, out var value)
-            ? value is not null
-            : null;
+        return !IsReadOnly && Index.TryGetValue(key, out var value) ? value is not null : null;
     }
 
     /// <summary>Returns whether writes would replace the key event of an earlier event's write.</summary>
@@ -188,7 +193,7 @@ internal sealed class AtomicBuffer(FunctionCall call, bool numbersWrites)
                 && triggers.Find(operation.Key).GetEnumerator().MoveNext()
                 && new KvKey(operation.Key.ToArray()) is var key
                 && Wrote(key) is not null
-                && !_savepoint!.Contains(key)
+                && !Index.Savepoint!.Contains(key)
             )
             {
                 return true;
@@ -201,7 +206,9 @@ internal sealed class AtomicBuffer(FunctionCall call, bool numbersWrites)
     /// <summary>Returns the number of a written key, for a condition that expects a number.</summary>
     /// <remarks>0 is the revision in the result of a buffered commit, and matches any own write.</remarks>
     public ulong NumberFor(KvKey key, ulong expected) =>
-        expected != 0 && _written![key] is { } value ? NumberOf(value) : 0;
+        expected != 0 && Index.TryGetValue(key, out var value) && value is not null
+            ? Index.NumberOf(value)
+            : 0;
 
     /// <summary>
     /// Reads a key from the buffered writes. Returns false if the function has not written the key.
@@ -209,7 +216,7 @@ internal sealed class AtomicBuffer(FunctionCall call, bool numbersWrites)
     public bool TryRead(KvKey key, IBufferWriter<byte> into, out KvRead read)
     {
         DropFailed();
-        if (_written is null || !_written.TryGetValue(key, out var value))
+        if (IsReadOnly || !Index.TryGetValue(key, out var value))
         {
             read = default;
             return false;
@@ -222,82 +229,25 @@ internal sealed class AtomicBuffer(FunctionCall call, bool numbersWrites)
         }
 
         into.Write(value);
-        read = new KvRead(true, NumberOf(value), value.Length);
+        read = new KvRead(true, Index.NumberOf(value), value.Length);
         return true;
     }
 
-    /// <summary>Returns the written and deleted keys of a range, in the order of its scan.</summary>
-    public IEnumerable<KvKey> WrittenIn(KvRange range)
-    {
-        if (_written is not { Count: > 0 } written)
-        {
-            return [];
-        }
+    /// <inheritdoc cref="WriteIndex.WrittenIn"/>
+    public IEnumerable<KvKey> WrittenIn(KvRange range) => IsReadOnly ? [] : Index.WrittenIn(range);
 
-        _ordered ??= new(written.Keys, KeyOrder.Instance);
-        var last = range.To.Utf8.IsEmpty ? _ordered.Max : range.To;
-        if (KeyOrder.Instance.Compare(range.From, last) > 0)
-        {
-            return [];
-        }
-
-        var view = _ordered.GetViewBetween(range.From, last);
-        return (range.Reverse ? view.Reverse() : view).Where(key =>
-            key != range.To && written.ContainsKey(key)
-        );
-    }
-
-    /// <summary>Combines a page of committed entries with the buffered writes.</summary>
+    /// <inheritdoc cref="WriteIndex.Merge"/>
     public KvPage Merge(List<KvEntry> committed, KvRange range, KvKey? next)
     {
         DropFailed();
-        if (_written is null)
-        {
-            return new KvPage(committed, next);
-        }
-
-        var merged = committed.Where(entry => !_written.ContainsKey(entry.Key)).ToList();
-        var own = 0;
-        foreach (var key in WrittenIn(range))
-        {
-            // One entry beyond the limit is the start of the next page.
-            if (
-                (next is { } end && Compare(key, end) >= 0)
-                || (range.Limit > 0 && own > range.Limit)
-            )
-            {
-                break;
-            }
-
-            if (_written[key] is { } value)
-            {
-                merged.Add(new KvEntry(key, value, NumberOf(value)));
-                own++;
-            }
-        }
-
-        merged.Sort((one, other) => Compare(one.Key, other.Key));
-        if (range.Limit <= 0 || merged.Count <= range.Limit)
-        {
-            return new KvPage(merged, next);
-        }
-
-        next = merged[range.Limit].Key;
-        merged.RemoveRange(range.Limit, merged.Count - range.Limit);
-        return new KvPage(merged, next);
-
-        // Compares two keys in the order of the scan.
-        int Compare(KvKey one, KvKey other) =>
-            range.Reverse
-                ? KeyOrder.Instance.Compare(other, one)
-                : KeyOrder.Instance.Compare(one, other);
+        return IsReadOnly ? new KvPage(committed, next) : Index.Merge(committed, range, next);
     }
 
     /// <summary>
     /// Returns the buffered writes and, if the function runs for an event, the event's completion. A
     /// further call removes all operations that were appended to the result.
     /// </summary>
-    public Commit Complete()
+    public Commit Complete(in FunctionCall attempt)
     {
         if (_completed is { } mark)
         {
@@ -306,8 +256,8 @@ internal sealed class AtomicBuffer(FunctionCall call, bool numbersWrites)
         }
 
         DropFailed();
-        Buffered.Ownership = call.Lane?.Partition.Ownership;
-        if (call is { Lane: { } batched, Invocation.Batch: { } batch })
+        Buffered.Ownership = attempt.Lane?.Partition.Ownership;
+        if (attempt is { Lane: { } batched, Invocation.Batch: { } batch })
         {
             for (var index = 0; index < batch.Pending.Count; index++)
             {
@@ -318,77 +268,28 @@ internal sealed class AtomicBuffer(FunctionCall call, bool numbersWrites)
                 }
             }
         }
-        else if (call is { Lane: { } lane, Pending: { } pending })
+        else if (attempt is { Lane: { } lane, Pending: { } pending })
         {
             Buffered.Complete(lane.Utf8Function, pending.State, pending.Position);
         }
-        else if (call.Invocation.Batch?.Succeeded(0) != false)
+        else if (attempt.Invocation.Batch?.Succeeded(0) != false)
         {
-            call.Claim?.Complete(Buffered);
+            attempt.Claim?.Complete(Buffered);
         }
 
         _completed = Buffered.Mark();
         return Buffered;
     }
 
-    private ulong NumberOf(byte[] value)
-    {
-        if (!numbersWrites)
-        {
-            return 0;
-        }
-
-        _numbers ??= [];
-        _numbers.TryAdd(value, OwnRevision.First + (ulong)_numbers.Count);
-        return _numbers[value];
-    }
-
     /// <summary>Removes the writes of an event that failed within a batch of events.</summary>
     private void DropFailed()
     {
-        if (_written is not null)
+        if (!IsReadOnly)
         {
-            _savepoint?.DropFailed(Buffered, _written, _messages, KeyBaggage);
+            _index?.DropFailed(Buffered, _messages);
         }
     }
 
     private static IEnumerable<Message> From(Baggage sender, IEnumerable<Message> messages) =>
         messages.Select(message => message with { SenderBaggage = sender });
-
-    private void TrackWrites(Commit batch, Baggage? baggage)
-    {
-        _written ??= new SortedDictionary<KvKey, byte[]?>(KeyOrder.Instance);
-        var reader = batch.Read();
-        while (reader.TryRead(out var operation))
-        {
-            if (operation.Area == KeyArea.System)
-            {
-                continue;
-            }
-
-            if (operation.Tag.IsPut())
-            {
-                // ToArray would return the same array for all empty values.
-                var value = new byte[operation.Value.Length];
-                operation.Value.CopyTo(value);
-                TrackWrites(new KvKey(operation.Key.ToArray()), value, baggage);
-            }
-            else if (operation.Tag is CommitTag.Delete or CommitTag.DeleteIfRevision)
-            {
-                TrackWrites(new KvKey(operation.Key.ToArray()), null, baggage);
-            }
-        }
-    }
-
-    private void TrackWrites(KvKey key, byte[]? value, Baggage? baggage)
-    {
-        _savepoint?.SavePrevious(key, _written!, KeyBaggage);
-        _written![key] = value;
-        _ordered?.Add(key);
-        KeyBaggage?.Remove(key);
-        if (baggage is { } own)
-        {
-            (KeyBaggage ??= [])[key] = own;
-        }
-    }
 }

@@ -36,6 +36,13 @@ internal sealed class BatchReads(int count)
         Add(index ?? 0);
     }
 
+    /// <summary>Records a read of the baggage outside of a loop, and returns the baggage to use.</summary>
+    public Baggage AddBaggage(Baggage first, Baggage common)
+    {
+        HasSeenOthers |= !IsSingle && first != common;
+        return IsSingle ? first : common;
+    }
+
     public void AddTrigger() => _hasReadTrigger |= !IsInMiddleware;
 
     public void AddList() => (HasListed, HasSeenOthers) = (HasListed || !IsInMiddleware, true);
