@@ -84,6 +84,7 @@ internal sealed class NodeWrites
             node.Catalog.Plugins.Add(new TimerOwner(events.Parts));
         }
 
+        WorkflowAdapters.AddTo(node.Catalog.Plugins, settings.Behaviors);
         Owners = new EventOwners(node.Catalog.Plugins);
         node.Catalog.Plugins.Add(CommitPlugins.Select(Commits, parts));
         Sweeps = new OwnerSweeps(events.Parts, events.Queues, Owners);

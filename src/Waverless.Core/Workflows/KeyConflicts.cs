@@ -45,17 +45,6 @@ internal static class KeyConflicts
             + $"with {Describe(key)}. Ids are unique across all keys, so include the key in the id.";
     }
 
-    /// <summary>Returns whether the host refuses a conflict. Otherwise reports the trap.</summary>
-    public static bool IsRefused(Behaviors behaviors, string conflict)
-    {
-        if (!behaviors.StrictWorkflowIds)
-        {
-            behaviors.Traps.Report(nameof(Behaviors.StrictWorkflowIds), conflict);
-        }
-
-        return behaviors.StrictWorkflowIds;
-    }
-
     private static string Describe(string? key) =>
         key is null ? "no partition key" : $"the partition key '{PartitionKeyText.Display(key)}'";
 }

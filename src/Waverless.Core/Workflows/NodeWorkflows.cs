@@ -381,7 +381,12 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         return await TryCommitAsync(
             LocationOf(message.Target, workflow.StoredId).Directory,
             new Commit(),
-            [To(workflow, message, commits.Behaviors)],
+            [
+                InFlowOf(
+                    workflow,
+                    commits.Catalog.Plugins.Find<IStopRules>()!.Address(workflow, message)
+                ),
+            ],
             ct
         );
     }

@@ -53,9 +53,11 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
                 : await WithStoredIdAsync(host, message, cancellation);
             if (
                 options?.Id is not null
-                && host.Behaviors.StrictWorkflowIds
                 && host.Catalog.TryFind(target.App, target.Function, out var deployed)
-                && await FindAsync(host, deployed, message, cancellation()) is { } existing
+                && await host
+                    .Catalog.Plugins.Find<IIdRules>()!
+                    .FindHolderAsync(host, deployed, message, null, cancellation)
+                    is { } existing
             )
             {
                 Demand(
@@ -125,13 +127,17 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
             var input = WorkflowInput.Decode(message.Request.Span)! with { Type = own };
             message = message with { Request = input.Encode() };
             if (
-                host.Behaviors.StrictWorkflowIds
-                && (workflow ??= await FindAsync(host, deployed, message, cancellation()))
-                    is { } owner
-                && KeyConflicts.Find(deployed, owner, input, null) is { } conflict
+                await host
+                    .Catalog.Plugins.Find<IIdRules>()!
+                    .FindHolderAsync(host, deployed, message, workflow, cancellation) is
+                { } holder
             )
             {
-                Demand(host, message, conflict);
+                workflow = holder;
+                if (KeyConflicts.Find(deployed, holder, input, null) is { } conflict)
+                {
+                    Demand(host, message, conflict);
+                }
             }
         }
 
@@ -194,7 +200,7 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
         }
     }
 
-    private static async ValueTask<Workflow?> FindAsync(
+    public static async ValueTask<Workflow?> FindAsync(
         IWorkflowHost host,
         DeployedFunction target,
         Message message,

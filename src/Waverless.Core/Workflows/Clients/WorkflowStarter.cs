@@ -113,7 +113,7 @@ internal sealed class WorkflowStarter(
                     message.PartitionKey
                 )
                     is { } conflict
-                && KeyConflicts.IsRefused(commits.Behaviors, conflict)
+                && commits.Catalog.Plugins.Find<IIdRules>()!.Refuses(conflict)
             )
             {
                 // The sender of an outbox has already committed, so its start becomes a dead letter.

@@ -168,7 +168,10 @@ internal sealed class JoinedWorkflows(
         var workflow = await workflows.FindStoredAsync(function, id, ct);
         if (workflow is { HasEnded: false })
         {
-            message = WorkflowMessage.To(workflow, message, Commits.Behaviors);
+            message = WorkflowMessage.InFlowOf(
+                workflow,
+                Commits.Catalog.Plugins.Find<IStopRules>()!.Address(workflow, message)
+            );
         }
         else if (!await HasPendingAsync(function, id, orInputs: false))
         {

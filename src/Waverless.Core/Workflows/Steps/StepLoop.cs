@@ -71,7 +71,7 @@ internal sealed class StepLoop(
                 {
                     if (_hasWaitingCancellation)
                     {
-                        ReportLateStep();
+                        turn.InterruptRules.OnLateStep(turn);
                     }
 
                     runner.StartSteps();
@@ -106,34 +106,16 @@ internal sealed class StepLoop(
     /// <param name="hadEnded">Whether the code had ended before the latest messages arrived.</param>
     private void StopSteps(bool hadEnded)
     {
-        var behaviors = turn.Host.Behaviors;
         var isOver = run.HasEnded || progress.Termination is not null;
-        if (isOver && !hadEnded && !behaviors.StopAbandonedWork && Running.Count > 0)
+        if (isOver && !hadEnded && Running.Count > 0)
         {
-            behaviors.Traps.Report(
-                nameof(Behaviors.StopAbandonedWork),
-                $"A workflow of '{turn.Address}' has ended, but one of its steps keeps running."
-            );
-            Running.DetachAll(turn.Call.Function.Limits.Timeout, turn.Host.Time);
+            turn.OrphanRules.EndSteps(turn, Running);
         }
-        else if (
-            progress.IsEnding
-            || (
-                run.Cancellation is { IsPending: true, IsStrict: false }
-                && behaviors.InterruptCancelledSteps
-            )
-        )
+        else if (progress.IsEnding || turn.InterruptRules.InterruptsSteps(run))
         {
             Running.CancelAll(abandons: isOver);
         }
     }
-
-    private void ReportLateStep() =>
-        turn.Host.Behaviors.Traps.Report(
-            nameof(Behaviors.InterruptCancelledSteps),
-            $"A workflow of '{turn.Address}' was cancelled, but runs further steps until its next wait.",
-            "To stop them as 1.1.0 did, set 'Waverless:Compatibility:InterruptCancelledSteps'"
-        );
 
     /// <summary>
     /// Waits for the steps that are running after a commit has failed. The next attempt uses their results,
@@ -330,8 +312,7 @@ internal sealed class StepLoop(
             // complete the running one. No later input may overtake the cancellation.
             _hasWaitingCancellation |=
                 message.Kind == WorkflowInputKind.Cancel
-                && run is { CanBeCancelled: true, Cancellation.IsStrict: false }
-                && !turn.Host.Behaviors.InterruptCancelledSteps;
+                && turn.InterruptRules.DefersCancellation(run);
             if (
                 _hasWaitingCancellation
                 && message.Kind is not (WorkflowInputKind.Terminate or WorkflowInputKind.Rewind)

@@ -49,10 +49,7 @@ internal sealed class StepRunner(
                 Permit = permit,
             };
             steps.Add(step.Number, attempt);
-            if (
-                run.Cancellation is { IsPending: true, IsStrict: false }
-                && turn.Host.Behaviors.InterruptCancelledSteps
-            )
+            if (turn.InterruptRules.InterruptsSteps(run))
             {
                 attempt.Cancel();
             }

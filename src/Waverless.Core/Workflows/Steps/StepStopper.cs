@@ -98,7 +98,7 @@ internal sealed class StepStopper(
             )
             {
                 run.Open.Stopping.Add(step);
-                if (step.IsDropped || turn.Host.Behaviors.InterruptCancelledSteps)
+                if (turn.InterruptRules.InterruptsUnneeded(step))
                 {
                     progress.Running.Cancel(step.Number);
                 }

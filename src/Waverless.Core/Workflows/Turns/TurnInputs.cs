@@ -43,16 +43,6 @@ internal static class TurnInputs
             _ => status is { HasEnded: false },
         };
 
-    /// <summary>Returns whether the turn's event was already waiting when a run took its id.</summary>
-    /// <remarks>Both signs are needed, because turns also write the record, and clocks can jump.</remarks>
-    /// <param name="turn">The turn.</param>
-    /// <param name="run">The run that has the id.</param>
-    /// <param name="revision">Revision of the run's status or pointer in the turn's partition.</param>
-    public static bool PrecedesRun(TurnContext turn, Workflow run, ulong? revision) =>
-        turn is { Input.Kind: WorkflowInputKind.Event, Host.Behaviors.StrictWorkflowIds: true }
-        && revision > turn.Host.EventRevision
-        && turn.Event.CreatedMs + StoreClock.SkewMaxMs < run.CreatedAt.ToUnixTimeMilliseconds();
-
     /// <summary>Returns the status of a workflow that the turn's message creates.</summary>
     public static Workflow NewStatus(TurnContext turn) =>
         new()
@@ -64,13 +54,6 @@ internal static class TurnInputs
             ),
             Parent = ParentOf(turn.Input),
         };
-
-    /// <summary>Returns the creation time of the run with which the turn replaces an ended run.</summary>
-    /// <remarks>A termination names a queued run by the time of its start's message.</remarks>
-    public static DateTimeOffset RestartTimeOf(TurnContext turn) =>
-        turn.Input.Step != 0 || turn.Host.Behaviors.StrictCancellation
-            ? NewStatus(turn).CreatedAt
-            : turn.Now;
 
     /// <summary>Returns the workflow that has sent a start. Null if the start has another sender.</summary>
     public static ReplyAddress? ParentOf(WorkflowInput start) =>

@@ -52,7 +52,7 @@ internal sealed class TurnProgress(
                 message.Record.PartitionKey
             )
                 is { } conflict
-            && KeyConflicts.IsRefused(turn.Host.Behaviors, conflict)
+            && turn.IdRules.Refuses(conflict)
         );
 
     /// <summary>
@@ -279,7 +279,7 @@ internal sealed class TurnProgress(
             var earlier = journal.Status.EarlierCalls;
             if (earlier is [.., var last])
             {
-                journal.RevokeWhere(step => step <= last.Step);
+                turn.StopRules.Revoke(turn, journal, step => step <= last.Step);
             }
 
             return journal.SignalAsync(
@@ -289,16 +289,7 @@ internal sealed class TurnProgress(
             );
         }
 
-        var places = run.Cleanup.Places;
-        if (places.IsAvailable || !turn.Host.Behaviors.StrictCancellation)
-        {
-            journal.RevokeWhere(step => !places.IsUnderWay(step));
-        }
-        else if (journal.FindOpenCalls().Any(call => call.Child is null))
-        {
-            turn.Host.Reports.LogOpenCalls(turn.Address, turn.LocalId);
-        }
-
+        turn.StopRules.RevokeUnneeded(turn, journal, run.Cleanup.Places);
         return journal.SignalChildrenAsync(WorkflowInputKind.Cancel, default);
     }
 

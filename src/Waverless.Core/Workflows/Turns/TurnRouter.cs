@@ -59,7 +59,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         if (
             KeyConflicts.Find(turn.Host.Function, status, turn.Input, turn.Outbox.StartKey)
                 is not { } conflict
-            || !(isRequired || KeyConflicts.IsRefused(turn.Host.Behaviors, conflict))
+            || !(isRequired || turn.IdRules.Refuses(conflict))
         )
         {
             return;
@@ -75,31 +75,6 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
 
         await turn.CommitBatchAsync(step: null);
         throw new InvocationRefusedException(InvocationStatus.PermissionDenied, conflict);
-    }
-
-    /// <summary>Records a stop that arrives after the end, so that a restart can follow the stop.</summary>
-    public static async ValueTask RecordLateStopAsync(
-        TurnContext turn,
-        Workflow? status,
-        KvEntry? stored
-    )
-    {
-        if (
-            turn is { Input.Stops: true, Host.Behaviors.StrictCancellation: true }
-            && status is { HasEnded: true, WasStopped: false }
-            && stored is { } entry
-        )
-        {
-            var commit = new Commit();
-            commit.RequireRevision(entry.Key.Span, entry.Number, KeyArea.System);
-            commit.PutFor(
-                entry.Key.Span,
-                WorkflowJson.Write(status with { HasLateStop = true }),
-                Math.Max(1, entry.DeadlineMs - turn.NowMs),
-                KeyArea.System
-            );
-            await turn.Host.TryCommitAsync(turn.Call.Home, commit);
-        }
     }
 
     /// <summary>Deletes the markers of this message and of earlier starts with the next commit.</summary>
@@ -147,7 +122,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         {
             var commit = at == here ? turn.Outbox.Batch.Commit : new();
             commit.DeleteIfRevision(key, marker.Number, KeyArea.System);
-            await (restarts ? default : DuplicateStarts.ClearAsync(turn, store, commit));
+            await (restarts ? default : turn.IdRules.ClearStartAsync(turn, store, commit));
             if (at != here)
             {
                 await turn.Host.TryCommitAsync(at, commit);
@@ -155,7 +130,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         }
         else if (takesEffect && !restarts && at == here)
         {
-            DuplicateStarts.Record(turn, marker);
+            turn.IdRules.RecordStart(turn, marker);
         }
     }
 
@@ -266,7 +241,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
 
         if (
             location.Home != Here
-            && (Precedes(location) || await DuplicateStarts.ContainsAsync(turn))
+            && (Precedes(location) || await turn.IdRules.IsDuplicateAsync(turn))
         )
         {
             return null;
@@ -312,7 +287,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
     private bool Precedes(WorkflowLocation found) =>
         found.Status is { } run
         && Here == found.Directory
-        && TurnInputs.PrecedesRun(
+        && turn.IdRules.PrecedesRun(
             turn,
             run,
             found.Home == Here ? found.StatusRevision : found.Pointer?.Number
@@ -391,7 +366,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
                     turn.Input
                         is { Kind: WorkflowInputKind.Announce, Step: not 0, Restarts: false },
             }
-            : await location.RestartedAsync(TurnInputs.RestartTimeOf(turn), turn.StoppingToken);
+            : await location.RestartedAsync(turn.StopRules.RestartTimeOf(turn), turn.StoppingToken);
         run = run.WithKey(turn.Call.PartitionKey, turn.Host.Function);
         if (
             await turn.Host.TryCommitAsync(location.Directory, location.Assign(claim, run))

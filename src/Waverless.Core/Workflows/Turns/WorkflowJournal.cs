@@ -136,25 +136,6 @@ internal sealed class WorkflowJournal(
     public IEnumerable<HistoryItem> FindOpenChildren() =>
         FindOpenCalls().Where(call => call.Child is not null);
 
-    /// <summary>Keeps the waiting calls of a step and of all later steps from running.</summary>
-    public void RevokeFrom(long firstStep) => RevokeWhere(step => step >= firstStep);
-
-    /// <summary>Keeps the waiting calls of some steps from running.</summary>
-    public void RevokeWhere(Predicate<long> isRevoked)
-    {
-        if (!turn.Host.Behaviors.StrictCancellation)
-        {
-            ReportOpenCalls();
-            return;
-        }
-
-        var open = FindOpenCalls().Where(call => call.Child is null).ToList();
-        if (open.FindAll(call => isRevoked(call.Step)) is [_, ..] calls)
-        {
-            Revoke(calls, open);
-        }
-    }
-
     /// <summary>Adds open calls to the revoked steps, and removes the calls from their queues.</summary>
     /// <param name="calls">The calls.</param>
     /// <param name="open">Calls that a range must not include, unless they are revoked.</param>
@@ -195,17 +176,6 @@ internal sealed class WorkflowJournal(
                 target.App,
                 target.Function
             ).AddTo(turn.Outbox.Batch.Commit);
-        }
-    }
-
-    private void ReportOpenCalls()
-    {
-        if (FindOpenCalls().Any(call => call.Child is null))
-        {
-            turn.Host.Behaviors.Traps.Report(
-                nameof(turn.Host.Behaviors.StrictCancellation),
-                $"A workflow of '{turn.Address}' was stopped, but its waiting calls still run."
-            );
         }
     }
 

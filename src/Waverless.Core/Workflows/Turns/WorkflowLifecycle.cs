@@ -92,46 +92,25 @@ internal sealed class WorkflowLifecycle(
         var later = journal.Status.WaitsFor is [WorkflowRecords.Restarting]
             ? []
             : journal.SinceCancellation();
-        var followsCleanup = later is not [] && !later.Exists(IsRestart);
-        if (followsCleanup && turn.Host.Behaviors.StrictCancellation)
+        if (later is not [] && !later.Exists(IsRestart))
         {
-            // The commit that ends the run cannot create a run in another partition.
-            await TurnRouter.DemandKeyAsync(turn, journal.Status, isRequired: true);
-            var next = TurnInputs.NewStatus(turn);
-            next = next with
-            {
-                Context = StartContext,
-                CreatedAt = next.CreatedAt + (delay ?? default),
-            };
-            journal.Records.AppendWaiting(
-                turn.Cause,
-                new(HistoryKind.Raised, 0, turn.NowMs)
-                {
-                    Name = HistoryItem.Restart,
-                    Type = Encoding.UTF8.GetString(WorkflowJson.Write(next)),
-                    Data = turn.Event.Payload,
-                }
+            return await turn.StopRules.TryRestartAfterCleanupAsync(
+                turn,
+                journal,
+                StartContext,
+                delay
             );
-            return true;
         }
 
         if (delay is { } time && !TurnRouter.IsAnnouncedBy(turn, journal.Status))
         {
             // The current run may end during the delay, so the restart is decided when it is due.
-            if (turn.Input.Type != WorkflowInput.IfStopped || followsCleanup)
+            if (turn.Input.Type != WorkflowInput.IfStopped)
             {
                 turn.Outbox.SendSelf(WorkflowMessage.Restart, time, turn.Event.Payload);
             }
 
             return true;
-        }
-
-        if (followsCleanup)
-        {
-            turn.Host.Behaviors.Traps.Report(
-                nameof(Behaviors.StrictCancellation),
-                $"A workflow of '{turn.Address}' was not restarted, because its cancelled run has not ended."
-            );
         }
 
         return false;
@@ -176,17 +155,11 @@ internal sealed class WorkflowLifecycle(
     public async ValueTask TerminateAsync(ReadOnlyMemory<byte> reason)
     {
         // A retry starts all descendants again, so the old ones must end.
-        if (turn.Host.Behaviors.StopAbandonedWork || reason.Span.SequenceEqual(RetriedReason))
-        {
-            await journal.SignalChildrenAsync(WorkflowInputKind.Terminate, reason);
-        }
-        else if (journal.FindOpenChildren().Any())
-        {
-            turn.Host.Behaviors.Traps.Report(
-                nameof(Behaviors.StopAbandonedWork),
-                $"A workflow of '{turn.Address}' was terminated, but its children keep running."
-            );
-        }
+        await (
+            reason.Span.SequenceEqual(RetriedReason)
+                ? journal.SignalChildrenAsync(WorkflowInputKind.Terminate, reason)
+                : turn.OrphanRules.EndChildrenAsync(turn, journal, reason)
+        );
 
         foreach (
             var step in WorkflowTimeline.Of(journal.History).Where(step => step.EndedAt is null)
@@ -195,7 +168,7 @@ internal sealed class WorkflowLifecycle(
             timers.Discard(step.Number, step.DueAt?.ToUnixTimeMilliseconds() ?? 0);
         }
 
-        journal.RevokeFrom(0);
+        turn.RevokeFrom(journal, 0);
         await timers.DeleteTimeoutsAsync();
         End(WorkflowState.Terminated, Encoding.UTF8.GetString(reason.Span), null);
     }
@@ -209,7 +182,7 @@ internal sealed class WorkflowLifecycle(
         journal.Truncate(0);
         journal.RemoveRecords();
         var status = journal.Status.HasEnded
-            ? journal.Status.Restarted(TurnInputs.RestartTimeOf(turn))
+            ? journal.Status.Restarted(turn.StopRules.RestartTimeOf(turn))
             : journal.Status;
         journal.Put(status with { WaitsFor = ["start"] });
     }
@@ -320,8 +293,7 @@ internal sealed class WorkflowLifecycle(
                 EarlierCalls = [],
                 HasLateStop =
                     state is WorkflowState.Succeeded or WorkflowState.Failed
-                    && turn.Host.Behaviors.StrictCancellation
-                    && journal.SinceCancellation() is not [],
+                    && turn.StopRules.HasLateStop(journal),
                 EndedAt = turn.Now,
             }
         );
@@ -361,9 +333,7 @@ internal sealed class WorkflowLifecycle(
 
     private void ContinueAsNew(WorkflowRun run, ReadOnlyMemory<byte> input)
     {
-        HistoryItem[] open = turn.Host.Behaviors.StrictCancellation
-            ? [.. journal.FindOpenCalls()]
-            : [];
+        var open = turn.StopRules.CallsToCarry(journal);
         if (open.Length > WorkflowLimits.EarlierCallsMax)
         {
             var error =

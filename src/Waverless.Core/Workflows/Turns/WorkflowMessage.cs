@@ -163,22 +163,6 @@ internal static class WorkflowMessage
             },
         };
 
-    /// <summary>Addresses a request to a run. A restart can then wait for the run's termination.</summary>
-    public static Message To(Workflow run, Message request, Behaviors behaviors) =>
-        InFlowOf(
-            run,
-            behaviors.StrictCancellation
-            && EventHeaders.Has(request.Request.Span, EventTraits.Terminates)
-                ? request with
-                {
-                    Request = new WorkflowInput(
-                        WorkflowInputKind.Terminate,
-                        run.CreatedAt.ToUnixTimeMilliseconds()
-                    ).Encode(),
-                }
-                : request
-        );
-
     /// <summary>Returns the function of a deployed workflow.</summary>
     /// <exception cref="ArgumentException">The function is not a workflow.</exception>
     public static DeployedFunction EnsureDeployed(CatalogSnapshot catalog, FunctionAddress function)

@@ -44,7 +44,7 @@ internal sealed class WorkflowTurn(
                 ? WorkflowJson.Read(turn.Address, turn.Id, json.Value)
                 : null;
 
-            if (status is null && await DuplicateStarts.IsExpiredAsync(turn))
+            if (status is null && await turn.IdRules.IsExpiredDuplicateAsync(turn))
             {
                 await TurnRouter.ClearMarkerAsync(
                     turn,
@@ -84,12 +84,12 @@ internal sealed class WorkflowTurn(
                 && turn.Event.Source is null
                 && stored?.Number == turn.Host.EventRevision;
             await (hasOwnStatus ? default : TurnRouter.ClearMarkersAsync(turn));
-            await TurnRouter.RecordLateStopAsync(turn, status, stored);
+            await turn.StopRules.RecordLateStopAsync(turn, status, stored);
             if (
                 !TurnInputs.CanAffect(turn, status)
                 || (
                     status is { WaitsFor: ["start"] }
-                    && TurnInputs.PrecedesRun(turn, status, stored?.Number)
+                    && turn.IdRules.PrecedesRun(turn, status, stored?.Number)
                 )
                 || (
                     precedesStatus
@@ -241,7 +241,7 @@ internal sealed class WorkflowTurn(
                 WorkflowLifecycle.RetriedReason.ToArray(),
                 firstStep
             );
-            journal.RevokeFrom(firstStep);
+            turn.RevokeFrom(journal, firstStep);
         }
 
         if (!Receive(out var inputs))
@@ -471,7 +471,7 @@ internal sealed class WorkflowTurn(
     private async ValueTask<LoadedWorkflow> AbandonAsync(int at)
     {
         await journal.SignalChildrenAsync(WorkflowInputKind.Cancel, default);
-        journal.RevokeFrom(0);
+        turn.RevokeFrom(journal, 0);
         journal.Truncate(at);
         journal.History.Add(new HistoryItem(HistoryKind.Abandoned, 0, turn.NowMs));
         var loaded = Resume(null);

@@ -1,0 +1,18 @@
+using Waverless.Apps;
+using Waverless.Workflows;
+
+namespace Waverless.Compatibility;
+
+/// <summary>Selects the rules for workflows at a node's level of defaults.</summary>
+internal static class WorkflowAdapters
+{
+    public static void AddTo(Plugins plugins, Behaviors behaviors) =>
+        plugins.Add(
+            behaviors.StrictWorkflowIds ? new ExclusiveIds() : new SharedIds(behaviors.Traps),
+            behaviors.StrictCancellation ? new CompleteStops() : new PartialStops(behaviors.Traps),
+            behaviors.StopAbandonedWork
+                ? new StoppedOrphans()
+                : new RunningOrphans(behaviors.Traps),
+            behaviors.InterruptCancelledSteps ? new InterruptedSteps() : new FinishedSteps()
+        );
+}

@@ -1,0 +1,77 @@
+using Waverless.Apps;
+using Waverless.Events;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Messages;
+using Waverless.Runtime;
+
+namespace Waverless.Workflows;
+
+/// <summary>Keeps the requests of other partition keys and of earlier runs away from a run.</summary>
+/// <remarks>
+/// To recognize the starts that were queued behind it, even after its run has expired, the first start copies
+/// the marker of the last one. The copy is deleted with the marker.
+/// </remarks>
+internal sealed class ExclusiveIds : IIdRules
+{
+    public bool Refuses(string conflict) => true;
+
+    public ValueTask<Workflow?> FindHolderAsync(
+        IWorkflowHost host,
+        DeployedFunction target,
+        Message request,
+        Workflow? known,
+        Func<CancellationToken> cancellation
+    ) =>
+        known is null
+            ? WorkflowSender.FindAsync(host, target, request, cancellation())
+            : new(known);
+
+    // Both signs are needed, because turns also write the record, and clocks can jump.
+    public bool PrecedesRun(TurnContext turn, Workflow run, ulong? revision) =>
+        turn.Input.Kind == WorkflowInputKind.Event
+        && revision > turn.Host.EventRevision
+        && turn.Event.CreatedMs + StoreClock.SkewMaxMs < run.CreatedAt.ToUnixTimeMilliseconds();
+
+    public void RecordStart(TurnContext turn, KvEntry marker)
+    {
+        if (IsPlainStart(turn))
+        {
+            turn.Outbox.Batch.Commit.Put(KeyOf(turn), marker.Value.Span, KeyArea.System);
+        }
+    }
+
+    public async ValueTask ClearStartAsync(TurnContext turn, RecordReader store, Commit commit)
+    {
+        if (await store.ReadEntryAsync(KeyOf(turn), turn.StoppingToken) is not null)
+        {
+            commit.Delete(KeyOf(turn), KeyArea.System);
+        }
+    }
+
+    public async ValueTask<bool> IsDuplicateAsync(TurnContext turn) =>
+        IsPlainStart(turn)
+        && await new RecordReader(turn.Host.Engine, turn.Call.Home).ReadEntryAsync(
+            KeyOf(turn),
+            turn.StoppingToken
+        )
+            is { } last
+        && turn.Event.CreatedMs <= EventRecord.Decode(last.Value.Span)?.CreatedMs;
+
+    public async ValueTask<bool> IsExpiredDuplicateAsync(TurnContext turn) =>
+        turn.NowMs - turn.Event.CreatedMs >= turn.Host.Records.Retention.TotalMilliseconds
+        && await IsDuplicateAsync(turn)
+        && await new WorkflowLocation(
+            turn.Host.Engine,
+            turn.Host.Function.App.Partitions,
+            turn.Address,
+            turn.Id
+        ).ReadAsync(turn.StoppingToken)
+            is { Status: null };
+
+    private static bool IsPlainStart(TurnContext turn) =>
+        turn.Input is { Kind: WorkflowInputKind.Start, Step: 0, Name: "", Type: null };
+
+    private static byte[] KeyOf(TurnContext turn) =>
+        [.. StartMarkers.KeyOf(turn.Address.Function, turn.Id, false), .. "duplicate"u8];
+}

@@ -1,0 +1,20 @@
+namespace Waverless.Workflows;
+
+/// <summary>Finds the rules with which a node was constructed.</summary>
+internal static class WorkflowRules
+{
+    extension(TurnContext turn)
+    {
+        public IIdRules IdRules => turn.Host.Catalog.Plugins.Find<IIdRules>()!;
+
+        public IStopRules StopRules => turn.Host.Catalog.Plugins.Find<IStopRules>()!;
+
+        public IOrphanRules OrphanRules => turn.Host.Catalog.Plugins.Find<IOrphanRules>()!;
+
+        public IInterruptRules InterruptRules => turn.Host.Catalog.Plugins.Find<IInterruptRules>()!;
+
+        /// <summary>Keeps the waiting calls of a step and of all later steps from running.</summary>
+        public void RevokeFrom(WorkflowJournal journal, long firstStep) =>
+            turn.StopRules.Revoke(turn, journal, step => step >= firstStep);
+    }
+}
