@@ -11,6 +11,7 @@ using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
 using Waverless.Events;
 using Waverless.Flow;
+using Waverless.Tenancy;
 
 namespace Waverless.AspNetCore.Endpoints;
 

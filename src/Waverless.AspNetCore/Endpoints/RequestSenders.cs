@@ -61,7 +61,9 @@ internal sealed class RequestSenders : IStartupFilter
             new(() => http.RequestServices, () => CallerIdentity.UserOf(http), isolation)
             {
                 Owner = () => rules.Callers.OwnerOfWork(http),
-                Tenant = rules.Tenants is null ? null : () => rules.Tenants.OfRequest(http).Key,
+                Compartment = rules.Tenants is null
+                    ? null
+                    : () => rules.Tenants.OfRequest(http).Key,
             }
         );
         try

@@ -9,6 +9,7 @@ using Waverless.Invocations;
 using Waverless.Kv.Messages;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Tenancy;
 
 namespace Waverless.AspNetCore.Functions;
 

@@ -7,6 +7,7 @@ using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Kv.Messages;
+using Waverless.Tenancy;
 
 namespace Waverless.AspNetCore.Tenancy;
 

@@ -28,28 +28,31 @@ internal sealed class AmbientContext
     {
         get
         {
-            var tenant = Tenant;
+            var compartment = Compartment;
             var context = _root._context.Named(_key) with
             {
                 Baggage = Sender?.Baggage?.Invoke() ?? _root._context.Baggage,
-                Access = tenant.Access,
+                Access = compartment.Access,
             };
-            return context.InCompartment(tenant.Key);
+            return context.InCompartment(compartment.Key);
         }
     }
 
-    /// <summary>The tenant of the innermost <c>TenantScope</c>, or else of the function or request.</summary>
-    public AmbientCompartment Tenant =>
+    /// <summary>The compartment of the innermost selection, or else of the function or request.</summary>
+    public AmbientCompartment Compartment =>
         _selected
         ?? (
-            Sender?.Tenant is { } ofRequest
+            Sender?.Compartment is { } ofRequest
                 ? new(ofRequest(), CompartmentAccess.Denied)
                 : new(_root._context.Baggage.Compartment, _root._context.Access)
         );
 
-    /// <summary>Like <see cref="Tenant"/>, but reads no request and calls no code of the host.</summary>
+    /// <summary>Like <see cref="Compartment"/>, but reads no request and calls no code of the host.</summary>
     public string? KnownCompartment =>
         _selected is { } scope ? scope.Key : _root._context.Baggage.Compartment;
+
+    /// <summary>The compartment of the running function, whatever its code has selected.</summary>
+    public string? OwnCompartment => _root._context.Baggage.Compartment;
 
     public bool HasSelection => _selected is not null;
 
@@ -64,18 +67,9 @@ internal sealed class AmbientContext
 
     public static AmbientContext BeginKey(string key) => Running.Value = new(key, Running.Value);
 
-    /// <exception cref="InvalidOperationException">The caller is a function of another tenant.</exception>
-    public static AmbientContext BeginTenant(AmbientCompartment tenant) =>
-        Current?._root._context.Baggage.Compartment is { } own && own != tenant.Key
-            ? throw new InvalidOperationException(
-                $"The function runs for the tenant '{FairnessKeys.Of(own)}', and cannot leave that tenant. "
-                    + "Send a message to a function with [AcrossTenants]."
-            )
-            : BeginUnchecked(tenant);
-
-    /// <summary>Selects a tenant for the node's own code, whichever function has called it.</summary>
-    public static AmbientContext BeginUnchecked(AmbientCompartment tenant) =>
-        Running.Value = new(Current?._key, Current) { _selected = tenant };
+    /// <summary>Selects a compartment, whichever function has called the code.</summary>
+    public static AmbientContext BeginUnchecked(AmbientCompartment compartment) =>
+        Running.Value = new(Current?._key, Current) { _selected = compartment };
 
     public static AmbientContext BeginWithoutCompartment() =>
         BeginUnchecked(new(null, CompartmentAccess.Denied));
@@ -96,13 +90,13 @@ internal sealed class AmbientContext
         }
     }
 
-    /// <summary>Ends the function or request. Its remaining tasks gain no right to name a tenant.</summary>
+    /// <summary>Ends the function or request. Its remaining tasks gain no right to name a compartment.</summary>
     public static void End() =>
         Replace(
             Current?._root
                 is { _context.Baggage.Compartment: not null }
                     or { _context.Access: CompartmentAccess.Denied }
-                    or { _sender.Tenant: not null }
+                    or { _sender.Compartment: not null }
                 ? new WorkContext { Access = CompartmentAccess.Denied }
                 : default
         );
@@ -131,41 +125,15 @@ internal sealed class AmbientContext
     }
 }
 
-/// <summary>The tenant of the calling code.</summary>
-/// <param name="Key">The tenant in the normal form of partition keys. Null if there is none.</param>
-/// <param name="Access">The rights of the code if it has no tenant.</param>
+/// <summary>The compartment of the calling code.</summary>
+/// <param name="Key">The compartment in the normal form of partition keys. Null if there is none.</param>
+/// <param name="Access">The rights of the code if it has no compartment.</param>
 internal readonly record struct AmbientCompartment(string? Key, CompartmentAccess Access = default)
 {
-    /// <summary>The tenant as a <c>TenantScope</c> has spelled it. See <see cref="As"/>.</summary>
-    public static AmbientCompartment Current => AmbientContext.Current?.Tenant ?? default;
+    /// <summary>The compartment as a selection has spelled it.</summary>
+    public static AmbientCompartment Current => AmbientContext.Current?.Compartment ?? default;
 
     public bool IsAcross => Access == CompartmentAccess.Across;
-
-    /// <summary>Returns the tenant of the calling code in the standard spelling of the host's ids.</summary>
-    /// <exception cref="ArgumentException">The id is no value of the type.</exception>
-    public static AmbientCompartment As(Type? idType)
-    {
-        var current = Current;
-        return current with { Key = TenantSettings.Respell(current.Key, idType) };
-    }
-
-    /// <summary>Returns the tenant to which a service is confined. Null across tenants.</summary>
-    /// <param name="service">Name of the service, for errors.</param>
-    /// <param name="given">Tenant that the caller has named, in normal form. Null if there is none.</param>
-    /// <exception cref="InvalidOperationException">The tenant is missing, or differs.</exception>
-    public string? Demand(string service, string? given = null) =>
-        Key is not null && (given ?? Key) != Key
-            ? throw new InvalidOperationException(
-                $"The code runs for the tenant '{FairnessKeys.Of(Key)}', and cannot use {service} for "
-                    + $"'{FairnessKeys.Of(given)}'. Omit the key."
-            )
-        : IsAcross ? given
-        : Key
-            ?? (Access == CompartmentAccess.Denied ? null : given)
-            ?? throw new InvalidOperationException(
-                $"{service} needs a tenant, but the calling code has none. Use TenantScope.Begin or "
-                    + "TenantScope.BeginAcross."
-            );
 }
 
 /// <summary>A running function or HTTP request, as a source of values for the work that it starts.</summary>
@@ -181,8 +149,8 @@ internal sealed record AmbientSender(
     /// <summary>Returns the owner of the jobs that a request starts. Null for a function.</summary>
     public Func<string?>? Owner { get; init; }
 
-    /// <summary>Returns the tenant of a request in normal form. Null for a function.</summary>
-    public Func<string?>? Tenant { get; init; }
+    /// <summary>Returns the compartment of a request in normal form. Null for a function.</summary>
+    public Func<string?>? Compartment { get; init; }
 
     /// <summary>0 for a request.</summary>
     public ulong InvocationId { get; init; }

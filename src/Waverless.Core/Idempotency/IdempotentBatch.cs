@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.Invocations.Idempotency;
 

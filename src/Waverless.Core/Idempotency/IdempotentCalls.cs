@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using Waverless.Apps;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
+using Waverless.Tenancy;
 using Waverless.Transactions;
 
 namespace Waverless.Invocations.Idempotency;

@@ -85,4 +85,22 @@ internal static class SnapshotReads
             ? new KvEntry(key, into.WrittenMemory, found.Number, found.DeadlineMs)
             : null;
     }
+
+    /// <summary>Reads several stored keys, and returns the entries under the keys that were given.</summary>
+    public static async ValueTask<IReadOnlyList<KvEntry?>> ReadMappedAsync(
+        IReadOnlyCollection<KvKey> keys,
+        Func<KvKey, KvKey> toStored,
+        Func<KvKey[], ValueTask<IReadOnlyList<KvEntry?>>> read
+    )
+    {
+        ArgumentNullException.ThrowIfNull(keys);
+        var entries = await read([.. keys.Select(toStored)]);
+        return
+        [
+            .. entries.Zip(
+                keys,
+                (entry, key) => entry is { } found ? found with { Key = key } : entry
+            ),
+        ];
+    }
 }

@@ -14,6 +14,15 @@ internal static class TenantPlugins
             settings,
             hasCustomEngine: local.As<IRepartitionable>() is null
         );
-        return settings is null ? [deployment] : [deployment, new TenantAuthority()];
+        return settings is null
+            ? [deployment]
+            :
+            [
+                deployment,
+                settings,
+                new TenantAuthority(),
+                new TenantMapping(settings),
+                new TenantFairness(),
+            ];
     }
 }

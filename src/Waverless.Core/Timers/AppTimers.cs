@@ -5,6 +5,7 @@ using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.Timers;
 

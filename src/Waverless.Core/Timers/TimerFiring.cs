@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Waverless.Events;
 using Waverless.Runtime;
+using Waverless.Tenancy;
 
 namespace Waverless.Timers;
 

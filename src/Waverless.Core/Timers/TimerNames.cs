@@ -1,9 +1,10 @@
 using Waverless.Events;
+using Waverless.Tenancy;
 
 namespace Waverless.Timers;
 
 /// <summary>Converts between the name that a tenant gives a timer and the stored name.</summary>
-/// <remarks>A tenant is a <see cref="Baggage.Tenant"/>. Code without a tenant uses stored names.</remarks>
+/// <remarks>A tenant is a <c>Baggage.Tenant</c>. Code without a tenant uses stored names.</remarks>
 internal static class TimerNames
 {
     private const string Prefix = "tenant=";

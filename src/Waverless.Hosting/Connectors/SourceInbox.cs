@@ -5,6 +5,7 @@ using Waverless.Hosting.Logs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Nodes;
+using Waverless.Tenancy;
 
 namespace Waverless.Hosting.Connectors;
 

@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Waverless.Apps;
 using Waverless.Compatibility;
+using Waverless.Hosting.Tenancy;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -34,43 +35,18 @@ internal sealed class ContextServices(IServiceProvider root, ContextRule rule)
     public static ContextRule CreateRule(IServiceProvider services)
     {
         var behaviors = services.GetRequiredService<Behaviors>();
-        if (
-            services.GetService<TenantSettings>() is not null
-            && FindTenantError(services, behaviors) is { } error
-        )
-        {
-            throw new InvalidOperationException($"UseTenants {error}.");
-        }
-
         return new(behaviors)
         {
             Services = services,
             Carried = services.GetService<CarriedServices>(),
-            Tenants = services.GetService<TenantSettings>(),
+            Compartments = HostTenantContexts.Create(services),
             Hooks = [.. services.GetServices<HeaderHook>()],
-            HostCultures = behaviors.PropagateContext
-                ? OnNewThread(() => (CultureInfo.CurrentCulture, CultureInfo.CurrentUICulture))
-                : null,
+            Sources = ContextBehaviors.SourcesOf(
+                behaviors,
+                services,
+                () => OnNewThread(() => new CultureSource())
+            ),
         };
-    }
-
-    private static string? FindTenantError(IServiceProvider services, Behaviors behaviors)
-    {
-        var off = behaviors switch
-        {
-            { PropagateContext: false } => nameof(Behaviors.PropagateContext),
-            { JoinServices: false } => nameof(Behaviors.JoinServices),
-            { AuthorizeUsers: false } => nameof(Behaviors.AuthorizeUsers),
-            { StrictWorkflowIds: false } => nameof(Behaviors.StrictWorkflowIds),
-            _ => null,
-        };
-        return behaviors.Level < DefaultsLevel.V12
-                ? "needs the defaults of 1.2 or later. Call UseDefaults(\"1.3\"), or set 'Waverless:Defaults'"
-            : off is not null
-                ? $"relies on 'Waverless:Compatibility:{off}', which is false. Remove that setting"
-            : services.GetService<CarriedServices>() is { HasTenant: true }
-                ? "replaces CarryScoped(\"tenant\"). Remove it, and let the service read ICurrentTenant"
-            : null;
     }
 
     /// <summary>Reads a value without the execution context of the caller.</summary>
@@ -131,9 +107,7 @@ internal sealed class ContextServices(IServiceProvider root, ContextRule rule)
     /// <summary>Returns null unless host code can enqueue work in its database transactions.</summary>
     public static IWorkOutbox? FindOutbox(IServiceProvider services)
     {
-        var outbox = services.GetRequiredService<Behaviors>().JoinServices
-            ? services.GetService<IWorkOutbox>()
-            : null;
+        var outbox = ContextBehaviors.OutboxOf(services);
         return
             outbox is not null
             && !AreBound(services)

@@ -6,6 +6,7 @@ using Waverless.Flow;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Nodes;
+using Waverless.Tenancy;
 
 namespace Waverless.Hosting.Tenancy;
 

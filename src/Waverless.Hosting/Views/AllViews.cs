@@ -10,6 +10,7 @@ using Waverless.Hosting.Logs;
 using Waverless.Maintenance;
 using Waverless.Nodes;
 using Waverless.Runtime;
+using Waverless.Tenancy;
 using Waverless.Wasm;
 
 namespace Waverless.Hosting.Views;

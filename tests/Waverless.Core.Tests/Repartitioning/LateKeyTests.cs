@@ -4,6 +4,7 @@ using Waverless.Kv;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;
 using Waverless.Simulation.Databases;
+using Waverless.Tenancy;
 using Waverless.Timers;
 
 namespace Waverless.Repartitioning;
@@ -66,7 +67,7 @@ public sealed class LateKeyTests
             _sim.Contexts = new(new())
             {
                 Services = new ServiceCollection().BuildServiceProvider(),
-                Tenants = new(),
+                Compartments = new TenantContexts(new()),
             };
             await UpdateAsync(1, Version(4, "cart_{}"));
             var node = _sim.Nodes[1];

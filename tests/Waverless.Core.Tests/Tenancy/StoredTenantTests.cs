@@ -1,6 +1,7 @@
 using Waverless.Events;
 using Waverless.Kv.Messages;
 using Waverless.Simulation;
+using Waverless.Tenancy;
 
 namespace Waverless.Tenancy;
 
@@ -15,7 +16,7 @@ public sealed class StoredTenantTests
         bool isRefused
     )
     {
-        var sim = new Sim { Contexts = new(new()) { Tenants = new() } };
+        var sim = new Sim { Contexts = new(new()) { Compartments = new TenantContexts(new()) } };
         sim.App("app").Function("run", f => f.OnMessage(), _ => Task.CompletedTask);
         var record = new EventRecord
         {

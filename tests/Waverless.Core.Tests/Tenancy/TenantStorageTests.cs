@@ -3,6 +3,7 @@ using Waverless.Kv;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;
 using Waverless.Simulation.Databases;
+using Waverless.Tenancy;
 
 namespace Waverless.Tenancy;
 
@@ -59,7 +60,7 @@ public sealed class TenantStorageTests
         var (settings, random) = (new TenantSettings(), new Random(1));
         var sim = new ClusterSim(1, 2, loop => new SimDatabase(loop))
         {
-            Contexts = new(new()) { Tenants = settings },
+            Contexts = new(new()) { Compartments = new TenantContexts(settings) },
         };
         var app = sim.App("app");
         app.Partitions = 2;

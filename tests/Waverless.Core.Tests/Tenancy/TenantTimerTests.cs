@@ -4,6 +4,7 @@ using Waverless.Kv;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;
 using Waverless.Simulation.Databases;
+using Waverless.Tenancy;
 using Waverless.Timers;
 
 namespace Waverless.Tenancy;
@@ -23,7 +24,7 @@ public sealed class TenantTimerTests
         _sim.Contexts = new(new())
         {
             Services = new ServiceCollection().BuildServiceProvider(),
-            Tenants = new() { List = (_, _) => Task.FromResult(_list()) },
+            Compartments = new TenantContexts(new() { List = (_, _) => Task.FromResult(_list()) }),
         };
 
     public static MatrixTheoryData<int, bool> Crashes =>

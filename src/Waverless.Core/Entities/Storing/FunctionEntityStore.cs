@@ -26,7 +26,7 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
 
     public string? PartitionKey => context.Call.PartitionKey;
 
-    public TenantView? Tenant => (context.Host as INodeHost)?.Tenant;
+    public TenantView? Tenant => (TenantView?)(context.Host as INodeHost)?.KeyView;
 
     public Gate ChangeLock => Locks.GetValue(context, static _ => new(concurrency: 1, queueMax: 0));
 
@@ -137,7 +137,7 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
             !isDetached
             && context.Host is INodeHost { HasUsedStore: true } host
             && (
-                host.Tenant is not { } view
+                (TenantView?)host.KeyView is not { } view
                 || (view.Classes.Of(pattern) == KeyClass.Shared)
                     == (context.Call.PartitionKey is null)
             )

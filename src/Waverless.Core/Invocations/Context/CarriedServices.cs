@@ -9,10 +9,9 @@ internal sealed class CarriedServices(IEnumerable<CarriedService> services)
     /// <summary>Maximum length of all encoded values together, in characters.</summary>
     public const int CharsMax = 2048;
 
-    public bool HasTenant =>
-        services.Any(one =>
-            one.Name.Equals(Baggage.TenantName, StringComparison.OrdinalIgnoreCase)
-        );
+    /// <summary>Returns whether a value is declared. The case of its name is ignored.</summary>
+    public bool Contains(string name) =>
+        services.Any(one => one.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Returns the values in a scope, or else the inherited ones. Null if there are none.</summary>
     /// <exception cref="InvalidOperationException">The values are too long.</exception>

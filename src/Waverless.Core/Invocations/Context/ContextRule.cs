@@ -17,41 +17,38 @@ namespace Waverless.Invocations;
 /// </remarks>
 internal sealed class ContextRule(Behaviors behaviors)
 {
-    private const int CallerCharsMax = 1024;
+    public IPropagation Propagation { get; } = EarlierPropagation.Of(behaviors);
 
     /// <summary>The root services of the host. Null if the node has no host.</summary>
     public IServiceProvider? Services { get; init; }
 
     public CarriedServices? Carried { get; init; }
 
-    /// <summary>Null if the host has not called <c>UseTenants</c>.</summary>
-    public TenantSettings? Tenants { get; init; }
+    /// <summary>The services whose values a sender's scope passes on. Null if there are none.</summary>
+    public CarriedServices? CarriedBySenders => Propagation.Select(Carried);
 
-    /// <summary>The part of the calling code's context that decides the tenant. Runs no hooks.</summary>
+    /// <summary>Null if the host has no compartments.</summary>
+    public ICompartmentSource? Compartments { get; init; }
+
+    /// <summary>The part of the calling code's context that decides the compartment. Runs no hooks.</summary>
     public WorkContext CompartmentContext =>
-        Tenants is not null && AmbientContext.Current?.Inherited is { } context
-            ? context.InCompartment(
-                TenantSettings.Respell(context.Baggage.Compartment, Tenants.IdType)
-            )
+        Compartments is not null && AmbientContext.Current?.Inherited is { } context
+            ? context.InCompartment(Compartments.Normalize(context.Baggage.Compartment))
             : default;
 
     public HeaderHook[] Hooks { get; init; } = [];
 
-    /// <summary>The cultures of a thread that has set none. Null to pass on no cultures.</summary>
-    public (CultureInfo Formats, CultureInfo Texts)? HostCultures { get; init; }
+    public IBaggageSource[] Sources { get; init; } = [];
 
     public FormatGate Formats { get; } = new();
 
     /// <summary>Whether the service scope of a sender contributes to the context.</summary>
-    public bool ReadsScopes =>
-        Hooks.Length > 0 || (Carried is not null && behaviors.PropagateContext);
+    public bool ReadsScopes => Hooks.Length > 0 || CarriedBySenders is not null;
 
-    public bool HasCallers => behaviors.PropagateContext;
+    public bool HasCallers => Array.Exists(Sources, static one => one.Tag == BaggageTag.Caller);
 
-    /// <summary>Whether jobs belong to the user whose request has led to them.</summary>
-    public bool HasOwners => behaviors is { PropagateContext: true, AuthorizeUsers: true };
-
-    private bool HasTenants => behaviors.PropagateContext && Carried is { HasTenant: true };
+    /// <summary>Whether work belongs to the user whose request has led to the work.</summary>
+    public bool HasOwners => Array.Exists(Sources, static one => one.Tag == BaggageTag.Owner);
 
     /// <summary>Sets the cultures of the calling asynchronous method.</summary>
     public static void ApplyCulture(Baggage baggage)
@@ -81,37 +78,23 @@ internal sealed class ContextRule(Behaviors behaviors)
     )
     {
         var ambient = AmbientContext.Current;
-        var context = Tenants is null
+        var context = Compartments is null
             ? Narrow(ambient?.Inherited ?? default, "An injected service")
             : CompartmentContext;
         var baggage = context.Baggage;
-        if (Tenants is null && baggage.Compartment is not null && ambient!.HasSelection)
+        if (Compartments is null && baggage.Compartment is not null && ambient!.HasSelection)
         {
             throw new InvalidOperationException(
                 "The calling code has a TenantScope, but the host has no tenants. Call UseTenants."
             );
         }
 
-        if (HasCallers && (user ?? ambient?.Sender?.User?.Invoke()) is { } caller)
+        foreach (var source in Sources)
         {
-            baggage = baggage.With(BaggageTag.Caller, IdOf(caller));
-        }
-
-        if (HasOwners && !hasOwner && OwnerOf(user, ambient?.Sender) is { } owner)
-        {
-            baggage = baggage.With(BaggageTag.Owner, owner);
-        }
-
-        if (HostCultures is var (formats, texts))
-        {
-            var names = (
-                Formats: CultureInfo.CurrentCulture.Name,
-                Texts: CultureInfo.CurrentUICulture.Name
-            );
-            baggage =
-                names == (formats.Name, texts.Name)
-                    ? baggage
-                    : baggage.With(BaggageTag.Culture, $"{names.Formats} {names.Texts}");
+            if (!hasOwner || source.Tag != BaggageTag.Owner)
+            {
+                baggage = source.AddTo(baggage, user, ambient?.Sender);
+            }
         }
 
         return WithFormat(context) with
@@ -121,62 +104,25 @@ internal sealed class ContextRule(Behaviors behaviors)
         };
     }
 
-    /// <summary>Returns the tenant of code that reads through a service of the host, or null.</summary>
-    public string? TenantOfHost(IServiceProvider? scope)
-    {
-        var ambient = AmbientContext.Current;
-        return HasTenants
-            ? Read(
-                ambient?.Inherited.Baggage ?? default,
-                ambient?.Sender?.Scope(),
-                scope,
-                runsHooks: false
-            ).Tenant
-            : null;
-    }
-
-    /// <summary>Returns the <see cref="Idempotency.RecordScope.Tenant"/> of an idempotency key.</summary>
-    public string? TenantOfKey(Baggage sender)
-    {
-        if (Tenants is not null)
-        {
-            // The same text as for CarryScoped, whose records therefore stay valid.
-            return Uri.EscapeDataString(FairnessKeys.Of(sender.Compartment) ?? "");
-        }
-
-        if (behaviors.PropagateContext)
-        {
-            return sender.Tenant ?? (HasTenants ? "" : null);
-        }
-
-        if (sender.Tenant is not null)
-        {
-            behaviors.Traps.Report(
-                nameof(Behaviors.PropagateContext),
-                "The tenant of CarryScoped() does not separate idempotency keys."
-            );
-        }
-
-        return null;
-    }
-
     /// <summary>Returns the values that a request to a function names itself.</summary>
     public Baggage OfRequest(IServiceProvider? scope, ClaimsPrincipal? user) =>
         default(Baggage)
             .With(BaggageTag.Scoped, scope is null ? null : Carried?.Read(scope))
-            .With(BaggageTag.Caller, user is null ? null : IdOf(user));
+            .With(BaggageTag.Caller, user is null ? null : CallerSource.IdOf(user));
 
     /// <summary>Returns a call with the context of the calling code.</summary>
     /// <exception cref="ArgumentException">The headers exceed a limit.</exception>
     public InvocationRequest Apply(InvocationRequest request, IServiceProvider? scope)
     {
-        var key = behaviors.PropagateContext ? request.PartitionKey : null;
-        if (
-            request.Hops > 0
-            || ForUser(OfHost(scope, request.User, request.Baggage.Owner is not null), request)
-                .WithLongKey(key)
-                is not { IsEmpty: false } sender
-        )
+        if (request.Hops > 0)
+        {
+            return request;
+        }
+
+        var sender = OfHost(scope, request.User, request.Baggage.Owner is not null);
+        sender = Compartments?.ForCall(sender, request) ?? sender;
+        sender = Propagation.WithKey(sender, request.PartitionKey);
+        if (sender.IsEmpty)
         {
             return request;
         }
@@ -201,9 +147,9 @@ internal sealed class ContextRule(Behaviors behaviors)
                 var scope in (ReadOnlySpan<IServiceProvider?>)[outer, inner == outer ? null : inner]
             )
             {
-                if (scope is not null && Carried is not null && behaviors.PropagateContext)
+                if (scope is not null && CarriedBySenders is { } carried)
                 {
-                    baggage = baggage.With(BaggageTag.Scoped, Carried.Read(scope, baggage.Scoped));
+                    baggage = baggage.With(BaggageTag.Scoped, carried.Read(scope, baggage.Scoped));
                 }
             }
 
@@ -219,60 +165,13 @@ internal sealed class ContextRule(Behaviors behaviors)
         }
     }
 
-    /// <summary>Removes the values of <c>CarryScoped</c> where release 1.1.0 did not pass them on.</summary>
-    public WorkContext Narrow(in WorkContext context, string receiver)
-    {
-        if (behaviors.PropagateContext || context.Baggage.Scoped is null)
-        {
-            return context;
-        }
+    /// <inheritdoc cref="IPropagation.Narrow"/>
+    public WorkContext Narrow(in WorkContext context, string receiver) =>
+        Propagation.Narrow(context, receiver);
 
-        behaviors.Traps.Report(
-            nameof(Behaviors.PropagateContext),
-            $"{receiver} has dropped the values of CarryScoped()."
-        );
-        return context with { Baggage = context.Baggage.With(BaggageTag.Scoped, null) };
-    }
-
-    /// <summary>Selects the form in which the records of a context are stored.</summary>
+    /// <inheritdoc cref="IPropagation.WithFormat"/>
     public WorkContext WithFormat(in WorkContext context) =>
-        context with
-        {
-            PrefersTags = behaviors.PropagateContext && Formats.Oldest is null,
-        };
-
-    private static string? IdOf(ClaimsPrincipal user) =>
-        user
-            .Identities.Where(one => one.IsAuthenticated)
-            .Select(one =>
-                (one.FindFirst("sub") ?? one.FindFirst(ClaimTypes.NameIdentifier))?.Value
-                ?? one.Name
-            )
-            .FirstOrDefault(id => id is { Length: > 0 })
-            is var found
-        && found?.Length > CallerCharsMax
-            ? throw new InvalidOperationException(
-                $"The id of the user has {found.Length} characters; expected at most {CallerCharsMax}. "
-                    + "Give the user a shorter claim 'sub'."
-            )
-            : found;
-
-    // The tenant of an HTTP request is already that of the calling code.
-    private WorkContext ForUser(in WorkContext sender, InvocationRequest request) =>
-        Tenants?.Source?.Claim is not null
-        && request is { User: { } user, Trigger: not TriggerKind.Http }
-            ? sender.InCompartment(
-                TenantRule.ForUser(Tenants.OfUser(user), sender.Baggage.Compartment)
-            ) with
-            {
-                Access = CompartmentAccess.Denied,
-            }
-            : sender;
-
-    private string? OwnerOf(ClaimsPrincipal? named, AmbientSender? sender) =>
-        named is null || named == sender?.User?.Invoke()
-            ? sender?.Owner?.Invoke()
-            : Services?.GetService<JobOwners>()?.Of(named);
+        Propagation.WithFormat(context, Formats);
 
     private Baggage RunHooks(Baggage baggage, IServiceProvider? scope)
     {
@@ -295,9 +194,6 @@ internal sealed class ContextRule(Behaviors behaviors)
 
 /// <summary>Changes the headers of work that a sender starts.</summary>
 internal sealed record HeaderHook(Action<IServiceProvider, IDictionary<string, string>> Run);
-
-/// <summary>Returns the owner of the jobs of a user without a request. Null if there is none.</summary>
-internal sealed record JobOwners(Func<ClaimsPrincipal, string?> Of);
 
 /// <summary>A service of the host that starts work.</summary>
 internal abstract class WorkSender

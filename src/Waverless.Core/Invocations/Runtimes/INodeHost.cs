@@ -32,8 +32,8 @@ internal interface INodeHost : IInvocationHost
     /// <summary>Layouts of the function's app.</summary>
     AppLayouts Layouts { get; }
 
-    /// <summary>The run's view of the function's app. Null if the app has no tenants.</summary>
-    TenantView? Tenant => null;
+    /// <summary>The run's view of the function's app. Null if its keys are stored as named.</summary>
+    IKeyView? KeyView => null;
 
     /// <summary>Returns the stored form of a key that the function reads.</summary>
     KvKey ToStored(KvKey key) => key;

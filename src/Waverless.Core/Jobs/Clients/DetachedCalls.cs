@@ -10,6 +10,7 @@ using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Runtime.Managed;
+using Waverless.Tenancy;
 
 namespace Waverless.Invocations;
 

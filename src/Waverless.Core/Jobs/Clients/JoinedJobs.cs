@@ -5,6 +5,7 @@ using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Runtime;
+using Waverless.Tenancy;
 
 namespace Waverless.Invocations;
 

@@ -7,6 +7,7 @@ using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Kv.Transfer;
+using Waverless.Tenancy;
 
 namespace Waverless.Jobs;
 

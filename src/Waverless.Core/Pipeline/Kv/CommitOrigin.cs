@@ -71,33 +71,6 @@ internal readonly record struct CommitOrigin(
     /// <summary>Adds further conditions to the commit. Null if there are none.</summary>
     public ICommitGuard? Guard { get; init; }
 
-    /// <summary>Rejects the writes of a tenant that name another fairness key for their events.</summary>
-    public CommitResult? CheckFairness(CatalogSnapshot catalog, string app)
-    {
-        if (
-            (Context.HasNamedKey || NamedKeys is not null)
-            && catalog.Apps.GetValueOrDefault(app)?.Manifest.Tenancy is not null
-        )
-        {
-            foreach (
-                var named in (NamedKeys?.Values ?? Enumerable.Empty<string?>()).Append(
-                    Context.FairnessKey
-                )
-            )
-            {
-                if (TenantRule.FindFairnessError(Context.Baggage.Compartment, named) is { } error)
-                {
-                    return CommitResult.Rejected(
-                        CommitRejection.NotDeliverable,
-                        $"The tenant in the app '{app}' {error}."
-                    );
-                }
-            }
-        }
-
-        return null;
-    }
-
     /// <summary>Returns the context of the events of a changed key.</summary>
     public WorkContext ContextOf(ReadOnlySpan<byte> changed)
     {

@@ -182,7 +182,10 @@ internal sealed class CommitPipeline(
         var invalid = CommitKeys.Check(this, app, home, commit, origin, out var partition);
         var mixed = home is null ? BatchKeys.RejectMixed(snapshot, app, commit) : null;
         var removed = KvRejection.IfRemoved(catalog, app, origin.Function, commit);
-        if ((removed ?? mixed ?? invalid ?? origin.CheckFairness(snapshot, app)) is { } refused)
+        if (
+            (removed ?? mixed ?? invalid ?? CommitAdmissions.Refuse(snapshot, app, origin)) is
+            { } refused
+        )
         {
             return new ValueTask<CommitResult>(refused);
         }

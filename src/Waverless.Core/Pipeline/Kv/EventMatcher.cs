@@ -148,7 +148,7 @@ internal readonly ref struct EventMatcher(
             Key = isLocal ? operation.Key.ToArray() : Qualified(operation.Key),
             Cascade = origin.Cascade with { Depth = depth },
             Context = ContextOf(
-                pipeline.Contexts.Tenants is null
+                pipeline.Contexts.Compartments is null
                     ? null
                     : pipeline.Catalog.Apps.GetValueOrDefault(partition.App),
                 origin,

@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations;
+using Waverless.Tenancy;
 
 namespace Waverless.Kv.Messages;
 

@@ -7,7 +7,7 @@ internal static class TenantSequence
 {
     /// <summary>Binds a sequence to the tenant of the calling code, if that code has a tenant.</summary>
     public static IAsyncEnumerable<T> Bind<T>(IAsyncEnumerable<T> items) =>
-        AmbientContext.Current is { Tenant: { Key: not null } tenant }
+        AmbientContext.Current is { Compartment: { Key: not null } tenant }
             ? new Sequence<T>(items, tenant)
             : items;
 

@@ -118,7 +118,7 @@ internal sealed class TenantStore(AppKvStore stored, AmbientCompartment? selecte
     {
         CallerContext.Leave();
         var view = await OpenAsync(ct);
-        return await TenantView.GetManyAsync(
+        return await SnapshotReads.ReadMappedAsync(
             keys,
             key => view.ToStored(key),
             all => stored.GetManyAsync(all, ct)

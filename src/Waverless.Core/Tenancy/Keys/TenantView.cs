@@ -16,7 +16,7 @@ internal sealed record TenantView(
     KeyClasses Classes,
     AppLayouts Layouts,
     AmbientCompartment Caller
-)
+) : IKeyView
 {
     /// <summary>Whether the caller is a function, which is refused with a status.</summary>
     public bool IsOfRun { get; init; }
@@ -59,8 +59,29 @@ internal sealed record TenantView(
             App = App,
         };
 
+    public PartitionId? FindPartition(ReadOnlySpan<byte> stored) =>
+        Caller.Key is null ? null : PartitionOf(Classes.Of(stored));
+
+    public void DemandVisible(KvRange range) => TenantScan.DemandVisible(this, range);
+
+    public ValueTask<KvPage> ScanAsync(
+        KvRange range,
+        KvLimits limits,
+        bool isOfPartition,
+        StoredScan scan
+    ) =>
+        new TenantScan(
+            this,
+            limits,
+            (kind, part) =>
+                scan(PartitionOf(kind), kind == KeyClass.Shared ? null : Caller.Key, part)
+        )
+        {
+            IsOfEntities = isOfPartition,
+        }.ReadAsync(range);
+
     /// <summary>Returns the stored form of a key. Throws if the caller must not use the key.</summary>
-    public KvKey ToStored(KvKey key, bool isWrite = false, bool isOfEntities = false)
+    public KvKey ToStored(KvKey key, bool isWrite = false, bool maintainsIndexes = false)
     {
         if (Caller.IsAcross)
         {
@@ -91,7 +112,7 @@ internal sealed record TenantView(
             _ when IsOwn(key.Span)
                     || (
                         DerivedKeys.IsPerPartition(key.Span)
-                        && (isOfEntities || !isWrite)
+                        && (maintainsIndexes || !isWrite)
                         && !key.Span.EndsWith("/.build"u8)
                     ) => key,
             _ => throw Refusal(
@@ -141,22 +162,4 @@ internal sealed record TenantView(
         IsOfRun
             ? new InvocationRefusedException(InvocationStatus.PermissionDenied, message)
             : new InvalidOperationException(message);
-
-    /// <summary>Reads several stored keys, and returns the entries under the keys that were given.</summary>
-    public static async ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(
-        IReadOnlyCollection<KvKey> keys,
-        Func<KvKey, KvKey> toStored,
-        Func<KvKey[], ValueTask<IReadOnlyList<KvEntry?>>> read
-    )
-    {
-        ArgumentNullException.ThrowIfNull(keys);
-        var entries = await read([.. keys.Select(toStored)]);
-        return
-        [
-            .. entries.Zip(
-                keys,
-                (entry, key) => entry is { } found ? found with { Key = key } : entry
-            ),
-        ];
-    }
 }

@@ -4,6 +4,7 @@ using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Kv.Transfer;
+using Waverless.Tenancy;
 using Waverless.Timers;
 using Waverless.Workflows;
 

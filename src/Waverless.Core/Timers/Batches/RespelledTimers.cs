@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.Timers;
 

@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
+using Waverless.Tenancy;
 
 namespace Waverless.Timers;
 

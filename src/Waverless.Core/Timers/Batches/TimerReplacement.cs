@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.Timers;
 

@@ -113,7 +113,7 @@ internal sealed class TurnContext
         ReadOnlyMemory<byte> input
     )
     {
-        if (AmbientContext.Current is not { } outer || outer.Tenant == default)
+        if (AmbientContext.Current is not { } outer || outer.Compartment == default)
         {
             return code(flow, input);
         }

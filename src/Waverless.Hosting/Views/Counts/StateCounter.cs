@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Kv;
 using Waverless.Nodes;
+using Waverless.Tenancy;
 
 namespace Waverless.Hosting.Views;
 

@@ -8,6 +8,7 @@ using Waverless.Hosting.Tenancy;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Nodes;
+using Waverless.Tenancy;
 
 namespace Waverless.Hosting.Views;
 

@@ -9,6 +9,7 @@ using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Nodes;
+using Waverless.Tenancy;
 
 namespace Waverless.Hosting.Views;
 

@@ -5,6 +5,7 @@ using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Nodes;
+using Waverless.Tenancy;
 using Waverless.Timers;
 
 namespace Waverless.Hosting.Views;

@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Cluster.Views;
 using Waverless.Hosting.Api;
 using Waverless.Nodes;
+using Waverless.Tenancy;
 using Waverless.Workflows;
 
 namespace Waverless.Hosting.Views;

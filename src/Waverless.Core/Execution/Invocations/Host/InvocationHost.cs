@@ -49,7 +49,7 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
 
     public PayloadBudget Budget => node.Budget;
 
-    public TenantView? Tenant => run.ViewOf(run.Call.Address.App);
+    public IKeyView? KeyView => run.ViewOf(run.Call.Address.App);
 
     public bool HasUsedStore => run.Transaction is not null;
 
@@ -87,7 +87,7 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
         Action<int>? onRead,
         CancellationToken ct
     ) =>
-        run.Commits.Contexts.Tenants is null
+        !run.MapsKeys()
             ? new InvocationReads(run).GetManyAsync(keys, onRead, ct)
             : RunKeys.GetManyAsync(run, keys, onRead, ct);
 

@@ -136,17 +136,20 @@ internal readonly struct InvocationReads(InvocationRun run)
         {
             if (!view.Caller.IsAcross)
             {
-                if (run.Commits.Lockouts.FindRefusal(view.App, view.Caller.Key) is { } closed)
+                if (
+                    run.Commits.Lockouts.FindRefusal(scan.Partition.App, view.Caller.Key) is
+                    { } closed
+                )
                 {
                     throw new InvocationRefusedException(InvocationStatus.Unavailable, closed);
                 }
 
                 return scan.Qualify(
-                    await ScanAsync(view, scan, isOfEntities: partition is not null, ct)
+                    await ScanAsync(view, scan, isOfPartition: partition is not null, ct)
                 );
             }
 
-            TenantScan.DemandVisible(view, scan.Range);
+            view.DemandVisible(scan.Range);
         }
 
         var keyed = partition is null ? ScanScope.Find(run, scan) : null;
@@ -167,28 +170,27 @@ internal readonly struct InvocationReads(InvocationRun run)
     }
 
     private ValueTask<KvPage> ScanAsync(
-        TenantView view,
+        IKeyView view,
         QualifiedScan scan,
-        bool isOfEntities,
+        bool isOfPartition,
         CancellationToken ct
     )
     {
         var (reads, call) = (this, run.Call);
-        return new TenantScan(
-            view,
+        return view.ScanAsync(
+            scan.Range,
             run.Commits.Limits,
-            (kind, range) =>
-            {
-                var source = view.PartitionOf(kind);
-                var isOwn =
-                    source == call.Home
-                    && call.PartitionKey == (kind == KeyClass.Shared ? null : view.Caller.Key);
-                return reads.ScanStoredAsync(scan, source, range, isOwn, null, ct);
-            }
-        )
-        {
-            IsOfEntities = isOfEntities,
-        }.ReadAsync(scan.Range);
+            isOfPartition,
+            (source, key, range) =>
+                reads.ScanStoredAsync(
+                    scan,
+                    source,
+                    range,
+                    isOwn: source == call.Home && key == call.PartitionKey,
+                    null,
+                    ct
+                )
+        );
     }
 
     /// <summary>Returns the entries that the function may read, under their stored keys.</summary>
@@ -331,11 +333,6 @@ internal readonly struct InvocationReads(InvocationRun run)
 
     private (PartitionId Partition, KvKey Key) Locate(KvKey key) =>
         DerivedKeys.IsPerPartition(key.Span)
-            ? (
-                run.ViewOf(run.Call.Address.App) is { Caller.Key: not null } view
-                    ? view.PartitionOf(view.Classes.Of(key.Span))
-                    : run.Call.Home,
-                key
-            )
+            ? (run.ViewOf(run.Call.Address.App)?.FindPartition(key.Span) ?? run.Call.Home, key)
             : run.Commits.Locate(run.Function.Address.App, key);
 }

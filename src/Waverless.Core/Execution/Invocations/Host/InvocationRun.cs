@@ -146,10 +146,10 @@ internal sealed class InvocationRun : IDisposable
             ? ambient
             : null;
 
-    /// <summary>Tenant of a <c>TenantScope</c> in a function without a tenant, or null.</summary>
+    /// <summary>The compartment that a function without its own has selected, or null.</summary>
     public string? SelectedCompartment =>
-        Commits.Contexts.Tenants is { } tenants && Call.Compartment is null
-            ? TenantSettings.Respell(Ambient?.Tenant.Key, tenants.IdType)
+        Commits.Contexts.Compartments is { } source && Call.Compartment is null
+            ? source.Normalize(Ambient?.Compartment.Key)
             : null;
 
     /// <inheritdoc cref="ContextRule.CompartmentContext"/>

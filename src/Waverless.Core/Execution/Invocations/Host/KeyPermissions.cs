@@ -107,12 +107,10 @@ internal sealed class KeyPermissions(
 
     /// <summary>Returns a stored key as the patterns of the function match it.</summary>
     private ReadOnlySpan<byte> ToDeclared(ReadOnlySpan<byte> key) =>
-        commits.Contexts.Tenants is { } settings
+        function.Plan.Find<ICompartmentRule>() is { } compartments
         && QualifiedKey.TrySplit(key, out var other, out var rest)
         && CompartmentKeys.PrefixLength(rest) is > 0 and var length
-        && !settings.Excluded.Contains(
-            other.IsEmpty ? call.Address.App : Encoding.UTF8.GetString(other)
-        )
+        && compartments.Divides(other.IsEmpty ? call.Address.App : Encoding.UTF8.GetString(other))
             ? other.IsEmpty
                 ? rest[length..]
                 : (byte[])[.. key[..^rest.Length], .. rest[length..]]

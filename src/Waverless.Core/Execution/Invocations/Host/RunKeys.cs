@@ -7,23 +7,23 @@ using Waverless.Tenancy;
 
 namespace Waverless.Invocations;
 
-/// <summary>Translates a run's keys, also those of other apps, with a <see cref="TenantView"/>.</summary>
+/// <summary>Translates a run's keys, also those of other apps, with an <see cref="IKeyView"/>.</summary>
 internal static class RunKeys
 {
-    /// <summary>Returns null for an app without tenants.</summary>
-    public static TenantView? ViewOf(this InvocationRun run, string app) =>
-        run.Commits.Contexts.Tenants is { } settings
-            ? TenantView.Of(settings, run.Catalog, app, CallerOf(run), isOfRun: true)
-            : null;
+    public static bool MapsKeys(this InvocationRun run) => MappingOf(run) is not null;
+
+    /// <inheritdoc cref="IKeyMapping.ViewOf" path="/summary"/>
+    public static IKeyView? ViewOf(this InvocationRun run, string app) =>
+        MappingOf(run)?.ViewOf(run.Catalog, app, run.Call, run.Ambient);
 
     public static KvKey ToStored(
         this InvocationRun run,
         KvKey key,
         bool isWrite = false,
-        bool isOfEntities = false
-    ) => run.IfOpen(Translate(run, key, isWrite, isOfEntities));
+        bool maintainsIndexes = false
+    ) => run.IfOpen(Translate(run, key, isWrite, maintainsIndexes));
 
-    /// <summary>Returns a stored key, unless its app or its tenant is closed.</summary>
+    /// <summary>Returns a stored key, unless its app or its compartment is closed.</summary>
     public static KvKey IfOpen(this InvocationRun run, KvKey key) =>
         run.Commits.Lockouts.WereUsed
         && run.Commits.Locate(run.Call.Address.App, key) is var (partition, local)
@@ -31,18 +31,20 @@ internal static class RunKeys
             ? throw new InvocationRefusedException(InvocationStatus.Unavailable, reason)
             : key;
 
-    private static KvKey Translate(InvocationRun run, KvKey key, bool isWrite, bool isOfEntities)
+    private static KvKey Translate(
+        InvocationRun run,
+        KvKey key,
+        bool isWrite,
+        bool maintainsIndexes
+    )
     {
-        if (
-            run.Commits.Contexts.Tenants is null
-            || !QualifiedKey.TrySplit(key.Span, out var other, out var rest)
-        )
+        if (!run.MapsKeys() || !QualifiedKey.TrySplit(key.Span, out var other, out var rest))
         {
             return key;
         }
 
         var app = other.IsEmpty ? run.Call.Address.App : Encoding.UTF8.GetString(other);
-        return run.ViewOf(app)?.ToStored(new(key.Utf8[^rest.Length..]), isWrite, isOfEntities)
+        return run.ViewOf(app)?.ToStored(new(key.Utf8[^rest.Length..]), isWrite, maintainsIndexes)
                 is not { } stored
                 ? key
             : other.IsEmpty ? stored
@@ -50,7 +52,7 @@ internal static class RunKeys
     }
 
     public static KvBatch ToStored(this InvocationRun run, KvBatch batch) =>
-        run.Commits.Contexts.Tenants is null ? batch : Translate(run, batch);
+        run.MapsKeys() ? Translate(run, batch) : batch;
 
     public static ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(
         InvocationRun run,
@@ -58,7 +60,7 @@ internal static class RunKeys
         Action<int>? onRead,
         CancellationToken ct
     ) =>
-        TenantView.GetManyAsync(
+        SnapshotReads.ReadMappedAsync(
             keys,
             key => run.ToStored(key),
             all => new InvocationReads(run).GetManyAsync(all, onRead, ct)
@@ -67,13 +69,6 @@ internal static class RunKeys
     private static KvBatch Translate(InvocationRun run, KvBatch batch) =>
         batch.WithKeys(key => run.ToStored(key, isWrite: true, batch.MaintainsIndexes));
 
-    // Only a run without a tenant can select one with a scope.
-    private static AmbientCompartment CallerOf(InvocationRun run) =>
-        run.Call.Compartment is { } own ? new(own)
-        : run.Ambient is { HasSelection: true }
-            ? AmbientCompartment.As(run.Commits.Contexts.Tenants!.IdType)
-        : new(
-            null,
-            run.Call.Function.Tenants == TenantMode.Across ? CompartmentAccess.Across : default
-        );
+    private static IKeyMapping? MappingOf(InvocationRun run) =>
+        run.Commits.Catalog.Plugins.Find<IKeyMapping>();
 }

@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Invocations;
+using Waverless.Tenancy;
 
 namespace Waverless.Kv.Messages;
 

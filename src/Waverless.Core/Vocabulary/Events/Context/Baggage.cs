@@ -46,9 +46,6 @@ internal readonly record struct Baggage
     /// <summary>An owner that matches no user, for work whose user is ambiguous.</summary>
     public const string UnknownOwner = "\u001f";
 
-    /// <summary>Name of the value of <c>CarryScoped</c> that is the tenant. Its case is ignored.</summary>
-    public const string TenantName = "tenant";
-
     // Sorted values, each after its tag and length as two characters. One string has value equality.
     private readonly string? _packed;
 
@@ -72,19 +69,6 @@ internal readonly record struct Baggage
     public string? Compartment => this[BaggageTag.Compartment];
 
     public string? Owner => this[BaggageTag.Owner];
-
-    /// <summary>The tenant, escaped as in a URL. Null if there is none.</summary>
-    /// <remarks>Other carried values can differ for each request, so they must not separate keys.</remarks>
-    public string? Tenant =>
-        Scoped
-            ?.Split('&')
-            .FirstOrDefault(pair =>
-                pair.StartsWith(TenantName + "=", StringComparison.OrdinalIgnoreCase)
-            )
-            ?[(TenantName.Length + 1)..]
-            is { Length: > 0 } tenant
-            ? tenant
-            : null;
 
     /// <summary>Whether there is a required value that only tagged fields can store.</summary>
     public bool NeedsTags =>

@@ -1,0 +1,16 @@
+using Waverless.Apps;
+using Waverless.Events;
+
+namespace Waverless.Invocations;
+
+/// <summary>Decides the compartment of the code that starts work.</summary>
+internal interface ICompartmentSource : IPlugin
+{
+    /// <summary>Returns the standard spelling of a compartment that code has selected. Keeps null.</summary>
+    /// <exception cref="ArgumentException">The compartment is not valid.</exception>
+    string? Normalize(string? selected);
+
+    /// <summary>Returns the context of a call from host code, which can name a user.</summary>
+    /// <exception cref="InvocationRefusedException">The sender must not make the call.</exception>
+    WorkContext ForCall(in WorkContext sender, InvocationRequest request);
+}

@@ -1,0 +1,60 @@
+using Waverless.Events;
+using Waverless.Flow;
+using Waverless.Invocations;
+
+namespace Waverless.Tenancy;
+
+/// <summary>Reads the tenant of a host that has <c>CarryScoped</c> instead of <c>UseTenants</c>.</summary>
+internal static class CarriedTenants
+{
+    /// <summary>Name of the value of <c>CarryScoped</c> that is the tenant. Its case is ignored.</summary>
+    private const string TenantName = "tenant";
+
+    extension(Baggage baggage)
+    {
+        /// <summary>The tenant, escaped as in a URL. Null if there is none.</summary>
+        /// <remarks>Other carried values can differ for each request, so they must not separate keys.</remarks>
+        public string? Tenant =>
+            baggage
+                .Scoped?.Split('&')
+                .FirstOrDefault(pair =>
+                    pair.StartsWith(TenantName + "=", StringComparison.OrdinalIgnoreCase)
+                )
+                ?[(TenantName.Length + 1)..]
+                is { Length: > 0 } tenant
+                ? tenant
+                : null;
+    }
+
+    public static bool HasTenant(this CarriedServices? carried) =>
+        carried?.Contains(TenantName) == true;
+
+    /// <summary>Returns the tenant of code that reads through a service of the host, or null.</summary>
+    public static string? TenantOfHost(this ContextRule rule, IServiceProvider? scope)
+    {
+        var ambient = AmbientContext.Current;
+        return rule.CarriedBySenders.HasTenant()
+            ? rule.Read(
+                ambient?.Inherited.Baggage ?? default,
+                ambient?.Sender?.Scope(),
+                scope,
+                runsHooks: false
+            ).Tenant
+            : null;
+    }
+
+    /// <summary>Returns the tenant to which an idempotency key belongs. Null if keys are shared.</summary>
+    public static string? TenantOfKey(this ContextRule rule, Baggage sender)
+    {
+        if (rule.Compartments is not null)
+        {
+            // The same text as for CarryScoped, whose records therefore stay valid.
+            return Uri.EscapeDataString(FairnessKeys.Of(sender.Compartment) ?? "");
+        }
+
+        return rule.Propagation.PassOn(
+                sender.Tenant,
+                "The tenant of CarryScoped() does not separate idempotency keys."
+            ) ?? (rule.CarriedBySenders.HasTenant() ? "" : null);
+    }
+}
