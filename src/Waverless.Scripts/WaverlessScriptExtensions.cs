@@ -1,5 +1,7 @@
 using Microsoft.Extensions.Options;
+using Waverless.Apps;
 using Waverless.Hosting;
+using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Scripts;
 using Waverless.Scripts.Editing;
@@ -50,6 +52,7 @@ public static class WaverlessScriptExtensions
         services.AddSingleton<UsageLedger>();
         services.AddSingleton<IScriptUsage>(provider => provider.GetRequiredService<UsageLedger>());
         services.AddSingleton<ScriptRuntime>();
+        services.AddSingleton<IPlugin>(new UnownedKind("scripts/"));
         services.AddSingleton<IFunctionRuntime>(provider =>
             provider.GetRequiredService<ScriptRuntime>()
         );

@@ -229,7 +229,7 @@ internal sealed class AppRemover(
                 partition.Number,
                 node.LocalEngine.As<IRepartitionable>() is not null,
                 confirm,
-                events.Jobs
+                node.Catalog.Plugins
             )
             {
                 Generation = node.Connection is null

@@ -46,7 +46,8 @@ internal sealed class Node : IAsyncDisposable
             app => Member?.MayArrive(app) == true
         );
         _timers = new NodeTimers(_node, _events, _writes);
-        Layouts = CreateLayouts(_node, _events, _writes, _timers);
+        NodeRecords.Declare(_node, _events);
+        Layouts = NodeRecords.CreateLayouts(_node, _events, _writes, _timers);
         _events.Gauges.Observe(
             _node.Backlog,
             _events.Queues,
@@ -257,6 +258,7 @@ internal sealed class Node : IAsyncDisposable
             _node.Parts.Time,
             ct
         );
+        _node.LocalEngine.As<IRepartitionable>()?.UseKinds(Catalog.Plugins);
         await Clock.OpenAsync(ct);
         _node.Parts.History?.Open();
         History?.WatchGaps(_node.Tasks);
@@ -456,33 +458,4 @@ internal sealed class Node : IAsyncDisposable
             Limits = node.Limits,
             DataCheck = layouts,
         };
-
-    private static Repartitioner CreateLayouts(
-        NodeFoundation node,
-        NodeEvents events,
-        NodeWrites writes,
-        NodeTimers timers
-    ) =>
-        new(
-            new LayoutParts
-            {
-                Events = events.Parts,
-                Queues = events.Queues,
-                Handover = events.Handover,
-                Known = node.Parts.Layouts,
-                Behaviors = node.Parts.Settings.Behaviors,
-                Locks = writes.Locks,
-                Limits = node.Parts.Settings.Kv,
-                Readiness = node.Readiness,
-                Peers = node.Connection,
-                Resume = partition =>
-                {
-                    timers.Deadlines.Open(partition);
-                    writes.Collector.CheckIfLocal(partition);
-                },
-                Delays = node.Parts.Delays,
-                Logger = node.Parts.Loggers.CreateLogger("Waverless.Repartitioning"),
-            },
-            node.LocalEngine
-        );
 }

@@ -26,7 +26,7 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
     private DeployedApp? _applied;
     private DeployedApp? _moving;
 
-    // The version whose tenants were last compared with the data, and the reason if it was refused.
+    // The version that was last compared with the data, and the reason if it was refused.
     private (DeployedApp? App, AppRejectedException? Refusal) _surveyed;
     private bool _hasFailed;
     private volatile bool _isRemoved;
@@ -164,7 +164,7 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
     private async ValueTask<LayoutPlan> RefreshAsync(DeployedApp app)
     {
         var plan = await store.ReadPlanAsync();
-        await SurveyTenantsAsync(app, plan);
+        await CheckVersionAsync(app, plan);
         plan ??= await CreatePlanAsync(app);
         while (
             _amended != app
@@ -180,22 +180,25 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
         return plan;
     }
 
-    private async ValueTask SurveyTenantsAsync(DeployedApp app, LayoutPlan? plan)
+    private async ValueTask CheckVersionAsync(DeployedApp app, LayoutPlan? plan)
     {
         try
         {
-            if (
-                _surveyed.App != app
-                && (
-                    TenantSurvey.IsNeeded(app.Manifest, plan?.Layout)
-                    || TenantSurvey.IsNeeded(app.Manifest, plan?.Other)
-                )
-            )
+            foreach (var check in _surveyed.App == app ? [] : parts.Plugins.Of<IVersionCheck>())
             {
-                await new TenantSurvey(store, app.Manifest)
+                if (
+                    check.IsNeeded(app.Manifest, plan?.Layout)
+                    || check.IsNeeded(app.Manifest, plan?.Other)
+                )
                 {
-                    IsServed = parts.IsServed,
-                }.CheckAsync(parts.Known.Find(store.App), isDeployed: true);
+                    await check.CheckAsync(
+                        store,
+                        app.Manifest,
+                        parts.Known.Find(store.App),
+                        isDeployed: true,
+                        parts.Peers
+                    );
+                }
             }
 
             _applied = _surveyed.Refusal is null ? _applied : null;
@@ -218,6 +221,7 @@ internal sealed class AppLayout(LayoutParts parts, LayoutStore store, DeployedAp
         if (!layout.IsSingle)
         {
             layout = await new LayoutSurvey(store).InferAsync(
+                parts.Plugins,
                 layout,
                 parts.Peers?.OtherVersionsOf(app) ?? []
             );

@@ -1,6 +1,5 @@
 using Waverless.Apps;
 using Waverless.Events;
-using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Repartitioning;
@@ -8,19 +7,11 @@ namespace Waverless.Repartitioning;
 /// <summary>Guards the layout of an app in a custom engine, which cannot repartition data.</summary>
 /// <param name="store">The app's data.</param>
 /// <param name="known">Has the layouts of earlier releases, which did not store them in the engine.</param>
-internal sealed class FixedLayout(LayoutStore store, IPartitionLayouts known)
+/// <param name="plugins">Declare the records and checks of features.</param>
+internal sealed class FixedLayout(LayoutStore store, IPartitionLayouts known, Plugins plugins)
 {
     // Stored in the engine, because its data can outlive the node's folder.
     private static readonly KvKey Key = "layout/fixed";
-
-    private static readonly (KvKey Prefix, string Name)[] PlacedRecords =
-    [
-        ("timer/c/", "A timer"),
-        ("timer/k/", "A timer"),
-        (WorkflowKeys.StatusPrefix, "A workflow"),
-        (new KvKey(JobRecords.Prefix.ToArray()), "A job"),
-        ("idempotency/", "An idempotency key"),
-    ];
 
     /// <inheritdoc cref="IDataCheck.CheckAsync"/>
     public async ValueTask CheckAsync(AppManifest next)
@@ -49,9 +40,13 @@ internal sealed class FixedLayout(LayoutStore store, IPartitionLayouts known)
         }
 
         var (layout, stored) = (PartitionLayout.Of(app.Manifest), await ReadAsync());
-        if (TenantSurvey.IsNeeded(app.Manifest, stored))
+        foreach (
+            var check in plugins
+                .Of<IVersionCheck>()
+                .Where(one => one.IsNeeded(app.Manifest, stored))
+        )
         {
-            await new TenantSurvey(store, app.Manifest).CheckAsync(stored, isDeployed: true);
+            await check.CheckAsync(store, app.Manifest, stored, isDeployed: true);
         }
 
         if (!layout.IsSameAs(stored ?? PartitionLayout.Single))
@@ -85,7 +80,8 @@ internal sealed class FixedLayout(LayoutStore store, IPartitionLayouts known)
 
         var before = await ReadAsync() ?? known.Find(store.App) ?? PartitionLayout.Single;
         var after = PartitionLayout.Of(next);
-        if (await new LayoutSurvey(store).FindMovingAsync(before, after) is { } key)
+        var survey = new LayoutSurvey(store);
+        if (await survey.FindMovingAsync(before, after) is { } key)
         {
             return $"The key '{KvRejection.FormatKey(key.Span)}'";
         }
@@ -93,12 +89,9 @@ internal sealed class FixedLayout(LayoutStore store, IPartitionLayouts known)
         var movesWork = (before.Count, before.IsKeyed) != (after.Count, after.IsKeyed);
         for (var partition = 0; movesWork && partition < before.Count; partition++)
         {
-            foreach (var (prefix, name) in PlacedRecords)
+            if (await survey.FindPlacedAsync(plugins, partition, canBeKeyed: true) is { } kind)
             {
-                if (await store.HasAsync(partition, KeyArea.System, prefix))
-                {
-                    return name;
-                }
+                return kind.Title;
             }
 
             foreach (var state in Enum.GetValues<EventState>())

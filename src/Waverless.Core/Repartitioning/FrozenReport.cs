@@ -3,7 +3,6 @@ using System.Text;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Concurrency;
-using Waverless.Entities.Storing;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 
@@ -11,10 +10,10 @@ namespace Waverless.Repartitioning;
 
 /// <summary>The facts about frozen partitions that the partitions of the next layout need.</summary>
 /// <param name="Revision">Highest revision number.</param>
-/// <param name="Indexes">For each partitioned entity type, the record of its complete indexes.</param>
+/// <param name="Summaries">See <see cref="IPartitionSummary"/>.</param>
 internal sealed record FrozenReport(
     ulong Revision,
-    ImmutableArray<(string Key, string Lines)> Indexes
+    ImmutableArray<(string Key, string Value)> Summaries
 )
 {
     public static FrozenReport Empty { get; } = new(0, []);
@@ -26,106 +25,98 @@ internal sealed record FrozenReport(
     {
         writer.Write(Revision);
         writer.WriteList(
-            Indexes,
-            index =>
+            Summaries,
+            summary =>
             {
-                writer.Write(index.Key);
-                writer.Write(index.Lines);
+                writer.Write(summary.Key);
+                writer.Write(summary.Value);
             }
         );
     }
 
     public static async Task<FrozenReport> OfAsync(
         LayoutStore store,
+        Plugins plugins,
         int partition,
         LayoutPlan plan,
         ulong revision
     )
     {
         var rules = plan.Layout.Rules.AddRange(plan.Other.Rules);
-        var indexes = new List<(string, string)>();
+        var summaries = new List<(string, string)>();
         await foreach (
             var mark in store.AllAsync(
                 partition,
                 KeyArea.System,
-                RelocationMarks.All(RelocationMark.IndexState)
+                RelocationMarks.All(RelocationMark.Summary)
             )
         )
         {
             var key = RelocationMarks.RecordOf(mark.Key).Key;
             if (
-                PatternOf(key.ToString()) is { } pattern
+                SummaryOf(plugins, key.ToString()).SourcesOf(key.ToString()) is { } pattern
                 && rules.Any(rule => rule.Pattern.Intersects(pattern))
                 && await store.GetAsync(partition, KeyArea.Data, key) is { } state
             )
             {
-                indexes.Add((key.ToString(), Encoding.UTF8.GetString(state.Value.Span)));
+                summaries.Add((key.ToString(), Encoding.UTF8.GetString(state.Value.Span)));
             }
         }
 
-        return new FrozenReport(revision, [.. indexes]);
+        return new FrozenReport(revision, [.. summaries]);
     }
 
-    /// <summary>
-    /// Combines the reports of all partitions. An index is complete in the next layout if it is complete in
-    /// each partition that has entities.
-    /// </summary>
+    /// <summary>Combines the reports of all partitions.</summary>
     public static async Task<FrozenReport> CombineAsync(
         LayoutStore store,
+        Plugins plugins,
         IReadOnlyList<FrozenReport> reports
     )
     {
-        var indexes = new List<(string, string)>();
+        var summaries = new List<(string, string)>();
         foreach (
             var key in reports
-                .SelectMany(report => report.Indexes, (_, index) => index.Key)
+                .SelectMany(report => report.Summaries, (_, one) => one.Key)
                 .Distinct()
         )
         {
-            var states = await reports
-                .Select((report, partition) => report.LinesAsync(store, partition, key))
+            var summary = SummaryOf(plugins, key);
+            var sources = new KvKey(summary.SourcesOf(key)!.LiteralPrefix.ToArray());
+            var values = await reports
+                .Select((report, partition) => report.ValuesAsync(store, partition, key, sources))
                 .AllEndedAsync();
-            var common = IndexState.CommonTo([
-                .. states.OfType<string[]>().Select(lines => new IndexState(null, lines)),
-            ]);
-            indexes.Add((key, string.Join('\n', common)));
+            summaries.Add((key, summary.Combine(values.SelectMany(value => value))));
         }
 
-        return new FrozenReport(reports.Max(report => report.Revision), [.. indexes]);
+        return new FrozenReport(reports.Max(report => report.Revision), [.. summaries]);
     }
 
-    /// <summary>Replaces the index records of a partition. Unfinished builds begin again.</summary>
-    public void AddIndexes(Commit commit)
+    public void AddSummaries(Commit commit, Plugins plugins)
     {
-        foreach (var (key, lines) in Indexes)
+        foreach (var (key, value) in Summaries)
         {
-            commit.Put(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(lines));
-            commit.Delete(Encoding.UTF8.GetBytes(key[..^IndexKeys.State.Length] + IndexKeys.Build));
+            SummaryOf(plugins, key).Write(commit, key, value);
         }
     }
 
-    private static KeyPattern? PatternOf(string stateKey)
-    {
-        var area = stateKey[IndexKeys.Prefix.Length..^(IndexKeys.State.Length + 1)];
-        return KeyPattern.TryParse(
-            area.Replace("*", "{}", StringComparison.Ordinal),
-            out var pattern,
-            out _
-        )
-            ? pattern
-            : null;
-    }
-
-    // Null if the partition has neither the record nor entities.
-    private async Task<string[]?> LinesAsync(LayoutStore store, int partition, string key) =>
-        Indexes.FirstOrDefault(index => index.Key == key).Lines?.Split('\n')
-        ?? (
-            await store.HasAsync(
-                partition,
-                KeyArea.Data,
-                new KvKey(PatternOf(key)!.LiteralPrefix.ToArray())
-            )
-                ? []
-                : null
+    private static IPartitionSummary SummaryOf(Plugins plugins, string key) =>
+        IPartitionSummary.Of(plugins, key)
+        ?? throw new StorageException(
+            StorageError.NewerFormat,
+            $"The key '{key}' needs a later release of Waverless. Update the packages."
         );
+
+    // Empty if the partition has neither the summary nor its sources.
+    private async Task<string?[]> ValuesAsync(
+        LayoutStore store,
+        int partition,
+        string key,
+        KvKey sources
+    )
+    {
+        var value = Summaries.FirstOrDefault(one => one.Key == key).Value;
+        return value is not null || await store.HasAsync(partition, KeyArea.Data, sources)
+            ? [value]
+            : [];
+    }
 }

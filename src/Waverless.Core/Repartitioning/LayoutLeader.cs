@@ -45,7 +45,7 @@ internal sealed class LayoutLeader(LayoutParts parts, LayoutStore store)
         return plan.Step == LayoutStep.Freeze
             ? next with
             {
-                Frozen = await FrozenReport.CombineAsync(store, reports!),
+                Frozen = await FrozenReport.CombineAsync(store, parts.Plugins, reports!),
             }
             : next;
     }

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Kv;
@@ -24,8 +23,6 @@ internal sealed class LayoutParts
 
     public required KvLimits Limits { get; init; }
 
-    public required Behaviors Behaviors { get; init; }
-
     public required NodeReadiness Readiness { get; init; }
 
     /// <summary>Null for a single node.</summary>
@@ -38,6 +35,8 @@ internal sealed class LayoutParts
     public required TimeProvider Delays { get; init; }
 
     public required ILogger Logger { get; init; }
+
+    public Plugins Plugins => Events.Catalog.Plugins;
 
     public BackgroundTasks Tasks => Events.Tasks;
 

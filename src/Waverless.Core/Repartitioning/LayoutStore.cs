@@ -47,19 +47,6 @@ internal sealed class LayoutStore(
         }
     }
 
-    /// <summary>Writes a record with its expiry time.</summary>
-    public static void Put(Commit commit, KeyArea area, KvEntry entry)
-    {
-        if (entry.DeadlineMs == 0)
-        {
-            commit.Put(entry.Key.Span, entry.Value.Span, area);
-        }
-        else
-        {
-            commit.PutUntil(entry.Key.Span, entry.Value.Span, entry.DeadlineMs, area);
-        }
-    }
-
     public PartitionId IdOf(int partition) => new(app, partition);
 
     public async ValueTask<KvEntry?> GetAsync(int partition, KeyArea area, KvKey key)

@@ -33,32 +33,4 @@ internal static partial class Log
         "A step of the repartitioning of app '{App}' is repeated."
     )]
     public static partial void StepFailed(ILogger logger, Exception failure, string app);
-
-    [LoggerMessage(
-        1514,
-        LogLevel.Warning,
-        "Timers of '{App}/{Function}', such as '{Name}', get no partition key from their payload. They still "
-            + "fire, but functions with a key cannot change or delete them. If they belong to a key, delete "
-            + "them with ITimers, and set them again with ITimers.ForKey."
-    )]
-    public static partial void TimersWithoutKey(
-        ILogger logger,
-        string app,
-        string function,
-        string name
-    );
-
-    [LoggerMessage(
-        1515,
-        LogLevel.Warning,
-        "Running workflows of '{App}/{Function}', such as '{Id}', have no tenant, so no tenant can find or "
-            + "signal them. End them in the dashboard or in TenantScope.BeginAcross(), and start them again "
-            + "for their tenants."
-    )]
-    public static partial void WorkflowsWithoutTenant(
-        ILogger logger,
-        string app,
-        string function,
-        string id
-    );
 }

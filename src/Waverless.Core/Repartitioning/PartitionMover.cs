@@ -4,7 +4,6 @@ using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
-using Waverless.Timers;
 
 namespace Waverless.Repartitioning;
 
@@ -71,22 +70,14 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
                 break;
             case LayoutStep.Events when at < plan.Layout.Count:
                 var events = ForwardingOf(plan);
-                await events.MarkStartsAsync(parts.Queues.Starts, revision, plan.Epoch);
-                await events.ForwardAllAsync(EventState.Due, revision);
-                await events.ForwardAllAsync(EventState.Ready, revision);
-                await events.ForwardHeldAsync(revision);
-                foreach (var function in events.Unmerged.Keys)
-                {
-                    Events.Log.DebounceKeyChanged(parts.Logger, new(store.App, function));
-                }
-
+                await events.ForwardWaitingAsync(revision, plan.Epoch);
                 await SendAsync(events);
                 break;
             case LayoutStep.Switch when fence?.Epoch == plan.Epoch:
                 await SwitchAsync(plan, revision);
                 break;
             case LayoutStep.Clean when fence is { IsMoving: true }:
-                await ForwardingOf(plan).ForwardAllAsync(EventState.Delayed, revision);
+                await ForwardingOf(plan).ForwardDelayedAsync(revision);
                 await CleanAsync(fence, revision, hasLostKeys: at < plan.Other.Count);
                 break;
             case LayoutStep.Undo:
@@ -128,15 +119,11 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
 
     private async Task<string?> FindUnreadableAsync()
     {
-        var timers = KvRange.Prefix(new KvKey(TimerKeys.All.ToArray()));
-        await foreach (var entry in store.AllAsync(at, KeyArea.System, timers))
+        foreach (var kind in parts.Plugins.Of<IMovableKind>())
         {
-            if (
-                !TimerKeys.IsDeclared(entry.Key.Span)
-                && TimerRecord.Decode(entry.Value.Span) is null
-            )
+            if (await kind.FindUnreadableAsync(store, at) is { } reason)
             {
-                return RecordPlacement.DescribeUnreadable(entry.Key);
+                return reason;
             }
         }
 
@@ -195,7 +182,7 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
         }
 
         await SendAsync(ForwardingOf(plan));
-        return await FrozenReport.OfAsync(store, at, plan, revision);
+        return await FrozenReport.OfAsync(store, parts.Plugins, at, plan, revision);
     }
 
     private async Task SwitchAsync(LayoutPlan plan, ulong revision)
@@ -214,7 +201,7 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
         commit.Relocate(0);
         if (at < plan.Other.Count)
         {
-            plan.Frozen.AddIndexes(commit);
+            plan.Frozen.AddSummaries(commit, parts.Plugins);
         }
 
         await store.SetFenceAsync(at, revision, new(plan.NextEpoch, FencePhase.Cleaning), commit);

@@ -21,16 +21,18 @@ internal sealed class Repartitioner(LayoutParts parts, IStorageEngine local) : I
     public async ValueTask CheckAsync(AppManifest next)
     {
         // A node of a cluster reads the data later, and keeps the app paused if it refuses the data.
-        if (
-            (parts.Peers is null || !_canMove)
-            && parts.Known.Find(next.Name) is var known
-            && TenantSurvey.IsNeeded(next, known)
-        )
+        if (parts.Peers is null || !_canMove)
         {
-            await new TenantSurvey(
-                StoreOf(next.Name, _canMove ? parts.Events.Engine : local),
-                next
-            ).CheckAsync(known, isDeployed: false);
+            var known = parts.Known.Find(next.Name);
+            var store = StoreOf(next.Name, _canMove ? parts.Events.Engine : local);
+            foreach (
+                var check in parts
+                    .Plugins.Of<IVersionCheck>()
+                    .Where(one => one.IsNeeded(next, known))
+            )
+            {
+                await check.CheckAsync(store, next, known, isDeployed: false);
+            }
         }
 
         await (_canMove ? default : FixedLayoutOf(next.Name).CheckAsync(next));
@@ -54,7 +56,8 @@ internal sealed class Repartitioner(LayoutParts parts, IStorageEngine local) : I
     public Task RemoveAsync(string app) =>
         _apps.TryRemove(app, out var layout) ? layout.StopAsync() : Task.CompletedTask;
 
-    private FixedLayout FixedLayoutOf(string app) => new(StoreOf(app, local), parts.Known);
+    private FixedLayout FixedLayoutOf(string app) =>
+        new(StoreOf(app, local), parts.Known, parts.Plugins);
 
     private LayoutStore StoreOf(string app, IStorageEngine engine) =>
         new(app, engine, parts.Tasks, parts.Events.Stopping);

@@ -134,4 +134,18 @@ internal static partial class Log
             + "although the timer was changed or deleted. Set the timer with 'ForKey' and its payload's key."
     )]
     public static partial void EventUnchecked(ILogger logger, FunctionAddress function);
+
+    [LoggerMessage(
+        1514,
+        LogLevel.Warning,
+        "Timers of '{App}/{Function}', such as '{Name}', get no partition key from their payload. They still "
+            + "fire, but functions with a key cannot change or delete them. If they belong to a key, delete "
+            + "them with ITimers, and set them again with ITimers.ForKey."
+    )]
+    public static partial void TimersWithoutKey(
+        ILogger logger,
+        string app,
+        string function,
+        string name
+    );
 }

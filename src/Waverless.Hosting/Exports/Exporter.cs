@@ -28,8 +28,7 @@ internal sealed class Exporter : IDisposable
     private readonly Utf8JsonWriter _json;
     private readonly ExportSnapshots _snapshots;
 
-    // The functions of other apps whose results the workflows await.
-    private readonly Dictionary<(KvKey History, long Step), string> _calls = [];
+    private readonly Dictionary<RecordKind, IExportCheck?> _checks = [];
     private readonly HashSet<(string App, string Area)> _indexes = [];
     private long _workLines;
     private long _touched = TimeProvider.System.GetTimestamp();
@@ -117,30 +116,6 @@ internal sealed class Exporter : IDisposable
         }
     }
 
-    /// <summary>Follows the calls to other apps in the history of a workflow that has not ended.</summary>
-    private void TrackCalls(KvEntry record)
-    {
-        var (history, items) = (
-            new KvKey(record.Key.Utf8[..^sizeof(int)]),
-            new List<HistoryItem>()
-        );
-        HistoryRecord.Decode(record.Value, items, []);
-        foreach (var item in items)
-        {
-            if (
-                item is { Kind: HistoryKind.Call, IsRejected: false }
-                && FunctionAddress.Parse(item.Name).App != _store.Scope.App
-            )
-            {
-                _calls[(history, item.Step)] = item.Name;
-            }
-            else if (item.Kind is HistoryKind.Completed or HistoryKind.Failed)
-            {
-                _calls.Remove((history, item.Step));
-            }
-        }
-    }
-
     private async Task WriteAsync()
     {
         Begin("waverless", _store.Scope.App);
@@ -170,25 +145,9 @@ internal sealed class Exporter : IDisposable
                 await WriteKeyAsync(snapshot, app, entry);
             }
 
-            await foreach (
-                var entry in snapshot
-                    .RecordsAsync()
-                    .Where(one => WorkItem.IsExported(one.Key))
-                    .Concat(snapshot.EarlierJobsAsync())
-            )
+            await foreach (var entry in snapshot.RecordsAsync().Concat(snapshot.EarlierJobsAsync()))
             {
-                if (
-                    _store.Scope.Compartment is null
-                    && entry.DeadlineMs == 0
-                    && RecordOwner.KindOf(entry.Key.Span) == "workflow-history"
-                )
-                {
-                    TrackCalls(entry);
-                }
-
-                await WriteWorkAsync(
-                    new(new(snapshot.Id, "", 0, 0, 0), (entry.Number, -1), null, [entry])
-                );
+                await WriteRecordAsync(snapshot.Id, entry);
             }
 
             var calls = await snapshot.ReadCallsAsync();
@@ -237,9 +196,9 @@ internal sealed class Exporter : IDisposable
             await FlushAsync();
         }
 
-        if (_calls.Values.FirstOrDefault() is { } awaited)
+        foreach (var check in _checks.Values)
         {
-            _store.MissingWork = $"A workflow was waiting for '{awaited}' in another app.";
+            _store.MissingWork = check?.MissingWork ?? _store.MissingWork;
         }
 
         if (_store.MissingWork is { } reason)
@@ -362,13 +321,31 @@ internal sealed class Exporter : IDisposable
         }
     }
 
+    private ValueTask WriteRecordAsync(PartitionId partition, KvEntry record)
+    {
+        if (_store.Plugins.KindOf(record.Key.Span) is not { Export: not RecordExport.None } kind)
+        {
+            return default;
+        }
+
+        if (!_checks.TryGetValue(kind, out var check))
+        {
+            check = _checks[kind] = kind.CreateExportCheck(_store.Scope);
+        }
+
+        check?.Add(record);
+        return WriteWorkAsync(
+            new(new(partition, "", 0, 0, 0), (record.Number, -1), null, [record])
+        );
+    }
+
     private async ValueTask WriteWorkAsync(WorkItem item)
     {
         var app = await _store.FindAppAsync(item.Target.Partition.App);
         _store.CountRecord();
         _workLines++;
         Begin("work", app.Name);
-        _json.WriteString("kind", item.Kind);
+        _json.WriteString("kind", item.KindName);
         _json.WriteString("layout", app.Signature);
         _json.WriteBase64String("base64", item.Encode());
         await EndAsync();

@@ -57,7 +57,8 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
 
     /// <summary>Returns whether the store keeps a record only while its message waits.</summary>
     public bool HasExpired(WorkItem item) =>
-        item is { Kind: "idempotency", Records: [{ DeadlineMs: > 0 and var ms }] } && ms <= _nowMs;
+        item is { Kind.Export: RecordExport.ExpiredLast, Records: [{ DeadlineMs: > 0 and var ms }] }
+        && ms <= _nowMs;
 
     /// <summary>Reads the header, which can narrow the import of a tenant to one app.</summary>
     public void ReadHeader()
@@ -192,7 +193,7 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
     public async ValueTask<WorkItem> PlaceAsync(ImportLine line)
     {
         var app = await AppOfAsync(line);
-        var item = WorkItem.Decode(app.Name, line.Value).WithId();
+        var item = WorkItem.Decode(app.Name, line.Value).WithId().WithKind(store.Plugins);
         var (layout, number) = (line.Text("layout") ?? "", item.Target.Partition.Number);
         if (layout != app.Signature)
         {
@@ -218,16 +219,11 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
             return null;
         }
 
-        var owner = new RecordOwner(tenant, app.Rules);
+        var owner = new RecordOwner(tenant, app.Rules, store.Plugins);
         var isAtHome = item.Event is { } record
             ? record.PartitionKey == tenant
-                || (WorkflowInput.Of(record) is not null && owner.TenantsIn(record).Any())
-            // Without its value, a record is owned only if its key names the tenant. Reads search for jobs.
-            : item.Kind == "job"
-                || (
-                    item.Kind != "tenant"
-                    && owner.Of(item.Records[0] with { Value = default }).IsOwned
-                );
+                || (record.Has(EventTraits.Addressed) && owner.CompartmentsIn(record).Any())
+            : item.Kind?.FollowsOwner(owner, item.Records[0]) == true;
         return isAtHome ? app.Layout.IdOfValue(tenant).Number : null;
     }
 
@@ -411,12 +407,14 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
                         or EventState.Delayed
                         or EventState.Dead
                 && (item.Target.Once is not { } once || IdempotencyScope.IsRecordKey(once.Key.Span))
-                && (tenant is null || owner.TenantsIn(record).All(named => named == tenant))
+                && (tenant is null || owner.CompartmentsIn(record).All(named => named == tenant))
                 && Accepts(owner.Of(item.Target.Function, record))
-                && (
-                    JobTag.Of(record) is not { Caller: null } job
-                    || await IsFreeAsync(JobRecords.StoreKeyOf(job.Key))
-                );
+                && await store
+                    .Plugins.Of<IEventRecords>()
+                    .Select(records => records.SharedKeyOf(record))
+                    .OfType<byte[]>()
+                    .ToAsyncEnumerable()
+                    .AllAsync((key, _) => IsFreeAsync(key));
         }
 
         var entry = item.Records[0];
@@ -424,24 +422,14 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
         if (
             tenant is not null
             && claim.IsOwned
-            && (byName.DecidedBy is not null || item.Kind == "tenant")
+            && (byName.DecidedBy is not null || item.Kind!.IsOwnerMark)
         )
         {
             _deciders[(partition, entry.Key)] = 0;
         }
 
-        if (
-            item.Kind == "timer"
-            && (TimerRecord.Decode(entry.Value.Span) ?? throw new FormatException()).PartitionKey
-                is { } key
-            && TimerKeys.ScopeOf(entry.Key.Span) is { } scope
-            && key != scope
-        )
-        {
-            return false;
-        }
-
-        return WorkItem.IsExported(entry.Key)
+        return item.Kind is { Export: not RecordExport.None } kind
+            && kind.IsConsistent(entry)
             && Accepts(claim)
             && (byName.IsOwned || !claim.IsOwned || await IsFreeAsync(entry.Key.Utf8));
 

@@ -35,25 +35,11 @@ internal sealed class ImportIds(ScopeStore store) : IDisposable
                 AddName(line.Number, item.Target, id);
             }
         }
-        else if (item.Kind == "workflow-history")
+        else if (item.Kind is { } kind)
         {
-            // A workflow drops an event whose id is in its history.
-            var causes = new HashSet<string>();
-            HistoryRecord.Decode(item.Records[0].Value, [], causes);
-            foreach (var cause in causes)
+            foreach (var (source, revision) in kind.CommitsIn(item.Records[0]))
             {
-                if (
-                    cause.Split('#', '/') is [var app, var partition, var position]
-                    && byte.TryParse(partition, CultureInfo.InvariantCulture, out var number)
-                    && ulong.TryParse(
-                        position.Split('.')[0],
-                        CultureInfo.InvariantCulture,
-                        out var revision
-                    )
-                )
-                {
-                    Reserve(new(app, number), revision);
-                }
+                Reserve(source, revision);
             }
         }
     }

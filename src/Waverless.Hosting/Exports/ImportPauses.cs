@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Flow;
-using Waverless.Timers;
 
 namespace Waverless.Hosting.Exports;
 
@@ -21,12 +20,9 @@ internal sealed partial class ImportPauses(ScopeStore store)
         {
             Add(new(partition.App, function), record.FairnessKey);
         }
-        else if (
-            item.Kind == "timer"
-            && TimerRecord.Decode(item.Records[0].Value.Span) is { } timer
-        )
+        else if (item.Kind?.WorkOf(item.Records[0]) is { } work)
         {
-            Add(new(partition.App, timer.Function), timer.FairnessKey);
+            Add(new(partition.App, work.Function), work.FairnessKey);
         }
     }
 

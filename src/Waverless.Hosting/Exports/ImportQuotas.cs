@@ -67,7 +67,10 @@ internal sealed class ImportQuotas(ScopeStore store)
             );
         }
 
-        var (partition, isTimer) = (item.Target.Partition, item.Kind == "timer");
+        var (partition, isTimer) = (
+            item.Target.Partition,
+            item.Event is null && StorageRules.IsTimer(KeyArea.System, item.Records[0].Key.Span)
+        );
         if (!isTimer && item.Target.State != EventState.Delayed)
         {
             return;

@@ -140,7 +140,8 @@ internal sealed record ImportedKey(
                 $"The key '{key}' is reserved. Omit '{CompartmentKeys.Prefix}' and the tenant."
             ),
             KeyClass.Private => new((byte[])[.. CompartmentKeys.PrefixOf(tenant), .. key.Span]),
-            KeyClass.Named when new RecordOwner(tenant, app.Rules).OwnsKey(key.Span) => key,
+            KeyClass.Named
+                when new RecordOwner(tenant, app.Rules, store.Plugins).OwnsKey(key.Span) => key,
             _ => throw line.Error(
                 $"The key '{key}' is shared or names another tenant. Change or remove the line."
             ),

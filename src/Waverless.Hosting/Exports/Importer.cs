@@ -86,9 +86,8 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
                 .Concat(
                     snapshot
                         .RecordsAsync()
-                        .Where(one => !TimerKeys.IsOfTenant(one.Key.Span))
-                        .Select(one => $"{RecordOwner.KindOf(one.Key.Span)}s")
-                        .Where(kind => kind is "timers" or "workflows" or "jobs")
+                        .Where(one => store.Plugins.KindOf(one.Key.Span)!.IsInUse(one.Key.Span))
+                        .Select(one => $"{RecordKinds.NameOf(one.Key.Span)}s")
                 )
                 .Concat(
                     snapshot
@@ -196,7 +195,7 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
         store.CountKey(key.Entry.Value);
         foreach (var entry in key.Entries)
         {
-            LayoutStore.Put(await _buffer.CommitOfAsync(key.Partition), KeyArea.Data, entry);
+            (await _buffer.CommitOfAsync(key.Partition)).Put(KeyArea.Data, entry);
         }
     }
 
@@ -238,7 +237,7 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
             await _buffer.CommitOfAsync(key.Partition)
         );
         commit.RequirePresent(BlobKeys.Owner(blob.Id.Span), KeyArea.System);
-        LayoutStore.Put(commit, KeyArea.Data, key.Entry with { Value = blob.Encode() });
+        commit.Put(KeyArea.Data, key.Entry with { Value = blob.Encode() });
         store.CountKey(blob.Encode());
         await _buffer.FlushAsync(key.Partition);
     }
@@ -250,20 +249,16 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
         store.CountRecord();
         if (item.Event is not { } record)
         {
-            AddRecord(commit, item.Records[0]);
+            item.Kind!.Import(commit, item.Records[0]);
             return;
         }
 
-        if (item.Order.Revision == ulong.MaxValue && JobTag.Of(record) is { Caller: null } job)
+        if (item.Order.Revision == ulong.MaxValue)
         {
-            store.Node.Commits.Jobs.Enqueued(
-                commit,
-                partition,
-                function,
-                record,
-                job,
-                item.Target.DueMs
-            );
+            foreach (var records in store.Plugins.Of<IEventRecords>())
+            {
+                records.Deliver(commit, item.Target, record);
+            }
         }
 
         record = await check.Ids.AdoptAsync(line, item);
@@ -277,8 +272,7 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
             );
             foreach (var call in item.Records)
             {
-                LayoutStore.Put(
-                    await _buffer.CommitOfAsync(partition, isContinued),
+                (await _buffer.CommitOfAsync(partition, isContinued)).Put(
                     KeyArea.System,
                     call with
                     {
@@ -289,41 +283,14 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
         }
     }
 
-    private static void AddRecord(Commit commit, KvEntry entry)
+    private void AddEvent(Commit commit, OutboxTarget target, EventRecord record)
     {
-        if (TimerKeys.IsTimer(entry.Key.Span))
+        foreach (var records in store.Plugins.Of<IEventRecords>())
         {
-            TimerChange.Move(
-                commit,
-                entry.Key.Span.ToArray(),
-                TimerRecord.Decode(entry.Value.Span)!
-            );
+            (target, record) = records.Import(target, record);
         }
-        else
-        {
-            LayoutStore.Put(
-                commit,
-                KeyArea.System,
-                entry.Key.Span.StartsWith(SetRecords.Prefix)
-                    ? SetRecords.WithoutRevision(entry)
-                    : entry
-            );
-        }
-    }
 
-    private static void AddEvent(Commit commit, OutboxTarget target, EventRecord record)
-    {
         var (_, function, state, dueMs, priority) = target;
-        if (HeldEvent.IsDebounced(record) && state is EventState.Ready or EventState.Delayed)
-        {
-            // An arrival gets a new slot, and merges with its replacement.
-            record =
-                state == EventState.Ready
-                    ? HeldEvent.Arriving(record, new(default, default), priority)
-                    : record;
-            (state, dueMs, priority) = HeldEvent.Arrival;
-        }
-
         if (target.Once is { } once)
         {
             commit.AddEventOnce(

@@ -192,18 +192,9 @@ internal sealed partial class ScopeEraser(ScopeStore store)
 
     private void Delete(ReadOnlySpan<byte> record)
     {
-        _commit.Delete(record, KeyArea.System);
-        if (BlobKeys.KindOf(record) == BlobRecord.Owner)
+        if (store.Plugins.KindOf(record)!.Erase(_commit, record))
         {
-            _commit.Put(BlobKeys.DeletionMark(BlobKeys.IdOf(record).Span), default, KeyArea.System);
-            return;
-        }
-
-        CountRecord();
-        if (TimerKeys.IsTimer(record))
-        {
-            _commit.Delete(TimerKeys.AlarmOf(record), KeyArea.System);
-            _commit.Delete(TimerKeys.WorkflowOf(record), KeyArea.System);
+            CountRecord();
         }
     }
 

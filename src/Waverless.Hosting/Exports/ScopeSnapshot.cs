@@ -24,8 +24,8 @@ internal sealed record ScopeEvent(PendingEvent Stored, OutboxTarget Target)
 internal sealed class ScopeSnapshot(ScopeStore store, PartitionId id, IReadSnapshot snapshot)
     : IDisposable
 {
+    private readonly Dictionary<KvKey, bool> _hasPrefix = [];
     private (KvKey Key, bool IsOwned) _decided;
-    private bool? _hasMarks;
 
     public PartitionId Id => id;
 
@@ -257,6 +257,11 @@ internal sealed class ScopeSnapshot(ScopeStore store, PartitionId id, IReadSnaps
         }
     }
 
+    private async ValueTask<bool> HasPrefixAsync(KvKey prefix) =>
+        _hasPrefix.TryGetValue(prefix, out var has)
+            ? has
+            : _hasPrefix[prefix] = await ScanAsync(KvRange.Prefix(prefix, 1)).AnyAsync();
+
     private async ValueTask<bool> IsOwnedAsync(RecordOwner owner, RecordClaim claim)
     {
         if (claim.DecidedBy is not { } key)
@@ -264,11 +269,7 @@ internal sealed class ScopeSnapshot(ScopeStore store, PartitionId id, IReadSnaps
             return claim.IsOwned;
         }
 
-        var marks = IdempotencyScope.MarkOf(store.Scope.Compartment!, []);
-        if (
-            key.StartsWith(marks)
-            && !(_hasMarks ??= await ScanAsync(KvRange.Prefix(new(marks), 1)).AnyAsync())
-        )
+        if (claim.RareBytes > 0 && !await HasPrefixAsync(new(key.AsMemory(0, claim.RareBytes))))
         {
             return false;
         }

@@ -39,6 +39,8 @@ internal sealed class ScopeStore(
 
     public Node Node { get; } = services.GetRequiredService<Node>();
 
+    public Plugins Plugins => Node.Catalog.Plugins;
+
     public DataScope Scope { get; set; } = scope;
 
     public CancellationToken Token => ct;
@@ -98,7 +100,7 @@ internal sealed class ScopeStore(
         _apps.TryGetValue(name, out var app) ? app : _apps[name] = await ReadAppAsync(name);
 
     public async ValueTask<RecordOwner> OwnerInAsync(string app) =>
-        new(Scope.Compartment, (await FindAppAsync(app)).Rules);
+        new(Scope.Compartment, (await FindAppAsync(app)).Rules, Plugins);
 
     public bool Owns(Kv.Messages.OutboxEntry entry)
     {

@@ -6,6 +6,7 @@ using Waverless.Events;
 using Waverless.Hosting.Logs;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
+using Waverless.Repartitioning;
 
 namespace Waverless.Hosting.Exports;
 
@@ -99,12 +100,9 @@ internal sealed class ScopeView(IServiceProvider services) : INodeView
                     stored.State,
                     stored.Position
                 );
-                if (HeldEvent.IsDebounced(stored.Record))
+                foreach (var records in store.Plugins.Of<IEventRecords>())
                 {
-                    new DebounceStore(store.Node.Engine, partition, target.Function).RemovePointers(
-                        commit,
-                        stored
-                    );
+                    records.Erase(commit, target, stored);
                 }
             }
 

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Events;
 using Waverless.Kv;
@@ -20,35 +21,17 @@ internal sealed record WorkItem(
 {
     private const byte Version = 1;
 
-    /// <summary>The kinds of records that are exported. Others concern only the source's runs.</summary>
-    private static readonly string[] Kinds =
-    [
-        "attempt",
-        "ended",
-        "idempotency",
-        "job",
-        "job-of",
-        "json",
-        "tenant",
-        "timer",
-        "workflow",
-        "workflow-history",
-        "workflow-pointer",
-        "workflow-set",
-        "workflow-start",
-        "workflow-started",
-    ];
-
     /// <summary>Whether a key event is about its key's exported value. Null if that is unknown.</summary>
     /// <remarks>An optional last byte, which release 1.2.0 ignores.</remarks>
     public bool? IsKeyCurrent { get; init; }
 
-    public string Kind => Event is null ? RecordOwner.KindOf(Records[0].Key.Span) : "event";
+    /// <summary>The kind of an imported record. Null for an event, and for an undeclared record.</summary>
+    public RecordKind? Kind { get; private init; }
+
+    public string KindName => Event is null ? RecordKinds.NameOf(Records[0].Key.Span) : "event";
 
     /// <summary>Whether runs compare the item's revision with those of other items.</summary>
-    public bool IsOrdered => Kind is "event" or "workflow" or "workflow-start" or "ended";
-
-    public static bool IsExported(KvKey record) => Kinds.Contains(RecordOwner.KindOf(record.Span));
+    public bool IsOrdered => Event is not null || Kind?.Export == RecordExport.Ordered;
 
     /// <exception cref="FormatException">The bytes are damaged, or have a later version.</exception>
     public static WorkItem Decode(string app, byte[] bytes) =>
@@ -94,6 +77,9 @@ internal sealed record WorkItem(
                 Event = Event with { Source = new(Target.Partition, revision, ordinal) },
             }
             : this;
+
+    public WorkItem WithKind(Plugins plugins) =>
+        Event is null ? this with { Kind = plugins.KindOf(Records[0].Key.Span) } : this;
 
     public byte[] Encode()
     {

@@ -47,7 +47,7 @@ internal sealed class TableFeed(EntityTable table, PartitionCopy copy, StrongBox
                 {
                     Add(
                         key.ToArray(),
-                        reader.Kind == RecordKind.Delete ? null : reader.Value.ToArray()
+                        reader.Kind == BatchTag.Delete ? null : reader.Value.ToArray()
                     );
                 }
             }

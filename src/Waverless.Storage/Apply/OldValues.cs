@@ -49,7 +49,7 @@ internal sealed class OldValues(IKeyspace keyspace, PartitionKeys keys, GroupInd
     /// <summary>Returns whether a record exists for a complete key, including its prefix.</summary>
     public bool Has(ReadOnlySpan<byte> full) =>
         group.TryFind(full, out var record)
-            ? record.Kind == RecordKind.Put
+            ? record.Kind == BatchTag.Put
             : keyspace.GetHead(full, []) >= 0;
 
     /// <summary>Returns the record of a complete key. Empty if there is none.</summary>
@@ -57,7 +57,7 @@ internal sealed class OldValues(IKeyspace keyspace, PartitionKeys keys, GroupInd
     {
         if (group.TryFind(full, out var record))
         {
-            return record.Kind == RecordKind.Put ? record.Value.ToArray() : [];
+            return record.Kind == BatchTag.Put ? record.Value.ToArray() : [];
         }
 
         using var value = keyspace.Pin(full);
@@ -74,7 +74,7 @@ internal sealed class OldValues(IKeyspace keyspace, PartitionKeys keys, GroupInd
         keys.Value(full, area, key);
         if (group.TryFind(full, out var record))
         {
-            return record.Kind == RecordKind.Put ? Short(record.Value) : null;
+            return record.Kind == BatchTag.Put ? Short(record.Value) : null;
         }
 
         var head = new byte[StoredValue.HeaderBytesMax + bytesMax];
@@ -95,7 +95,7 @@ internal sealed class OldValues(IKeyspace keyspace, PartitionKeys keys, GroupInd
         keys.Value(full, area, key);
         if (group.TryFind(full, out var record))
         {
-            return record.Kind == RecordKind.Put ? Header(record.Value, record.Value.Length) : null;
+            return record.Kind == BatchTag.Put ? Header(record.Value, record.Value.Length) : null;
         }
 
         Span<byte> head = stackalloc byte[StoredValue.HeaderBytesMax];

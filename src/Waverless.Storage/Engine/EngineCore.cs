@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Waverless.Apps;
 using Waverless.History;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
@@ -38,6 +39,9 @@ internal sealed class EngineCore
         kept.ForEach(copy => _logged!.Replicas!.Add(copy));
         Reader = new EngineReader(context, _directory, _logged);
     }
+
+    /// <summary>The plugins that declare the system records. Empty without a node.</summary>
+    public Plugins Kinds { get; set; } = new();
 
     public EngineReader Reader { get; }
 
@@ -133,7 +137,7 @@ internal sealed class EngineCore
         CancellationToken ct
     ) =>
         Erasure.Of(commit) is { } erasure
-            ? new ErasureRun(_context.Keyspace, partition, commit, erasure, ct).RunAsync()
+            ? new ErasureRun(_context.Keyspace, partition, commit, erasure, Kinds, ct).RunAsync()
             : partition.Sequencer.CommitAsync(commit, ct);
 
     /// <summary>Commits to a partition that must be created in the shared log first.</summary>

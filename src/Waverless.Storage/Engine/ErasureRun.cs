@@ -4,7 +4,6 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Kv;
-using Waverless.Repartitioning;
 using Waverless.Storage.Apply;
 using Waverless.Storage.Keyspaces;
 using Waverless.Tenancy;
@@ -21,6 +20,7 @@ internal sealed class ErasureRun(
     Partition partition,
     Commit request,
     Erasure erasure,
+    Plugins kinds,
     CancellationToken ct
 )
 {
@@ -30,7 +30,7 @@ internal sealed class ErasureRun(
     private ulong _changed;
 
     private RecordOwner? Tenant { get; } =
-        erasure.Step == ErasureStep.Tenant ? RecordOwner.Decode(erasure.Key.Span) : null;
+        erasure.Step == ErasureStep.Tenant ? RecordOwner.Decode(erasure.Key.Span, kinds) : null;
 
     public async ValueTask<CommitResult> RunAsync()
     {
@@ -110,7 +110,7 @@ internal sealed class ErasureRun(
             var name = listed[(sizeof(long) + 1)..];
             var area = (KeyArea)listed[sizeof(long)];
             if (
-                Tenant?.MayHaveOwned(area, name)
+                Tenant?.CanEraseDeadline(area, name)
                 ?? (area == KeyArea.Data && DerivedKeys.HasSource(name, erasure.Key.Span))
             )
             {

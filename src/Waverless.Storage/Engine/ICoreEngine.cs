@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.History;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
@@ -36,6 +37,8 @@ internal interface ICoreEngine
 
     long IRepartitionable.GenerationOf(PartitionId partition) =>
         Core.Reader.GenerationOf(partition);
+
+    void IRepartitionable.UseKinds(Plugins plugins) => Core.Kinds = plugins;
 
     int IDeferredWork.Watches => Core.Watches;
 

@@ -29,14 +29,14 @@ internal sealed class MemoryVolume
             while (reader.MoveNext())
             {
                 var key = new MemoryRecord(reader.Key.ToArray(), []);
-                if (reader.Kind == RecordKind.DeleteRange)
+                if (reader.Kind == BatchTag.DeleteRange)
                 {
                     RemoveRange(next, key, new MemoryRecord(reader.Value.ToArray(), []));
                     continue;
                 }
 
                 next.Remove(key);
-                if (reader.Kind == RecordKind.Put)
+                if (reader.Kind == BatchTag.Put)
                 {
                     next.Add(key with { Value = reader.Value.ToArray() });
                 }

@@ -80,7 +80,7 @@ internal sealed class RecordBatch
     /// </summary>
     public Span<byte> Put(int keyBytes, int valueBytes, out Span<byte> value)
     {
-        Begin(RecordKind.Put, keyBytes + valueBytes);
+        Begin(BatchTag.Put, keyBytes + valueBytes);
         var key = Append(keyBytes);
         value = Append(valueBytes);
         return key;
@@ -98,7 +98,7 @@ internal sealed class RecordBatch
     /// </summary>
     public Span<byte> Delete(int keyBytes)
     {
-        Begin(RecordKind.Delete, keyBytes);
+        Begin(BatchTag.Delete, keyBytes);
         return Append(keyBytes);
     }
 
@@ -115,7 +115,7 @@ internal sealed class RecordBatch
     /// <summary>Adds a deletion of all keys in [from, to).</summary>
     public void DeleteRange(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
     {
-        Begin(RecordKind.DeleteRange, from.Length + to.Length);
+        Begin(BatchTag.DeleteRange, from.Length + to.Length);
         from.CopyTo(Append(from.Length));
         to.CopyTo(Append(to.Length));
     }
@@ -129,7 +129,7 @@ internal sealed class RecordBatch
     /// <summary>Returns a reader for an encoded batch.</summary>
     public static RecordBatchReader Read(ReadOnlySpan<byte> encoded) => new(encoded, HeaderBytes);
 
-    private void Begin(RecordKind kind, int payloadBytes)
+    private void Begin(BatchTag kind, int payloadBytes)
     {
         Reserve(payloadBytes + RecordOverheadBytesMax);
         _buffer[_length++] = (byte)kind;

@@ -11,7 +11,7 @@ internal ref struct RecordBatchReader(ReadOnlySpan<byte> batch, int offset)
     public int Offset { get; private set; } = offset;
 
     /// <summary>Kind of the current record.</summary>
-    public RecordKind Kind { get; private set; }
+    public BatchTag Kind { get; private set; }
 
     /// <summary>Key of the current record.</summary>
     public ReadOnlySpan<byte> Key { get; private set; }
@@ -30,9 +30,9 @@ internal ref struct RecordBatchReader(ReadOnlySpan<byte> batch, int offset)
             return false;
         }
 
-        Kind = (RecordKind)_batch[Offset++];
+        Kind = (BatchTag)_batch[Offset++];
         Key = ReadBytes();
-        Value = Kind == RecordKind.Delete ? default : ReadBytes();
+        Value = Kind == BatchTag.Delete ? default : ReadBytes();
         return true;
     }
 

@@ -26,7 +26,7 @@ internal sealed class SpaceReclaimer(RocksDatabase database)
         for (var record = batch.Read(); record.MoveNext(); )
         {
             var space = SpaceOf(record.Key);
-            if (record.Kind != RecordKind.Put)
+            if (record.Kind != BatchTag.Put)
             {
                 deletes = true;
                 deletesData |= space is KeySpace.Values or KeySpace.Records;
@@ -49,9 +49,9 @@ internal sealed class SpaceReclaimer(RocksDatabase database)
     {
         for (var record = batch.Read(); record.MoveNext(); )
         {
-            if (record.Kind != RecordKind.Put)
+            if (record.Kind != BatchTag.Put)
             {
-                Add(record.Key, record.Kind == RecordKind.Delete ? record.Key : record.Value);
+                Add(record.Key, record.Kind == BatchTag.Delete ? record.Key : record.Value);
             }
         }
     }

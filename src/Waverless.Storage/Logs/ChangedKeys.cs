@@ -39,7 +39,7 @@ internal sealed class ChangedKeys : ILogReader
         while (reader.MoveNext())
         {
             var key = reader.Key[MovedKeys.NumberBytes..];
-            if (reader.Kind == RecordKind.DeleteRange)
+            if (reader.Kind == BatchTag.DeleteRange)
             {
                 _ranges.Add((key.ToArray(), reader.Value[MovedKeys.NumberBytes..].ToArray()));
                 Bytes += key.Length + reader.Value.Length + (2 * OverheadBytes);

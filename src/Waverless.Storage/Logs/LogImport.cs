@@ -104,10 +104,10 @@ internal sealed class LogImport(EngineContext context, uint number) : ILogReader
             var key = reader.Key[MovedKeys.NumberBytes..];
             switch (reader.Kind)
             {
-                case RecordKind.Put:
+                case BatchTag.Put:
                     Put(key, reader.Value);
                     break;
-                case RecordKind.DeleteRange:
+                case BatchTag.DeleteRange:
                     _batch.DeleteRange(
                         MovedKeys.AddPrefix(number, key),
                         MovedKeys.AddPrefix(number, reader.Value[MovedKeys.NumberBytes..])

@@ -35,7 +35,7 @@ internal sealed class TouchedKeys(int countMax)
             var reader = batch.Read();
             while (!_hasOverflowed && reader.MoveNext())
             {
-                if (reader.Kind == RecordKind.DeleteRange)
+                if (reader.Kind == BatchTag.DeleteRange)
                 {
                     _ranges.Enqueue((StripPrefix(reader.Key), StripPrefix(reader.Value)));
                 }

@@ -137,7 +137,7 @@ internal sealed class LogScan
         {
             var key = records.Key;
             if (
-                records.Kind == RecordKind.Put
+                records.Kind == BatchTag.Put
                 && key.Length == PartitionKeys.PrefixBytes + sizeof(ulong)
                 && (KeySpace)key[PartitionKeys.PrefixBytes - 1] == KeySpace.ChangeLog
             )

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
@@ -148,6 +149,8 @@ internal sealed class SimEngine(Sim sim, MemoryDisk disk)
         Reads += page.Entries.Count;
         return page;
     }
+
+    public void UseKinds(Plugins plugins) => ((IRepartitionable)_inner).UseKinds(plugins);
 
     public async ValueTask<CommitResult> CommitAsync(
         PartitionId p,

@@ -23,7 +23,7 @@ internal sealed class SimNode
         Node = new Node(
             new NodeParts
             {
-                Engine = engine,
+                Engine = new DeclaredRecords(engine, new CheckedLoggers()),
                 Runtimes = [runtime ?? sim.Runtime],
                 Contexts = sim.Contexts,
                 Threads = new SimThreads(_scheduler),

@@ -247,7 +247,7 @@ public sealed class RoundTripTests
         {
             var records = item
                 .Records.Select(one =>
-                    item.Kind == "workflow-set" ? SetRecords.WithoutRevision(one) : one
+                    item.KindName == "workflow-set" ? SetRecords.WithoutRevision(one) : one
                 )
                 .Select(one => $"{one.Key} {one.DeadlineMs} {Convert.ToHexString(one.Value.Span)}");
             if (item.Event is not { } record)

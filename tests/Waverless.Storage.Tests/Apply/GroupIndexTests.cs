@@ -39,7 +39,7 @@ public sealed class GroupIndexTests
         "a"u8.CopyTo(_batch.Delete(1));
         _index.StartCommit();
         Assert.True(_index.TryFind("a"u8, out var record));
-        Assert.Equal(RecordKind.Delete, record.Kind);
+        Assert.Equal(BatchTag.Delete, record.Kind);
     }
 
     [Fact]

@@ -23,7 +23,7 @@ public sealed class RecordBatchTests
                 foreach (var (kind, key, value) in records)
                 {
                     Assert.True(reader.MoveNext());
-                    Assert.Equal(kind == 0 ? RecordKind.Delete : RecordKind.Put, reader.Kind);
+                    Assert.Equal(kind == 0 ? BatchTag.Delete : BatchTag.Put, reader.Kind);
                     Assert.True(reader.Key.SequenceEqual(key));
                     Assert.True(reader.Value.SequenceEqual(kind == 0 ? [] : value));
                 }

@@ -1,7 +1,6 @@
 using System.Text;
 using Waverless.Diagnostics;
 using Waverless.Events;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Repartitioning;
@@ -18,13 +17,13 @@ namespace Waverless.Apps;
 /// <param name="at">Number of the partition.</param>
 /// <param name="hasFences">Whether the engine is <see cref="IRepartitionable"/>.</param>
 /// <param name="confirm">Throws a <see cref="StorageException"/> if the deletion has ended.</param>
-/// <param name="jobs">Addresses the replies to workflows.</param>
+/// <param name="plugins">Answer the senders of deleted events.</param>
 internal sealed class PartitionEraser(
     LayoutStore store,
     int at,
     bool hasFences,
     Func<Task> confirm,
-    JobRecords jobs
+    Plugins plugins
 )
 {
     /// <summary>Maximum number of records that one commit deletes.</summary>
@@ -107,23 +106,9 @@ internal sealed class PartitionEraser(
                 )
                 {
                     foreign++;
-                    if (JobTag.Of(record) is { Caller: { } caller })
+                    foreach (var records in plugins.Of<IEventRecords>())
                     {
-                        // The calling workflow would otherwise wait forever.
-                        var error = Encoding.UTF8.GetBytes(
-                            $"The app '{store.App}' was removed with its data."
-                        );
-                        commit.RequireEvent(name, query.State, stored.Position);
-                        jobs.Reachable(caller, store.App, record.PartitionKey, record.CreatedMs)
-                            .Reply(
-                                commit,
-                                Id,
-                                hasSucceeded: false,
-                                type: null,
-                                error,
-                                record,
-                                jobs.NowMs
-                            );
+                        records.Abandon(commit, Id, query, stored.Position, record);
                     }
                 }
 

@@ -1,11 +1,9 @@
 using Waverless.Apps;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Kv.Transfer;
 using Waverless.Repartitioning;
-using Waverless.Workflows;
 
 namespace Waverless.Events;
 
@@ -35,7 +33,7 @@ internal static class MisplacedEvents
         var (layout, at) = (app.Partitions, lane.Partition.Id);
         try
         {
-            (var partition, pending.Record) = await WorkPlacement.OfEventAsync(
+            (var partition, pending.Record) = await EventPlacement.OfAsync(
                 app,
                 layout,
                 parts.Engine,
@@ -71,7 +69,7 @@ internal static class MisplacedEvents
             {
                 if (
                     SendOrder.IsOrdered(pending.Record)
-                    && !WorkflowInput.IsIn(pending.Record.Key.Span)
+                    && !pending.Record.Has(EventTraits.Addressed)
                 )
                 {
                     parts.Metrics.Unordered(at.App);
@@ -102,10 +100,10 @@ internal static class MisplacedEvents
         IReadOnlyList<PendingEvent> batch
     )
     {
-        // Workflows and their calls have no batches, so the store is not read.
+        // Receivers and their calls have no batches, so the store is not read.
         foreach (var pending in batch)
         {
-            var (partition, _) = await WorkPlacement.OfEventAsync(
+            var (partition, _) = await EventPlacement.OfAsync(
                 app,
                 app.Partitions,
                 parts.Engine,

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Waverless.Apps;
 using Waverless.Compatibility;
 
 namespace Waverless.Kv.Transfer;
@@ -8,6 +9,9 @@ internal interface IRepartitionable
 {
     /// <summary>Returns the <see cref="Apps.AppGeneration"/> that a local partition stores.</summary>
     long GenerationOf(PartitionId partition) => Apps.AppGeneration.None;
+
+    /// <summary>Gives an open engine the kinds of records, which its erasures need.</summary>
+    void UseKinds(Plugins plugins);
 }
 
 /// <summary>State of a partition during a repartitioning. The values are part of the disk format.</summary>

@@ -17,8 +17,8 @@ internal enum RelocationMark : byte
     /// <summary>The record stays, but needs other records elsewhere. The value lists them.</summary>
     Referenced = (byte)'r',
 
-    /// <summary>The record lists the indexes of an entity type.</summary>
-    IndexState = (byte)'s',
+    /// <summary>The record summarizes the derived keys of its partition.</summary>
+    Summary = (byte)'s',
 }
 
 /// <summary>
@@ -27,12 +27,19 @@ internal enum RelocationMark : byte
 /// </summary>
 internal static class RelocationMarks
 {
+    /// <summary>Start of the prefix of each new kind of records that moves.</summary>
+    public const string PlacedPrefix = "placed-";
+
     /// <summary>Prefix of all records that exist only during a repartitioning.</summary>
     public static ReadOnlySpan<byte> Prefix => "move/"u8;
 
-    /// <summary>Prefixes of the system records that move with their partition key, in key order.</summary>
+    /// <summary>Prefixes of the system records that the store marks and hides. Part of the disk format.</summary>
+    /// <remarks>
+    /// A log must have the same effect wherever it is applied, so plugins cannot extend the list. A copy
+    /// stores its position in this order.
+    /// </remarks>
     public static ImmutableArray<KvKey> Movable { get; } =
-    ["alarm/", "blob/", "timer/", "workflow"];
+    ["alarm/", "blob/", "timer/", "workflow", PlacedPrefix];
 
     public static bool CanMove(KeyArea area, ReadOnlySpan<byte> key)
     {
@@ -54,6 +61,10 @@ internal static class RelocationMarks
 
     public static byte[] KeyOf(RelocationMark mark, KeyArea area, ReadOnlySpan<byte> key) =>
         [.. Prefix, (byte)mark, (byte)area, .. key];
+
+    /// <summary>Returns the value of the marks of a record's copies.</summary>
+    public static byte[] OriginOf(int partition, KeyArea area, KvKey key) =>
+        [(byte)partition, .. area == KeyArea.System ? key.Span : default];
 
     public static bool Is(RelocationMark mark, ReadOnlySpan<byte> key) =>
         key.StartsWith(Prefix) && key[Prefix.Length..].StartsWith((byte)mark);

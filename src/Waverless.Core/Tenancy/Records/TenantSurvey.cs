@@ -16,10 +16,6 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
     /// <summary>Returns whether this node owns a partition.</summary>
     public Func<PartitionId, bool> IsServed { get; init; } = static _ => true;
 
-    /// <summary>Returns whether a version or the layout of the data has tenants.</summary>
-    public static bool IsNeeded(AppManifest version, PartitionLayout? stored) =>
-        version.Tenancy is not null || stored?.Rules.Contains(PartitionRule.OfCompartments) == true;
-
     /// <param name="known">Layout of the data, for a store without a plan. Null if it is unknown.</param>
     /// <param name="isDeployed">Whether to record the patterns, because the version will write.</param>
     /// <exception cref="AppRejectedException">The message names a key.</exception>

@@ -83,7 +83,7 @@ internal readonly struct TenantWorkflows(IStorageEngine engine, CatalogSnapshot 
     {
         var location = await WorkflowLocation.FindAsync(engine, catalog, function, id, ct);
         return location.Status is { } status
-                ? await WorkPlacement.WithKeyAsync(app, new(engine, location.Home), status)
+                ? await WorkflowPlacement.WithKeyAsync(app, new(engine, location.Home), status)
             : WorkflowIds.TenantOf(id) is null ? await location.OrQueuedAsync(ct)
             : null;
     }

@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using Waverless.Apps;
 using Waverless.Kv;
-using Waverless.Repartitioning;
 using Waverless.Storage.Keyspaces;
 
 namespace Waverless.Storage.Apply;
@@ -22,7 +21,8 @@ internal static class ValueHistory
     )
     {
         var changed = new ChangeRecord();
-        var tenant = forget.Tag == CommitTag.ForgetTenant ? RecordOwner.Decode(forget.Key) : null;
+        var tenant =
+            forget.Tag == CommitTag.ForgetTenant ? RecordOwner.Decode(forget.Key, new()) : null;
         using var log = KeyspaceScan.OpenChangeLog(keyspace, keys, forget.Number);
         while (log.MoveNext())
         {

@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Repartitioning;
 using Waverless.Timers;
 using static Waverless.Workflows.KeyedShop;
 
@@ -52,7 +53,7 @@ public sealed class WorkPlacementTests
             var to = shop.Next(64);
             var (home, withKey) = (to.PartitionOfValue("a"), Plain with { Payload = Of("a") });
             var timer = Assert.Single(await shop.RecordsAsync("timer/")).Entry;
-            var moved = WorkPlacement.OfTimer(shop.App, to, 0, timer.Key.Span, timer.Value.Span);
+            var moved = TimerPlacement.Of(shop.App, to, 0, timer.Key.Span, timer.Value.Span);
 
             Assert.Equal(
                 (home, "a", "a"),
@@ -210,7 +211,7 @@ public sealed class WorkPlacementTests
         EventRecord record
     )
     {
-        var place = await WorkPlacement.OfEventAsync(
+        var place = await EventPlacement.OfAsync(
             shop.App,
             to,
             shop.Node.Engine,
@@ -229,14 +230,14 @@ public sealed class WorkPlacementTests
         foreach (var (at, entry) in before)
         {
             after.AddRange(
-                WorkPlacement.OfPointer(to, entry.Key.Span) is { } number
+                WorkflowPlacement.OfPointer(to, entry.Key.Span) is { } number
                     ? [(number, entry)]
-                    : await WorkPlacement.OfWorkflowAsync(
+                    : await WorkflowPlacement.OfWorkflowAsync(
                         shop.App,
                         to,
                         shop.Node.Engine,
                         at,
-                        new KvKey(WorkPlacement.StatusKeyOf(entry.Key.Span)!)
+                        new KvKey(WorkflowPlacement.StatusKeyOf(entry.Key.Span)!)
                     )
             );
         }

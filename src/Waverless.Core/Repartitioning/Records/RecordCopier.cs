@@ -5,7 +5,6 @@ using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
-using Waverless.Workflows;
 
 namespace Waverless.Repartitioning;
 
@@ -25,15 +24,19 @@ internal sealed class RecordCopier(
 {
     private const int BatchBytesMax = 1024 * 1024;
 
-    // Number of records that are placed at the same time. A workflow needs reads from other nodes.
+    // Number of records that are placed at the same time. A record can need reads from other nodes.
     private const int ReadsMax = 32;
 
-    // The data, and the system records except for the alarms.
-    private static readonly (KeyArea Area, KvRange Range)[] Ranges =
+    // A range without a kind is left out, so that earlier releases can continue the copy.
+    private readonly (KeyArea Area, KvRange Range)[] _ranges =
     [
         (KeyArea.Data, KvRange.Prefix(default)),
         .. RelocationMarks
-            .Movable.Skip(1)
+            .Movable.Where(prefix =>
+                parts
+                    .Plugins.Of<IMovableKind>()
+                    .Any(kind => kind.Prefix.Span.StartsWith(prefix.Span))
+            )
             .Select(prefix => (KeyArea.System, KvRange.Prefix(prefix))),
     ];
 
@@ -43,18 +46,14 @@ internal sealed class RecordCopier(
     private readonly List<Relocation> _batch = [];
     private int _batchBytes;
 
-    // The index in Ranges, followed by the next key.
+    // The index in _ranges, followed by the next key.
     private byte[] _position = [0];
     private KvKey? _nextChange;
 
-    public bool IsScanned => _position[0] == Ranges.Length;
+    public bool IsScanned => _position[0] >= _ranges.Length;
 
     /// <summary>Number of times that all marks of changed records have been read.</summary>
     public int Passes { get; private set; }
-
-    /// <summary>Returns the value of the marks of a record's copies.</summary>
-    public static byte[] OriginOf(int partition, KeyArea area, KvKey key) =>
-        [(byte)partition, .. area == KeyArea.System ? key.Span : default];
 
     public async Task OpenAsync()
     {
@@ -78,7 +77,7 @@ internal sealed class RecordCopier(
             return await CopyChangesAsync();
         }
 
-        var (area, range) = Ranges[_position[0]];
+        var (area, range) = _ranges[_position[0]];
         var page = await store.ScanAsync(
             at,
             area,
@@ -105,12 +104,14 @@ internal sealed class RecordCopier(
             all.ContinueAt(_nextChange ?? all.From)
         );
         var records = marks.Entries.Select(mark => RelocationMarks.RecordOf(mark.Key)).ToList();
-        var workflows = records
+        var parents = records
             .Where(record => record.Area == KeyArea.System)
-            .Select(record => WorkPlacement.StatusKeyOf(record.Key.Span))
+            .Select(record =>
+                (parts.Plugins.KindOf(record.Key.Span) as IMovableKind)?.ParentOf(record.Key.Span)
+            )
             .OfType<byte[]>()
-            .Select(status => (KeyArea.System, new KvKey(status)));
-        await CopyAsync(records.Union(workflows).Select(ReadAsync));
+            .Select(parent => (KeyArea.System, new KvKey(parent)));
+        await CopyAsync(records.Union(parents).Select(ReadAsync));
         var done = LayoutStore.NewCommit();
         foreach (var mark in marks.Entries)
         {
@@ -195,10 +196,10 @@ internal sealed class RecordCopier(
             if (
                 record.Area == KeyArea.Data
                 && DerivedKeys.IsPerPartition(record.Key.Span)
-                && record.Key.ToString().EndsWith(IndexKeys.State, StringComparison.Ordinal)
+                && IPartitionSummary.Of(parts.Plugins, record.Key.ToString()) is not null
             )
             {
-                before.Put(KeyOf(RelocationMark.IndexState, record), default, KeyArea.System);
+                before.Put(KeyOf(RelocationMark.Summary, record), default, KeyArea.System);
             }
         }
 
@@ -219,11 +220,11 @@ internal sealed class RecordCopier(
     {
         commit.Put(
             RelocationMarks.KeyOf(RelocationMark.Incoming, record.Area, copy.Key.Span),
-            OriginOf(at, record.Area, record.Key),
+            RelocationMarks.OriginOf(at, record.Area, record.Key),
             KeyArea.System
         );
         commit.Relocate(copy.Number);
-        LayoutStore.Put(commit, record.Area, copy);
+        commit.Put(record.Area, copy);
         commit.Relocate(0);
     }
 

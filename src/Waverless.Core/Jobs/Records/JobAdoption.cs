@@ -1,3 +1,5 @@
+using Waverless.Apps;
+using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -5,9 +7,22 @@ using Waverless.Kv;
 namespace Waverless.Repartitioning;
 
 /// <summary>Gives the statuses of jobs from before <c>UseTenants</c> the tenant of their events.</summary>
-internal static class JobAdoption
+internal sealed class JobAdoption : ILeftoverSearch
 {
-    public static async Task RunAsync(LayoutStore store, PartitionId home)
+    public WorkKind? Kind => null;
+
+    public bool IsNeeded(DeployedApp app) => app.Manifest.Tenancy is not null;
+
+    public async Task RepairAsync(LeftoverSurvey survey, DeployedApp app, bool isFound)
+    {
+        foreach (var home in survey.Served.Where(home => !survey.Repaired.Contains((this, home))))
+        {
+            await RunAsync(survey.Store, home);
+            survey.Repaired.Add((this, home));
+        }
+    }
+
+    private static async Task RunAsync(LayoutStore store, PartitionId home)
     {
         await foreach (var (_, (_, bytes)) in store.AllEventsAsync(home.Number))
         {
@@ -23,8 +38,7 @@ internal static class JobAdoption
                 // A concurrent run writes the tenant itself.
                 var commit = LayoutStore.NewCommit();
                 LayoutStore.Require(commit, status.Key.Span, status.Number);
-                LayoutStore.Put(
-                    commit,
+                commit.Put(
                     KeyArea.System,
                     status with
                     {

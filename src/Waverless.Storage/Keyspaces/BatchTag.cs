@@ -3,7 +3,7 @@ namespace Waverless.Storage.Keyspaces;
 /// <summary>
 /// Kinds of records in a batch. The values are the tags of RocksDB's write batch format.
 /// </summary>
-internal enum RecordKind : byte
+internal enum BatchTag : byte
 {
     /// <summary>Deletes a key.</summary>
     Delete = 0,

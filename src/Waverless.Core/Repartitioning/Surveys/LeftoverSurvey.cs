@@ -1,11 +1,10 @@
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Kv;
-using Waverless.Timers;
 
 namespace Waverless.Repartitioning;
 
-/// <summary>Shows the keys and timers in health that an earlier version has left out of reach.</summary>
+/// <summary>Shows the keys and records in health that an earlier version has left out of reach.</summary>
 /// <remarks>The findings come from the stored data, so a restart finds them again.</remarks>
 internal sealed class LeftoverSurvey(LayoutParts parts, LayoutStore store)
 {
@@ -14,12 +13,22 @@ internal sealed class LeftoverSurvey(LayoutParts parts, LayoutStore store)
     private static readonly TimeSpan RepeatInterval = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
-    private readonly HashSet<PartitionId> _adopted = [];
     private ITimer? _timer;
     private int _requests;
 
     // The version for which all keys were found in their places.
     private string? _cleanVersion;
+
+    public LayoutStore Store => store;
+
+    /// <summary>The app's partitions on this node.</summary>
+    public IEnumerable<PartitionId> Served =>
+        store.Engine.PartitionsOf(store.App).Where(parts.IsServed);
+
+    /// <summary>The repairs that hold until the layout changes or another version runs.</summary>
+    public HashSet<(ILeftoverSearch Search, PartitionId Partition)> Repaired { get; } = [];
+
+    private ILeftoverSearch[] Searches => parts.Plugins.Of<ILeftoverSearch>();
 
     private DeployedApp? App => parts.Events.Catalog.Current.Apps.GetValueOrDefault(store.App);
 
@@ -29,17 +38,13 @@ internal sealed class LeftoverSurvey(LayoutParts parts, LayoutStore store)
         if (
             _timer is not null
             || (
-                App is { } app
-                && (CanHaveKeys(app) || CanHaveTimers(app) || app.Manifest.Tenancy is not null)
+                App is { } app && (CanHaveKeys(app) || Searches.Any(search => search.IsNeeded(app)))
             )
         )
         {
             Schedule(parts.Peers is null ? TimeSpan.Zero : StartDelay);
         }
     }
-
-    private static bool CanHaveTimers(DeployedApp app) =>
-        app.Partitions.HasChanged || app.Manifest.KeyType is not null;
 
     private bool CanHaveKeys(DeployedApp app) =>
         parts.Peers is not null && !app.Partitions.Rules.IsEmpty;
@@ -70,32 +75,12 @@ internal sealed class LeftoverSurvey(LayoutParts parts, LayoutStore store)
             if (app is { LayoutGate.IsChanging: true } || parts.Events.HasOtherVersions(store.App))
             {
                 _cleanVersion = null;
-                _adopted.Clear();
+                Repaired.Clear();
                 Schedule(StartDelay);
                 return;
             }
 
-            var leftover = app is null ? null : await FindTimerAsync(app);
-            Report(TimerWork.TimerSurvey, leftover);
-            Report(LayoutWork.KeySurvey, app is null ? null : await SurveyKeysAsync(app));
-            if (leftover is not null && app is { Manifest.KeyType: not null })
-            {
-                app.TimerSpellings ??= await ReadSpellingsAsync(app);
-            }
-
-            if (app?.Manifest.Tenancy is not null)
-            {
-                foreach (
-                    var home in store
-                        .Engine.PartitionsOf(store.App)
-                        .Where(parts.IsServed)
-                        .Except(_adopted)
-                )
-                {
-                    await JobAdoption.RunAsync(store, home);
-                    _adopted.Add(home);
-                }
-            }
+            await SurveyAsync(app);
         }
         catch (StorageException)
         {
@@ -108,6 +93,31 @@ internal sealed class LeftoverSurvey(LayoutParts parts, LayoutStore store)
             {
                 Request();
             }
+        }
+    }
+
+    private async Task SurveyAsync(DeployedApp? app)
+    {
+        var repairs = new List<(ILeftoverSearch Search, bool IsFound)>();
+        foreach (var search in Searches)
+        {
+            string? finding = null;
+            if (app is not null && search.IsNeeded(app))
+            {
+                finding = await search.FindAsync(this, app);
+                repairs.Add((search, finding is not null));
+            }
+
+            if (search.Kind is { } kind)
+            {
+                Report(kind, finding);
+            }
+        }
+
+        Report(LayoutWork.KeySurvey, app is null ? null : await SurveyKeysAsync(app));
+        foreach (var (search, isFound) in repairs)
+        {
+            await search.RepairAsync(this, app!, isFound);
         }
     }
 
@@ -124,33 +134,6 @@ internal sealed class LeftoverSurvey(LayoutParts parts, LayoutStore store)
         }
     }
 
-    private async Task<string?> FindTimerAsync(DeployedApp app) =>
-        CanHaveTimers(app)
-            ? await store
-                .Engine.PartitionsOf(store.App)
-                .Where(parts.IsServed)
-                .ToAsyncEnumerable()
-                .SelectMany(partition =>
-                    TimerScan
-                        .ReadAsync(store.Engine, partition, "timer/")
-                        .Select(entry => LeftoverTimer.Describe(app, partition.Number, entry))
-                )
-                .FirstOrDefaultAsync(finding => finding is not null)
-            : null;
-
-    // Work that has inherited its key lacks the spelling under which its timers are stored.
-    private ValueTask<ILookup<string, string>> ReadSpellingsAsync(DeployedApp app) =>
-        Enumerable
-            .Range(0, app.Partitions.Count)
-            .ToAsyncEnumerable()
-            .SelectMany(number =>
-                store.AllAsync(number, KeyArea.System, KvRange.Prefix("timer/k/"))
-            )
-            .Select(entry => TimerKeys.ScopeOf(entry.Key.Span)!)
-            .Where(key => app.Manifest.OtherSpelling(key) is not null)
-            .Distinct()
-            .ToLookupAsync(app.Manifest.StandardKey);
-
     private async Task<string?> SurveyKeysAsync(DeployedApp app)
     {
         // Without a database, other versions are unknown, but an owner refuses their commits.
@@ -163,15 +146,15 @@ internal sealed class LeftoverSurvey(LayoutParts parts, LayoutStore store)
             return null;
         }
 
-        var finding =
-            await FindMisplacedAsync(app.Partitions) is { } key
-                ? $"An earlier version has stored the key {key} in partition 0. "
-                    + "Deploy the app with 1 partition, and afterwards with its present number"
-            : app.Manifest.HasCompartments
-            && await new TenantSurvey(store, app.Manifest).FindOrphanAsync(0) is { } orphan
-                ? $"An earlier version has stored the key {orphan} without a tenant. Share the key, or "
-                    + "move it below '~tenant/TENANT/' with the management API"
+        var finding = await FindMisplacedAsync(app.Partitions) is { } key
+            ? $"An earlier version has stored the key {key} in partition 0. "
+                + "Deploy the app with 1 partition, and afterwards with its present number"
             : null;
+        foreach (var check in parts.Plugins.Of<IVersionCheck>())
+        {
+            finding ??= await check.FindUnreachableAsync(store, app);
+        }
+
         _cleanVersion = finding is null ? app.Version.Hash : null;
         return finding;
     }

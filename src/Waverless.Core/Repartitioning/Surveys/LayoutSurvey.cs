@@ -2,9 +2,7 @@ using System.Collections.Immutable;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
-using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Workflows;
 
 namespace Waverless.Repartitioning;
 
@@ -12,18 +10,20 @@ namespace Waverless.Repartitioning;
 internal sealed class LayoutSurvey(LayoutStore store)
 {
     /// <summary>Returns the layout of data for which no layout is stored.</summary>
+    /// <param name="plugins">Declare the system records.</param>
     /// <param name="declared">The layout that the app declares.</param>
     /// <param name="others">See <see cref="ILayoutPeers.OtherVersionsOf"/>.</param>
-    public async Task<PartitionLayout> InferAsync(PartitionLayout declared, IEnumerable<int> others)
+    public async Task<PartitionLayout> InferAsync(
+        Plugins plugins,
+        PartitionLayout declared,
+        IEnumerable<int> others
+    )
     {
         // Earlier releases have partitions, but no keyed apps.
         var isSingle = declared.IsKeyed
             ? others.Any()
                 || await store.HasAsync(0, KeyArea.Data, default)
-                || await store.HasAsync(0, KeyArea.System, "timer/c/")
-                || await store.HasAsync(0, KeyArea.System, WorkflowKeys.StatusPrefix)
-                || await store.HasAsync(0, KeyArea.System, "idempotency/")
-                || await store.HasAsync(0, KeyArea.System, new KvKey(JobRecords.Prefix.ToArray()))
+                || await FindPlacedAsync(plugins, 0, canBeKeyed: false) is not null
                 || await HasEventsAsync(EventState.Ready)
                 || await HasEventsAsync(EventState.Due)
                 || await HasEventsAsync(EventState.Delayed)
@@ -31,15 +31,10 @@ internal sealed class LayoutSurvey(LayoutStore store)
                 || (
                     (
                         await FindMovingAsync(PartitionLayout.Single, declared) is not null
-                        || await store
-                            .AllAsync(0, KeyArea.System, KvRange.Prefix("workflow-start/"))
-                            .AnyAsync(marker =>
-                                WorkPlacement.OfPointer(
-                                    declared.ToPartitioner(store.App, 0, []),
-                                    marker.Key.Span
-                                ) > 0
-                            )
-                        || await HasMovingWorkflowAsync(declared.ToPartitioner(store.App, 0, []))
+                        || await HasMovingRecordAsync(
+                            plugins,
+                            declared.ToPartitioner(store.App, 0, [])
+                        )
                     ) && !await IsSpreadAsync(declared.Count)
                 );
         return isSingle ? PartitionLayout.Single : declared;
@@ -90,13 +85,31 @@ internal sealed class LayoutSurvey(LayoutStore store)
         return null;
     }
 
+    /// <summary>Returns a kind of records in a partition that another layout would not find, or null.</summary>
+    public async Task<RecordKind?> FindPlacedAsync(Plugins plugins, int partition, bool canBeKeyed)
+    {
+        foreach (var kind in plugins.Of<RecordKind>())
+        {
+            foreach (var prefix in kind.PlacedPrefixes(canBeKeyed))
+            {
+                if (await store.HasAsync(partition, KeyArea.System, prefix))
+                {
+                    return kind;
+                }
+            }
+        }
+
+        return null;
+    }
+
     private async Task<bool> HasEventsAsync(EventState state) =>
         (await store.Engine.ReadEventFunctionsAsync(store.IdOf(0), state, default)).Count > 0;
 
-    private ValueTask<bool> HasMovingWorkflowAsync(KeyPartitioner to) =>
-        store
-            .AllAsync(0, KeyArea.System, KvRange.Prefix(WorkflowKeys.StatusPrefix))
-            .AnyAsync(entry => WorkflowScan.Read(store.IdOf(0), entry)?.HomeIn(to).Number > 0);
+    private ValueTask<bool> HasMovingRecordAsync(Plugins plugins, KeyPartitioner to) =>
+        plugins
+            .Of<IMovableKind>()
+            .ToAsyncEnumerable()
+            .AnyAsync((kind, _) => kind.HasMovingAsync(store, to));
 
     private async Task<bool> IsSpreadAsync(int count) =>
         (

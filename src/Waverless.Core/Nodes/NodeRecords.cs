@@ -1,0 +1,94 @@
+using Microsoft.Extensions.Logging;
+using Waverless.Compatibility;
+using Waverless.Entities.Maintenance;
+using Waverless.Events;
+using Waverless.Invocations.Idempotency;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Transfer;
+using Waverless.Repartitioning;
+using Waverless.Tenancy;
+using Waverless.Timers;
+using Waverless.Workflows;
+
+namespace Waverless.Nodes;
+
+/// <summary>Declares the system records of a node, and creates the component that moves them.</summary>
+internal static class NodeRecords
+{
+    private const string LogCategory = "Waverless.Repartitioning";
+
+    /// <exception cref="InvalidOperationException">A kind has a prefix that it cannot use.</exception>
+    public static void Declare(NodeFoundation node, NodeEvents events)
+    {
+        var (plugins, parts) = (node.Catalog.Plugins, node.Parts);
+        plugins.Add([
+            .. KernelKinds.Create(plugins),
+            .. TimerKinds.Create(new(UnmarkedTimers.Select(parts.Settings.Behaviors))),
+            .. WorkflowKinds.Create(events.Queues.Starts),
+            new DebounceTransfer(parts.Engine, parts.Loggers.CreateLogger(LogCategory)),
+            new JobKind(),
+            new JobTransfer(events.Jobs),
+            new JobAdoption(),
+            .. IdempotencyKinds.Create(),
+            new IndexSummary(),
+            new TenantVersionCheck(),
+        ]);
+        CheckPrefixes(plugins.Of<RecordKind>());
+    }
+
+    public static Repartitioner CreateLayouts(
+        NodeFoundation node,
+        NodeEvents events,
+        NodeWrites writes,
+        NodeTimers timers
+    ) =>
+        new(
+            new LayoutParts
+            {
+                Events = events.Parts,
+                Queues = events.Queues,
+                Handover = events.Handover,
+                Known = node.Parts.Layouts,
+                Locks = writes.Locks,
+                Limits = node.Parts.Settings.Kv,
+                Readiness = node.Readiness,
+                Peers = node.Connection,
+                Resume = partition =>
+                {
+                    timers.Deadlines.Open(partition);
+                    writes.Collector.CheckIfLocal(partition);
+                },
+                Delays = node.Parts.Delays,
+                Logger = node.Parts.Loggers.CreateLogger(LogCategory),
+            },
+            node.LocalEngine
+        );
+
+    private static void CheckPrefixes(RecordKind[] kinds)
+    {
+        foreach (var kind in kinds)
+        {
+            if (
+                Array.Find(
+                    kinds,
+                    one => one != kind && kind.Prefix.Span.StartsWith(one.Prefix.Span)
+                ) is
+                { } other
+            )
+            {
+                throw new InvalidOperationException(
+                    $"The records '{kind.Prefix}' are also declared as '{other.Prefix}'. Use another prefix."
+                );
+            }
+
+            if (kind is IMovableKind && !RelocationMarks.CanMove(KeyArea.System, kind.Prefix.Span))
+            {
+                throw new InvalidOperationException(
+                    $"The records '{kind.Prefix}' cannot move. "
+                        + $"Begin their prefix with '{RelocationMarks.PlacedPrefix}'."
+                );
+            }
+        }
+    }
+}
