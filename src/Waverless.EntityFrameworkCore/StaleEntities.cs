@@ -1,9 +1,11 @@
+using Waverless.Events;
+using Microsoft.EntityFrameworkCore;
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 
 namespace Waverless.EntityFrameworkCore;
 
-/// <summary>Splits a batch whose later events would get outdated entities from a shared context.</summary>
+/// <summary>Keeps the later events of a batch from getting a shared context's outdated entities.</summary>
 /// <remarks>Statements such as <c>ExecuteUpdate</c> change rows, but not the tracked entities.</remarks>
 internal sealed class StaleEntities : IDbCommandInterceptor
 {
@@ -18,11 +20,10 @@ internal sealed class StaleEntities : IDbCommandInterceptor
         if (
             ContextTransactions.Of(eventData.Context)?.Database?.Batch
                 is { Only: null, Visited: not null } batch
-            && eventData.Context!.ChangeTracker.Entries().Any()
-        )
-        {
-            batch.TrySplit();
-        }
+            && eventData.Context!.ChangeTracker.Entries().Any() && !batch.TrySplit()) {
+// A split would repeat the function's calls. Several statements need only one reload.
+batch.BeforeNext -= eventData.Context.ReloadTracked;
+batch.BeforeNext += eventData.Context.ReloadTracked; }
 
         return result;
     }
@@ -33,4 +34,40 @@ internal sealed class StaleEntities : IDbCommandInterceptor
         InterceptionResult<int> result,
         CancellationToken cancellationToken = default
     ) => new(NonQueryExecuting(command, eventData, result));
+}
+
+/// <summary>Updates the entities that a context tracks.</summary>
+internal static class TrackedEntities
+{
+    /// <summary>Reads the rows of the entities again, and keeps their unsaved changes.</summary>
+    public static void ReloadTracked(this DbContext context, EventBatch batch)
+    {
+        // After a failure, the transaction is rolled back.
+        if (batch.HasFailed || !IsUsedBy(context, batch)) { return; }
+
+        foreach (var entry in context.ChangeTracker.Entries().ToList())
+        {
+            if (entry.State == EntityState.Unchanged) { entry.Reload(); }
+            else if (entry.State == EntityState.Modified && entry.GetDatabaseValues() is { } row)
+            {
+                // The old token lets the save notice that the changes are based on an older row.
+                foreach (var property in entry.Properties.Where(one => !one.IsModified && !one.Metadata.IsConcurrencyToken && !one.Metadata.IsKey()))
+                {
+                    property.OriginalValue = property.Metadata.GetValueComparer().Snapshot(row[property.Metadata]);
+                    property.CurrentValue = row[property.Metadata];
+                    property.IsModified = false;
+                }
+            }
+        }
+    }
+
+    private static bool IsUsedBy(DbContext context, EventBatch batch)
+    {
+        try { return ContextTransactions.Of(context)?.Database?.Batch == batch; }
+        catch (ObjectDisposedException)
+        {
+            // The context has belonged to one event.
+            return false;
+        }
+    }
 }

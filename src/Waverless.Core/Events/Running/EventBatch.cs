@@ -80,10 +80,13 @@ internal sealed class EventBatch
     /// <summary>Whether a loop has saved a database context before the function's end.</summary>
     public bool HasSaved { get; set; }
 
-    /// <summary>Resets all outcomes before the function runs again.</summary>
+    /// <summary>Called once, when the next event begins. Null for no action.</summary>
+public Action<EventBatch>? BeforeNext { get; set; }
+
+/// <summary>Resets all outcomes before the function runs again.</summary>
     public void Restart()
     {
-        (Only, Reads) = (null, null);
+        (Only, Reads, BeforeNext) = (null, null, null);
         EndEvents();
         HasFailed = HasSaved = HidesLaterEvents = false;
         Array.Clear(_failures);
@@ -102,7 +105,9 @@ internal sealed class EventBatch
             );
         }
 
-        (Current, Visited) = (index, item);
+        if (index > Current && BeforeNext is { } prepare) { BeforeNext = null; prepare(this); }
+
+(Current, Visited) = (index, item);
         Reads?.Add(index);
         Reads?.AddList();
     }
