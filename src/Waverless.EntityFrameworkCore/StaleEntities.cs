@@ -1,7 +1,7 @@
-using Waverless.Events;
-using Microsoft.EntityFrameworkCore;
 using System.Data.Common;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
+using Waverless.Events;
 
 namespace Waverless.EntityFrameworkCore;
 
@@ -20,10 +20,14 @@ internal sealed class StaleEntities : IDbCommandInterceptor
         if (
             ContextTransactions.Of(eventData.Context)?.Database?.Batch
                 is { Only: null, Visited: not null } batch
-            && eventData.Context!.ChangeTracker.Entries().Any() && !batch.TrySplit()) {
-// A split would repeat the function's calls. Several statements need only one reload.
-batch.BeforeNext -= eventData.Context.ReloadTracked;
-batch.BeforeNext += eventData.Context.ReloadTracked; }
+            && eventData.Context!.ChangeTracker.Entries().Any()
+            && !batch.TrySplit()
+        )
+        {
+            // A split would repeat the function's calls. Several statements need only one reload.
+            batch.BeforeNext -= eventData.Context.ReloadTracked;
+            batch.BeforeNext += eventData.Context.ReloadTracked;
+        }
 
         return result;
     }
@@ -43,17 +47,29 @@ internal static class TrackedEntities
     public static void ReloadTracked(this DbContext context, EventBatch batch)
     {
         // After a failure, the transaction is rolled back.
-        if (batch.HasFailed || !IsUsedBy(context, batch)) { return; }
+        if (batch.HasFailed || !IsUsedBy(context, batch))
+        {
+            return;
+        }
 
         foreach (var entry in context.ChangeTracker.Entries().ToList())
         {
-            if (entry.State == EntityState.Unchanged) { entry.Reload(); }
+            if (entry.State == EntityState.Unchanged)
+            {
+                entry.Reload();
+            }
             else if (entry.State == EntityState.Modified && entry.GetDatabaseValues() is { } row)
             {
                 // The old token lets the save notice that the changes are based on an older row.
-                foreach (var property in entry.Properties.Where(one => !one.IsModified && !one.Metadata.IsConcurrencyToken && !one.Metadata.IsKey()))
+                foreach (
+                    var property in entry.Properties.Where(one =>
+                        !one.IsModified && !one.Metadata.IsConcurrencyToken && !one.Metadata.IsKey()
+                    )
+                )
                 {
-                    property.OriginalValue = property.Metadata.GetValueComparer().Snapshot(row[property.Metadata]);
+                    property.OriginalValue = property
+                        .Metadata.GetValueComparer()
+                        .Snapshot(row[property.Metadata]);
                     property.CurrentValue = row[property.Metadata];
                     property.IsModified = false;
                 }
@@ -63,7 +79,10 @@ internal static class TrackedEntities
 
     private static bool IsUsedBy(DbContext context, EventBatch batch)
     {
-        try { return ContextTransactions.Of(context)?.Database?.Batch == batch; }
+        try
+        {
+            return ContextTransactions.Of(context)?.Database?.Batch == batch;
+        }
         catch (ObjectDisposedException)
         {
             // The context has belonged to one event.

@@ -43,7 +43,7 @@ internal sealed class IdempotentCall(
 
     /// <summary>
     /// Adds the call's idempotency record to a commit. Also adds a condition that the record does not
-    /// exist yet. This condition is the last one in the commit.
+    /// exist yet.
     /// </summary>
     public void AddTo(Commit commit, in InvocationResult result, int bodyBytesMax)
     {

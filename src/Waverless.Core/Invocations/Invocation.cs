@@ -19,7 +19,7 @@ public sealed class Invocation
     private EventRecord? _event;
     private TriggerKind _trigger;
     private Deadline _deadline;
-private Details? _details;
+    private Details? _details;
 
     /// <summary>Id of the attempt, unique on this node. Used in logs.</summary>
     public required ulong Id { get; init; }
@@ -132,7 +132,11 @@ private Details? _details;
     /// Batch of events that the invocation processes. Null unless the function has the <c>batch</c>
     /// setting.
     /// </summary>
-    internal EventBatch? Batch { get => _details?.Batch; init => DetailsFor(value is not null)?.Batch = value; }
+    internal EventBatch? Batch
+    {
+        get => _details?.Batch;
+        init => DetailsFor(value is not null)?.Batch = value;
+    }
 
     /// <summary>
     /// Whether an event or a batch of events started the function. If so, a failed attempt is retried.
@@ -143,7 +147,11 @@ private Details? _details;
     /// Current attempt of the job that this invocation runs. Null if the invocation does not run a
     /// job, or if the job belongs to another node.
     /// </summary>
-    internal IEventAttempt? Run { get => _details?.Run; init => DetailsFor(value is not null)?.Run = value; }
+    internal IEventAttempt? Run
+    {
+        get => _details?.Run;
+        init => DetailsFor(value is not null)?.Run = value;
+    }
 
     /// <summary>Cascade of the invocation and its depth in the cascade.</summary>
     public CascadeRef Cascade { get; init; }
@@ -209,10 +217,18 @@ private Details? _details;
     internal bool IsMetered { get; set; }
 
     /// <summary>Permit of the function's named limits. Null if this node has taken none.</summary>
-    internal LimitPermit? Permit { get => _details?.Permit; set => DetailsFor(value is not null)?.Permit = value; }
+    internal LimitPermit? Permit
+    {
+        get => _details?.Permit;
+        set => DetailsFor(value is not null)?.Permit = value;
+    }
 
     /// <summary>Stores the response for the caller in the function's commit. Null if none does.</summary>
-    internal ICommitParticipant? Participant { get => _details?.Participant; set => DetailsFor(value is not null)?.Participant = value; }
+    internal ICommitParticipant? Participant
+    {
+        get => _details?.Participant;
+        set => DetailsFor(value is not null)?.Participant = value;
+    }
 
     /// <summary>App version of the function. Calls within the app use the same version.</summary>
     internal DeployedApp? App { get; init; }
@@ -226,7 +242,11 @@ private Details? _details;
     /// <summary>
     /// Call that started the invocation. Null if an event or another function started it.
     /// </summary>
-    internal InvocationRequest? Request { get => _details?.Request; init => DetailsFor(value is not null)?.Request = value; }
+    internal InvocationRequest? Request
+    {
+        get => _details?.Request;
+        init => DetailsFor(value is not null)?.Request = value;
+    }
 
     /// <summary>
     /// Whether the function may run again after a conflict. False after it has used its caller's connection.
@@ -245,7 +265,11 @@ private Details? _details;
     /// <summary>
     /// Time by which the app must begin its response. Set only if <see cref="IsDirect"/> is true.
     /// </summary>
-    public Deadline ResponseDeadline { get => _details?.ResponseDeadline ?? default; init => DetailsFor(value != default)?.ResponseDeadline = value; }
+    public Deadline ResponseDeadline
+    {
+        get => _details?.ResponseDeadline ?? default;
+        init => DetailsFor(value != default)?.ResponseDeadline = value;
+    }
 
     /// <summary>
     /// Address of the calling function. <c>default</c> if no function made the call.
@@ -253,7 +277,11 @@ private Details? _details;
     internal FunctionAddress CalledBy => Parent?.Address ?? RemoteCaller?.Address ?? default;
 
     /// <summary>The calling invocation. Null if there is none on this node.</summary>
-    internal Invocation? Parent { get => _details?.Parent; init => DetailsFor(value is not null)?.Parent = value; }
+    internal Invocation? Parent
+    {
+        get => _details?.Parent;
+        init => DetailsFor(value is not null)?.Parent = value;
+    }
 
     internal ThreadShare ThreadShare =>
         new(Address.App, Address.Function, Depth: Request?.Sender?.Depth ?? 0);
@@ -271,14 +299,22 @@ private Details? _details;
     /// <summary>
     /// Reason why the invocation, or a function that it called, last waited. Null if neither has waited.
     /// </summary>
-    internal IWaitReason? WaitReason { get => _details?.WaitReason; set => DetailsFor(value is not null)?.WaitReason = value; }
+    internal IWaitReason? WaitReason
+    {
+        get => _details?.WaitReason;
+        set => DetailsFor(value is not null)?.WaitReason = value;
+    }
 
     /// <inheritdoc cref="DeployedFunction.HasExternalTransaction"/>
     internal bool HasExternalTransaction =>
         App?.Functions.GetValueOrDefault(Address.Function) is { HasExternalTransaction: true };
 
     /// <summary>Null unless a run has given way in a deadlock with the database.</summary>
-    internal FirstClaims? FirstClaims { get => _details?.FirstClaims; set => DetailsFor(value is not null)?.FirstClaims = value; }
+    internal FirstClaims? FirstClaims
+    {
+        get => _details?.FirstClaims;
+        set => DetailsFor(value is not null)?.FirstClaims = value;
+    }
 
     /// <summary>
     /// Sentence for error messages that describes what the invocation waited for. Empty if it did
@@ -287,7 +323,11 @@ private Details? _details;
     internal string WaitReasonText => WaitReason is { } blocked ? $" {blocked.Describe()}." : "";
 
     /// <summary>The calling function. Null if there is none on another node.</summary>
-    internal RemoteCaller? RemoteCaller { get => _details?.RemoteCaller; init => DetailsFor(value is not null)?.RemoteCaller = value; }
+    internal RemoteCaller? RemoteCaller
+    {
+        get => _details?.RemoteCaller;
+        init => DetailsFor(value is not null)?.RemoteCaller = value;
+    }
 
     /// <summary>Returns this invocation, followed by its direct and indirect callers.</summary>
     /// <param name="bootId">Boot id of this node.</param>
@@ -304,7 +344,11 @@ private Details? _details;
     }
 
     /// <summary>Options of a manual replay. Null if the invocation is not a replay.</summary>
-    internal Replay? Replay { get => _details?.Replay; init => DetailsFor(value is not null)?.Replay = value; }
+    internal Replay? Replay
+    {
+        get => _details?.Replay;
+        init => DetailsFor(value is not null)?.Replay = value;
+    }
 
     /// <summary>
     /// Number of nested synchronous calls that led to the invocation. 0 if no function called it.
@@ -375,42 +419,46 @@ private Details? _details;
     }
 
     // The thread of a called function can set the wait reason.
-private Details? DetailsFor(bool hasValue) => hasValue ? LazyInitializer.EnsureInitialized(ref _details, static () => new()) : _details;
+    private Details? DetailsFor(bool hasValue) =>
+        hasValue ? LazyInitializer.EnsureInitialized(ref _details, static () => new()) : _details;
 
-private Baggage BaggageIn(EventBatch batch)
+    private Baggage BaggageIn(EventBatch batch)
     {
         var own = batch
             .Pending[Math.Max(0, batch.Current)]
             .Record.Context.Baggage.With(BaggageTag.Scoped, Context.Baggage.Scoped);
         return batch.Current != EventBatch.AllEvents
             ? own
-            : batch.Reads?.AddBaggage(own, Context.Baggage) ?? Context.Baggage; }
+            : batch.Reads?.AddBaggage(own, Context.Baggage) ?? Context.Baggage;
+    }
 
-/// <summary>The values that the invocation of a plain event does not have.</summary>
-private sealed class Details {
-public EventBatch? Batch { get; set; }
+    /// <summary>The values that the invocation of a plain event does not have.</summary>
+    private sealed class Details
+    {
+        public EventBatch? Batch { get; set; }
 
-public IEventAttempt? Run { get; set; }
+        public IEventAttempt? Run { get; set; }
 
-public LimitPermit? Permit { get; set; }
+        public LimitPermit? Permit { get; set; }
 
-public ICommitParticipant? Participant { get; set; }
+        public ICommitParticipant? Participant { get; set; }
 
-public InvocationRequest? Request { get; set; }
+        public InvocationRequest? Request { get; set; }
 
-public Invocation? Parent { get; set; }
+        public Invocation? Parent { get; set; }
 
-public IWaitReason? WaitReason { get; set; }
+        public IWaitReason? WaitReason { get; set; }
 
-public FirstClaims? FirstClaims { get; set; }
+        public FirstClaims? FirstClaims { get; set; }
 
-public RemoteCaller? RemoteCaller { get; set; }
+        public RemoteCaller? RemoteCaller { get; set; }
 
-public Replay? Replay { get; set; }
+        public Replay? Replay { get; set; }
 
-public Deadline ResponseDeadline { get; set; }
+        public Deadline ResponseDeadline { get; set; }
 
-public Details Copy() => (Details)MemberwiseClone(); }
+        public Details Copy() => (Details)MemberwiseClone();
+    }
 }
 
 /// <summary>A function on another node that waits for an invocation.</summary>

@@ -1,7 +1,7 @@
-using Waverless.Invocations;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
+using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Testing;
@@ -46,45 +46,66 @@ public sealed class BatchIsolationTests
     }
 
     [FullRunTheory]
-[InlineData("1.3", false)]
-[InlineData("1.2", true)]
-public async Task After_a_call_an_event_sees_the_rows_that_earlier_events_have_updated(string level, bool hasUnsavedChange)
-{
-    var database = SharedServer.NewSchema();
-    await SqlDatabase.RunAsync(database, $"{NotesDb.Table}; INSERT INTO \"Notes\" VALUES ('old', 0)");
-    var (calls, seen) = (0, new List<int>());
-    await using var host = await WaverlessTestHost.StartAsync(waverless =>
-        waverless.UseDefaults(level).UsePostgres(database)
-            .AddFunction("shop/count", () => $"{++calls}", f => f.Rpc())
-            .AddFunction("shop/f", LoopAsync, f => f.OnMessage().Batch(8, TimeSpan.FromSeconds(1)))
-            .Services.AddWaverlessDbContext<NotesDb>(options => options.UseNpgsql(database)));
-    var batch = new KvBatch();
-    Array.ForEach(["a", "b", "c"], text => batch.EnqueueJson("f", text));
-
-    await host.Store("shop").CommitAsync(batch).EnsureCommittedAsync();
-    await host.AdvanceAsync(TimeSpan.FromSeconds(2));
-
-    Assert.Equal([0, 10, 20], seen);
-    Assert.Equal(1, calls);
-    Assert.Equal(hasUnsavedChange ? "new 30" : "old 30", await SqlDatabase.RunAsync(database, """SELECT "Run" || ' ' || "Value" FROM "Notes" """));
-
-    async Task LoopAsync(IReadOnlyList<FunctionEvent> events, FunctionContext context)
+    [InlineData("1.3", false)]
+    [InlineData("1.2", true)]
+    public async Task After_a_call_an_event_sees_the_rows_that_earlier_events_have_updated(
+        string level,
+        bool hasUnsavedChange
+    )
     {
-        await context.CallAsync(new("shop", "count"), Payload.None);
-        var db = context.Services.GetRequiredService<NotesDb>();
-        foreach (var item in events)
-        {
-            context.Begin(item);
-            var note = await db.Notes.SingleAsync();
-            seen.Add(note.Value);
-            if (hasUnsavedChange) { db.Entry(note).Property(one => one.Run).CurrentValue = "new"; }
+        var database = SharedServer.NewSchema();
+        await SqlDatabase.RunAsync(
+            database,
+            $"{NotesDb.Table}; INSERT INTO \"Notes\" VALUES ('old', 0)"
+        );
+        var (calls, seen) = (0, new List<int>());
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+            waverless
+                .UseDefaults(level)
+                .UsePostgres(database)
+                .AddFunction("shop/count", () => $"{++calls}", f => f.Rpc())
+                .AddFunction(
+                    "shop/f",
+                    LoopAsync,
+                    f => f.OnMessage().Batch(8, TimeSpan.FromSeconds(1))
+                )
+                .Services.AddWaverlessDbContext<NotesDb>(options => options.UseNpgsql(database))
+        );
+        var batch = new KvBatch();
+        Array.ForEach(["a", "b", "c"], text => batch.EnqueueJson("f", text));
 
-            await db.Notes.ExecuteUpdateAsync(all => all.SetProperty(one => one.Value, one => one.Value + 10));
+        await host.Store("shop").CommitAsync(batch).EnsureCommittedAsync();
+        await host.AdvanceAsync(TimeSpan.FromSeconds(2));
+
+        Assert.Equal([0, 10, 20], seen);
+        Assert.Equal(1, calls);
+        Assert.Equal(
+            hasUnsavedChange ? "new 30" : "old 30",
+            await SqlDatabase.RunAsync(database, """SELECT "Run" || ' ' || "Value" FROM "Notes" """)
+        );
+
+        async Task LoopAsync(IReadOnlyList<FunctionEvent> events, FunctionContext context)
+        {
+            await context.CallAsync(new("shop", "count"), Payload.None);
+            var db = context.Services.GetRequiredService<NotesDb>();
+            foreach (var item in events)
+            {
+                context.Begin(item);
+                var note = await db.Notes.SingleAsync();
+                seen.Add(note.Value);
+                if (hasUnsavedChange)
+                {
+                    db.Entry(note).Property(one => one.Run).CurrentValue = "new";
+                }
+
+                await db.Notes.ExecuteUpdateAsync(all =>
+                    all.SetProperty(one => one.Value, one => one.Value + 10)
+                );
+            }
         }
     }
-}
 
-private static Task RunAsync(string sql, FunctionContext context) =>
+    private static Task RunAsync(string sql, FunctionContext context) =>
         sql == "none"
             ? Task.CompletedTask
             : SqlDatabase.RunAsync(context.Services.GetRequiredService<NpgsqlTransaction>(), sql);

@@ -81,9 +81,9 @@ internal sealed class EventBatch
     public bool HasSaved { get; set; }
 
     /// <summary>Called once, when the next event begins. Null for no action.</summary>
-public Action<EventBatch>? BeforeNext { get; set; }
+    public Action<EventBatch>? BeforeNext { get; set; }
 
-/// <summary>Resets all outcomes before the function runs again.</summary>
+    /// <summary>Resets all outcomes before the function runs again.</summary>
     public void Restart()
     {
         (Only, Reads, BeforeNext) = (null, null, null);
@@ -105,9 +105,13 @@ public Action<EventBatch>? BeforeNext { get; set; }
             );
         }
 
-        if (index > Current && BeforeNext is { } prepare) { BeforeNext = null; prepare(this); }
+        if (index > Current && BeforeNext is { } prepare)
+        {
+            BeforeNext = null;
+            prepare(this);
+        }
 
-(Current, Visited) = (index, item);
+        (Current, Visited) = (index, item);
         Reads?.Add(index);
         Reads?.AddList();
     }

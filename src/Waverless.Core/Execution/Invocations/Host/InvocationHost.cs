@@ -198,7 +198,7 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
     public ValueTask<InvocationResult> CallAsHostAsync(
         FunctionAddress function,
         Payload payload,
-        string? idempotencyKey,
+        string? receiptKey,
         string? partitionKey,
         CancellationToken ct
     )
@@ -213,8 +213,8 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
         );
         run.Carried?.Drop();
         return run.IsEarly
-            ? CallConfirmedAsync(function, payload, idempotencyKey, partitionKey, ct)
-            : node.CallAsync(run, function, payload, idempotencyKey, partitionKey, ct);
+            ? CallConfirmedAsync(function, payload, receiptKey, partitionKey, ct)
+            : node.CallAsync(run, function, payload, receiptKey, partitionKey, ct);
     }
 
     public async ValueTask<InvocationResult> ForwardHttpAsync(
@@ -399,13 +399,13 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
     private async ValueTask<InvocationResult> CallConfirmedAsync(
         FunctionAddress function,
         Payload payload,
-        string? idempotencyKey,
+        string? receiptKey,
         string? partitionKey,
         CancellationToken ct
     )
     {
         await run.ConfirmAsync(ct);
         run.ThrowIfEnded();
-        return await node.CallAsync(run, function, payload, idempotencyKey, partitionKey, ct);
+        return await node.CallAsync(run, function, payload, receiptKey, partitionKey, ct);
     }
 }
