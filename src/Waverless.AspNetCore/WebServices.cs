@@ -46,14 +46,11 @@ internal static class WebServices
         services.AddSingleton<IWebFramework>(new WebFramework());
         services
             .AddOptions<JsonOptions>()
-            .PostConfigure<RequestSettings, Behaviors>(
-                (json, settings, behaviors) =>
+            .PostConfigure<RequestSettings, IJsonScope>(
+                (json, settings, scope) =>
                 {
                     settings.Configure(json.SerializerOptions);
-                    if (behaviors.UseHostJson)
-                    {
-                        json.SerializerOptions.TypeInfoResolverChain.Add(DescribedJson.Default);
-                    }
+                    scope.AddResolvers(json.SerializerOptions, [DescribedJson.Default]);
                 }
             );
         services.AddSingleton<MatcherPolicy>(new HostRoutesPolicy());

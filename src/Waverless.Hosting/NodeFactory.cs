@@ -101,7 +101,7 @@ internal static class NodeFactory
                     ? new(failures, options.HistoryBytesMax, options.HistoryRetention)
                     : null,
                 EraseHistories = (app, key, ct) =>
-                    HistoryErasure.RequestAsync(services, app, key, ct),
+                    services.GetRequiredService<IHistoryEraser>().EraseAsync(app, key, ct),
                 Usage = new ProcessUsage(time).Read,
                 ProcessLoad = new ProcessMeter(time).Read,
                 OpenOnDemand = () =>
@@ -199,13 +199,7 @@ internal static class NodeFactory
         const string Advice =
             "Call UsePostgres() of the package Waverless.Storage.Postgres, or remove the setting";
         var trap = $"'{setting}' is set, but this host does not keep its data in PostgreSQL.";
-        var behaviors = services.GetRequiredService<Behaviors>();
-        if (behaviors.StrictStartup)
-        {
-            throw new ClusterSetupException($"{trap} {Advice}.");
-        }
-
-        behaviors.Traps.Report(nameof(Behaviors.StrictStartup), trap, Advice);
+        services.GetRequiredService<IStartupRules>().RejectStore(trap, Advice);
     }
 
     /// <summary>Returns the settings and services of the cluster. Null for a single node.</summary>

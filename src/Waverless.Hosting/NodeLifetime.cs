@@ -37,7 +37,7 @@ internal sealed class NodeLifetime(
     {
         CallerContext.Leave();
         drain.ExtendShutdownTimeout(services);
-        var replays = new ReplayCheck(node, node.Parts.Time);
+        var replays = HostAdapters.CreateReplayCheck(node);
         await start.OpenAsync(cancellationToken);
         if (DesignTime.IsOn(services))
         {
@@ -61,7 +61,7 @@ internal sealed class NodeLifetime(
         void OnStarted()
         {
             node.StartEvents();
-            replays.Start();
+            replays?.Start();
             settings.CheckFeatures(node.Catalog);
         }
     }

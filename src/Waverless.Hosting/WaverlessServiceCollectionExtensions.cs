@@ -115,10 +115,7 @@ public static class WaverlessServiceCollectionExtensions
             BehaviorSettings.Resolve(Options(provider), provider.GetRequiredService<NodeLoggers>())
         );
         services.AddSingleton<MemberRuleClaim>();
-        services.AddSingleton(provider => new HostJson
-        {
-            IsStrict = provider.GetRequiredService<Behaviors>().StrictBinding,
-        });
+
         services.AddSingleton<HostResults>();
         services.AddSingleton(ContextServices.CreateRule);
         services.AddSingleton(provider => new RequestSettings(provider));
@@ -167,11 +164,7 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton(NodeFactory.CreateHealth);
         services.AddSingleton<NodeStart>();
         services.AddSingleton(NodeFactory.Create);
-        services.AddSingleton<IFunctionInvoker>(provider =>
-            provider.GetRequiredService<Behaviors>().AuthorizeUsers
-                ? new AuthorizingInvoker(provider.GetRequiredService<Node>().Invoker, provider)
-                : provider.GetRequiredService<Node>().Invoker
-        );
+        HostAdapters.AddTo(services);
         services.AddSingleton(provider =>
             provider.GetService<TenantSettings>() is { } tenants
                 ? new TenantDeadLetters(provider.GetRequiredService<Node>(), tenants)
@@ -334,6 +327,7 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton(provider => new AppStartup(
             provider.GetRequiredService<AppSources>(),
             provider.GetRequiredService<Behaviors>(),
+            provider.GetRequiredService<IStartupRules>(),
             provider.GetRequiredService<NodeFolders>(),
             ContentRoot(provider),
             provider.GetRequiredService<IOptions<WaverlessOptions>>().Value.Packages,

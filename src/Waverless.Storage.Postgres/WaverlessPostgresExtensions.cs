@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Npgsql;
 using Waverless.Cluster;
+using Waverless.Compatibility;
 using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
 using Waverless.Hosting.Logs;
@@ -10,6 +11,7 @@ using Waverless.Hosting.Threads;
 using Waverless.Kv.Messages;
 using Waverless.Runtime.Managed;
 using Waverless.Storage.Postgres;
+using Waverless.Storage.Postgres.Compatibility;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Sending;
 using Waverless.Storage.Postgres.Sql;
@@ -139,8 +141,12 @@ public static class WaverlessPostgresExtensions
         services.TryAddSingleton<IWorkOutbox, PostgresOutbox>();
         ContextServices.BindOutbox(services);
         services.TryAddSingleton(new AmbientSuppression(DataSources.SuppressAmbientTransaction));
+        services.TryAddSingleton(provider =>
+            UnsavedContexts.Select(provider.GetRequiredService<Behaviors>())
+        );
         services.TryAddScoped<ITransactionScope>(provider => new FunctionDatabase(
-            provider.GetRequiredService<ApplicationDatabase>()
+            provider.GetRequiredService<ApplicationDatabase>(),
+            provider.GetRequiredService<IContextCompletion>()
         ));
         services.TryAddScoped<NpgsqlTransaction>(provider =>
             ((FunctionDatabase)provider.GetRequiredService<ITransactionScope>()).Begin()

@@ -2,7 +2,9 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Template;
 using Waverless.Apps;
+using Waverless.AspNetCore.Compatibility;
 using Waverless.Compatibility;
+using Waverless.Hosting;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 
@@ -27,6 +29,8 @@ internal sealed class OwnRoute(
     public EndpointDeclaration Declared => declared;
 
     public required Behaviors Behaviors { get; init; }
+
+    private IStartupRules Rules => field ??= WebAdapters.DeclarationRulesOf(Behaviors);
 
     /// <summary>Whether a named limit can refuse requests.</summary>
     public bool IsLimited { get; init; }
@@ -79,11 +83,11 @@ internal sealed class OwnRoute(
     public void RejectOrWarn(string reason, bool isUnsafe)
     {
         var failure = Invalid(reason);
-        if (isUnsafe || Behaviors.StrictEndpoints)
+        if (isUnsafe)
         {
             throw failure;
         }
 
-        Behaviors.Traps.Report(nameof(Behaviors.StrictStartup), failure.Message);
+        Rules.RejectDeclaration(failure);
     }
 }

@@ -16,6 +16,7 @@ using Waverless.AspNetCore.Management;
 using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Hosting;
+using Waverless.Hosting.Cluster;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
 
@@ -63,10 +64,8 @@ internal sealed class FunctionTarget
             ? new(function.Address, Trigger, declared, isStrict: true) { Behaviors = behaviors }
             : null;
         var (host, context) = (services.GetRequiredService<HostJson>(), code?.Declaration.Json);
-        _json = () =>
-            context is null ? host.Options
-            : behaviors.UseHostJson ? host.OptionsFor(context())
-            : context();
+        var scope = services.GetRequiredService<IJsonScope>();
+        _json = () => context is null ? host.Options : scope.OptionsFor(host, context());
         _isPublished =
             function.Manifest.TakesRequests
             || own.Exists(item => IsRule(item) || item is IAllowAnonymous);

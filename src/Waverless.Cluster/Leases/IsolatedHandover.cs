@@ -12,7 +12,7 @@ namespace Waverless.Cluster.Leases;
 /// Only the requests distinguish it from a misconfigured host. The shards therefore move only if requests
 /// have reached the new host and no longer reach the owner, which then stands by itself.
 /// </remarks>
-internal sealed class IsolatedHandover(LeaseParts parts)
+internal sealed class IsolatedHandover(LeaseParts parts, IStandbyRule standby)
 {
     /// <summary>Time after which a new host stops standing by.</summary>
     private static readonly TimeSpan StandbyTimeout = TimeSpan.FromMinutes(10);
@@ -45,12 +45,7 @@ internal sealed class IsolatedHandover(LeaseParts parts)
 
     /// <summary>Returns the node that may become the <see cref="Successor"/>, or null.</summary>
     public RosterNode? FindStandby(Roster roster) =>
-        parts.Behaviors.StandByWhenIsolated && roster.Connected is [var only] && only == roster.Self
-            ? roster.Nodes.LastOrDefault(node =>
-                node is { IsLive: true, IsOwner: false, Registration.IsLeaving: false }
-                && node.IsCutFrom(only)
-            )
-            : null;
+        standby.CandidatesIn(roster).LastOrDefault(node => !node.Registration.IsLeaving);
 
     /// <summary>Applies a new view. Returns the admission, which is changed if this node stands by.</summary>
     public NodeAdmission Step(Roster roster, NodeAdmission admission, bool isLoading)
@@ -92,32 +87,19 @@ internal sealed class IsolatedHandover(LeaseParts parts)
             return false;
         }
 
-        if (parts.Behaviors.StandByWhenIsolated)
-        {
-            return true;
-        }
-
-        parts.Behaviors.Traps.Report(
-            nameof(Behaviors.StandByWhenIsolated),
-            "This host cannot reach the only other host, and is not ready until that host stops. A "
-                + "deployment that waits for '/health/ready' does not finish."
-        );
-        return false;
+        return standby.TryStandBy();
     }
 
     private void FindSuccessor(Roster roster)
     {
-        var self = roster.Self;
         var successor =
-            self.IsOwner
-            && parts.Behaviors.StandByWhenIsolated
-            && roster.Connected is [var only]
-            && only == self
+            roster.Self.IsOwner
+            && standby
+                .CandidatesIn(roster)
+                .LastOrDefault(node => node.Host is { WantsShards: true })
+                is { } waiting
             && HasPassed(_usedAt, parts.IsIdle() ? IdleDelay : BusyDelay)
-                ? roster.Nodes.LastOrDefault(node =>
-                    node is { IsLive: true, IsOwner: false, Host.WantsShards: true }
-                    && node.IsCutFrom(self)
-                )
+                ? waiting
                 : null;
         if (Successor is null && successor is not null)
         {

@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Cluster.Balancing;
+using Waverless.Cluster.Compatibility;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Placement;
 using Waverless.Cluster.Updates;
@@ -32,7 +33,7 @@ internal sealed class ShardPlacement(LeaseParts parts, PeerProbes probes)
 
     public NodeAdmission Admission => _admission;
 
-    public IsolatedHandover Handover { get; } = new(parts);
+    public IsolatedHandover Handover { get; } = new(parts, NoStandby.Select(parts.Behaviors));
 
     /// <summary>Whether other nodes may give shards to this node.</summary>
     public bool IsReady => parts.IsReady && _admission.IsAdmitted;

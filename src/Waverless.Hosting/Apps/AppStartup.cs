@@ -16,6 +16,7 @@ namespace Waverless.Hosting;
 internal sealed class AppStartup(
     AppSources sources,
     Behaviors behaviors,
+    IStartupRules rules,
     NodeFolders folders,
     string contentRoot,
     PackageLimits limits,
@@ -73,11 +74,7 @@ internal sealed class AppStartup(
     {
         FindBuiltIn();
         deployer.Loader.Confinements.BuiltInHashOf = BuiltInHashOf;
-        foreach (
-            var (app, removal) in folders.Removals.Load(
-                behaviors.StrictStartup ? null : SkipRemoval
-            )
-        )
+        foreach (var (app, removal) in folders.Removals.Load(rules.OnUnreadable(SkipRemoval)))
         {
             catalog.SetRemoval(app, removal);
             if (
@@ -231,12 +228,7 @@ internal sealed class AppStartup(
     /// </summary>
     private IReadOnlyList<AppPackage> FindIn(string path)
     {
-        var found = AppFinder.FindAny(
-            path,
-            limits,
-            isRestored: true,
-            behaviors.StrictStartup ? null : SkipPath
-        );
+        var found = AppFinder.FindAny(path, limits, isRestored: true, rules.OnUnreadable(SkipPath));
         if (found.Count == 0)
         {
             _hasEmptyPath = true;

@@ -57,12 +57,13 @@ internal sealed class NodeApps(
             package.Manifest.Name,
             async () =>
             {
+                var pinned = services.GetRequiredService<IScriptTyping>().Pin(package);
                 if (
-                    services.GetRequiredService<Behaviors>().TypedScripts
+                    pinned.ContentHash != package.ContentHash
                     && node.Deployer.RuntimeOf(package) == "script"
                 )
                 {
-                    package = ScriptDefaults.Pin(package);
+                    package = pinned;
                 }
 
                 if (package.Replaces is not null && Shared is null)

@@ -43,6 +43,8 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
                 .Order(StringComparer.Ordinal)
         );
 
+    private IJsonScope Scope => services.GetRequiredService<IJsonScope>();
+
     private IEnumerable<FunctionRegistration> HttpFunctions =>
         services
             .GetRequiredService<AppSources>()
@@ -56,17 +58,10 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
             setup.Configure(options);
         }
 
-        if (services.GetRequiredService<Behaviors>().UseHostJson)
-        {
-            // In a native host, results and the OpenAPI document have no other source for these types.
-            var contexts = HttpFunctions
-                .Select(one => one.Json?.TypeInfoResolver)
-                .OfType<JsonSerializerContext>();
-            foreach (var context in contexts.Except(options.TypeInfoResolverChain).ToList())
-            {
-                options.TypeInfoResolverChain.Add(context);
-            }
-        }
+        var contexts = HttpFunctions
+            .Select(one => one.Json?.TypeInfoResolver)
+            .OfType<JsonSerializerContext>();
+        Scope.AddResolvers(options, contexts.Except(options.TypeInfoResolverChain));
     }
 
     /// <summary>Uses the settings of <c>MapWaverless()</c>.</summary>
@@ -131,7 +126,8 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
         }
     }
 
-    private static IEnumerable<string> Describe(JsonSerializerOptions? json) =>
+    /// <summary>Lists the options that change the JSON of a value.</summary>
+    public static IEnumerable<string> Describe(JsonSerializerOptions? json) =>
         json is null
             ? []
             :
@@ -161,28 +157,7 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
             // Type metadata is cached only for read-only options.
             _json.Options = new JsonSerializerOptions(own);
             _json.Options.MakeReadOnly();
-            ReportIgnored(own);
-        }
-    }
-
-    private void ReportIgnored(JsonSerializerOptions host)
-    {
-        var traps = services.GetRequiredService<Behaviors>().Traps;
-        if (
-            traps.IsWatched(nameof(Behaviors.UseHostJson))
-            && (
-                host.Converters.Count > 0 || host.PropertyNamingPolicy != JsonNamingPolicy.CamelCase
-            )
-            && HttpFunctions.FirstOrDefault(one =>
-                one.Json is { } own && Describe(host).Except(Describe(own)).Any()
-            )
-                is { } function
-        )
-        {
-            traps.Report(
-                nameof(Behaviors.UseHostJson),
-                $"The function '{function.Address}' ignores the host's JSON options."
-            );
+            Scope.Check(own, HttpFunctions);
         }
     }
 

@@ -94,13 +94,9 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
     {
         _problems = [.. options.Value.ListSections().SelectMany(Find).DistinctBy(one => one.Text)];
         var rejected = _problems.FindAll(one => !one.IsTolerated).ConvertAll(one => one.Text);
-        if (rejected.Count > 0 && services.GetRequiredService<Behaviors>().StrictStartup)
+        if (rejected.Count > 0)
         {
-            throw new OptionsValidationException(
-                Options.DefaultName,
-                typeof(WaverlessOptions),
-                rejected
-            );
+            services.GetRequiredService<IStartupRules>().RejectSettings(rejected);
         }
 
         Report(_problems);
@@ -119,7 +115,7 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
     /// </summary>
     public void CheckFeatures(AppCatalog catalog)
     {
-        var isStrict = services.GetRequiredService<Behaviors>().StrictStartup;
+        var rules = services.GetRequiredService<IStartupRules>();
         var found = (
             from section in options.Value.ListSections().OfType<IConfigurationSection>()
             from feature in _unread
@@ -127,7 +123,7 @@ internal sealed class SettingsCheck(IServiceProvider services, IOptions<Waverles
             where key is not null
             select new SettingProblem(
                 $"The setting '{key.Path}' has no effect, because this host does not call {feature.Value}.",
-                isStrict || feature.Key != "Http" ? LogLevel.Warning : LogLevel.Information
+                rules.LevelOfUnused(feature.Key)
             )
         )
             .Distinct()

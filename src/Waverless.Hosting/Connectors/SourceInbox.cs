@@ -21,12 +21,14 @@ public sealed class SourceInbox
     private readonly Connector _source;
     private readonly Node _node;
     private readonly ILogger _logger;
+    private readonly ErasedTenants _erased;
     private string? _lastFailure;
 
     internal SourceInbox(Connector source, IServiceProvider services)
     {
         (_source, _node) = (source, services.GetRequiredService<Node>());
         _logger = services.GetRequiredService<NodeLoggers>().CreateLogger("Waverless.Connectors");
+        _erased = new(_source, _node, services.GetRequiredService<IErasedTenantRule>(), _logger);
     }
 
     /// <summary>Whether the host has called <c>UseTenants</c>, so that messages can have a tenant.</summary>
@@ -155,10 +157,7 @@ public sealed class SourceInbox
             await commits.OpenAsync(_node.Readiness, app, ct);
             var origin = new CommitOrigin(null, default, messages[0].Sender!.Value)
             {
-                Messages = await new ErasedTenants(_source, _node, _logger).CheckAsync(
-                    messages,
-                    ct
-                ),
+                Messages = await _erased.CheckAsync(messages, ct),
             };
             var result = await commits.CommitAsync(app, null, new Commit(), origin, ct);
             return result.IsCommitted

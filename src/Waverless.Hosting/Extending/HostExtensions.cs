@@ -29,23 +29,16 @@ internal static class HostExtensions
         }
 
         CheckClaims(all);
-        var added = services.GetServices<AddedRuntime>().ToList();
-        var interruptsAll = services.GetRequiredService<Behaviors>().InterruptAllRuntimes;
+        var early = EarlyRuntimes.Of(services);
         var parts = PartsOf(services);
         return
         [
             .. all.OrderBy(IsBuiltIn)
                 .Select(runtime =>
-                    IsBuiltIn(runtime) ? runtime
-                    : interruptsAll
-                    || runtime.ArtifactFiles.Count > 0
-                    || added.Contains(new(runtime.GetType()))
-                        ? new GuardedRuntime(runtime, parts, threadsMax)
-                    : new GuardedRuntime(runtime, parts, threadsMax)
-                    {
-                        DeadlineDelay = OverdueRuns.GracePeriod,
-                        UnloadTimeout = TimeSpan.FromMinutes(2),
-                    }
+                    IsBuiltIn(runtime)
+                        ? runtime
+                        : early?.Guard(runtime, parts, threadsMax)
+                            ?? new GuardedRuntime(runtime, parts, threadsMax)
                 ),
         ];
     }

@@ -45,7 +45,7 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
 
     public void Start()
     {
-        if (node.Parts.Settings.Behaviors.StrictReplay && Unscanned.Any())
+        if (Unscanned.Any())
         {
             node.Health.Observe(Task.Run(RunAsync), "checking workflows");
         }

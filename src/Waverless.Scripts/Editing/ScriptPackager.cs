@@ -104,7 +104,7 @@ internal sealed class ScriptPackager(
         }
 
         return new(
-            runtime.Behaviors.TypedScripts ? ScriptDefaults.Pin(package) : package,
+            runtime.Typing.Pin(package),
             template.Text,
             [.. warnings, .. package.Warnings.Select(ScriptProblem.Of)]
         );
@@ -122,15 +122,7 @@ internal sealed class ScriptPackager(
         }
 
         var files = package.Files.ToDictionary();
-        if (runtime.Behaviors.TypedScripts && ScriptDefaults.IsTyped(files))
-        {
-            files.Remove(ScriptDefaults.File);
-        }
-        else if (runtime.Behaviors.TypedScripts && ScriptDefaults.IsJavaScript(files))
-        {
-            // An edit of the source must not change the types of its values.
-            files.TryAdd(ScriptDefaults.File, Encoding.UTF8.GetBytes(ScriptDefaults.Untyped));
-        }
+        runtime.Typing.ToSource(files);
 
         if (files.Remove(ScriptFiles.Template, out var template))
         {

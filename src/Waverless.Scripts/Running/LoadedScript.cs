@@ -3,6 +3,7 @@ using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Runtime.Middleware;
+using Waverless.Scripts.Compatibility;
 using Waverless.Scripts.Languages;
 using Waverless.Scripts.Operations;
 using Waverless.Wasm.Settings;
@@ -51,7 +52,7 @@ internal sealed class LoadedScript(ScriptRuntime runtime, LanguageEngine engine,
     public AppTraits Traits { get; private set; } =
         CommonTraits.WithSettings(package.Manifest) with
         {
-            Script = new ScriptTypes(package, runtime.Behaviors.Traps),
+            Script = new ScriptTypes(package, UntypedResults.Of(package, runtime.Behaviors.Traps)),
         };
 
     /// <summary>Whether the version is only checked or tried.</summary>

@@ -82,6 +82,8 @@ internal sealed class ScriptRuntime : IBuiltInRuntime, ISandboxRuntime, IHostedS
 
     public ScriptOptions Options { get; }
 
+    public IScriptTyping Typing => field ??= Services.GetRequiredService<IScriptTyping>();
+
     public Behaviors Behaviors => field ??= Services.GetRequiredService<Behaviors>();
 
     public TimeProvider Time { get; }
@@ -118,12 +120,7 @@ internal sealed class ScriptRuntime : IBuiltInRuntime, ISandboxRuntime, IHostedS
         var engine =
             EngineOf(files)
             ?? throw new ArgumentException("The files are not a script.", nameof(files));
-        var source = new ScriptSource(
-            app,
-            engine,
-            Behaviors.TypedScripts ? ScriptDefaults.Pin(files) : files,
-            memoryBytes
-        );
+        var source = new ScriptSource(app, engine, Typing.Pin(files), memoryBytes);
         source.Check(Options, Languages);
         var cached = await Cache.AcquireAsync(source, isForCall: false, ct);
         var summary = new ScriptSummary(cached.Script!.Exports, cached.Script.Warnings);
@@ -141,7 +138,7 @@ internal sealed class ScriptRuntime : IBuiltInRuntime, ISandboxRuntime, IHostedS
         var app = new LoadedScript(
             this,
             EngineOf(package.Files)!,
-            isOfHost && Behaviors.TypedScripts ? ScriptDefaults.Pin(package) : package
+            isOfHost ? Typing.Pin(package) : package
         );
 
         // A stored version was checked when it was deployed. The host's folders can change between starts.

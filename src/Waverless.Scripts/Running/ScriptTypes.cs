@@ -9,25 +9,17 @@ using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Scripts.Compatibility;
 
 namespace Waverless.Scripts.Running;
 
 /// <summary>Applies the types of .NET callers to the input and result of a script.</summary>
-internal sealed class ScriptTypes(AppPackage package, TrapWarnings traps) : IScriptTypes
+internal sealed class ScriptTypes(AppPackage package, UntypedResults? untyped) : IScriptTypes
 {
     /// <summary>Number of sensitive names above which a function's values are hidden as a whole.</summary>
     private const int SensitiveNamesMax = 256;
 
-    /// <summary>After this many results, only one in this many is parsed for the warning.</summary>
-    private const int WatchedResults = 128;
-
-    private readonly bool _isJavaScript = ScriptDefaults.IsJavaScript(package.Files);
-    private uint _results;
-
     public bool IsTyped { get; } = ScriptDefaults.IsTyped(package.Files);
-
-    private bool IsWatched =>
-        _isJavaScript && !IsTyped && traps.IsWatched(nameof(Behaviors.TypedScripts));
 
     /// <summary>Declares the sensitive fields of a sender on another node, or before a restart.</summary>
     public static void Protect(Invocation call, EventRecord? record, ReadOnlySpan<byte> input)
@@ -102,25 +94,7 @@ internal sealed class ScriptTypes(AppPackage package, TrapWarnings traps) : IScr
         JsonTypeInfo output
     )
     {
-        if (
-            result is { IsCompleted: true, HttpStatus: < 400, Body.IsEmpty: false }
-            && IsWatched
-            && (++_results < WatchedResults || _results % WatchedResults == 0)
-        )
-        {
-            var rounded = ScriptValues.FromScript(result.Body.Span, output, out var error);
-            if (error is not null || rounded != result.Body.Span)
-            {
-                var what = error switch
-                {
-                    null => "a decimal with the rounding error of a JavaScript number",
-                    { UndefinedIn: null } =>
-                        $"no value for '{error.Path}', so the caller got the default",
-                    _ => $"a result in which {error.Clause}",
-                };
-                traps.Report(nameof(Behaviors.TypedScripts), $"'{function}' returned {what}.");
-            }
-        }
+        untyped?.Check(function, result, output);
 
         return result with
         {

@@ -17,7 +17,7 @@ namespace Waverless.Storage.Postgres.Sql;
 /// The database connection and transaction of an invocation. They are opened when the function
 /// requests the transaction, and closed with the service scope of the invocation.
 /// </summary>
-internal sealed class FunctionDatabase(ApplicationDatabase database)
+internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCompletion completion)
     : ITransactionScope,
         IDisposable
 {
@@ -60,7 +60,10 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
         Context is { Behaviors.ConnectContextsLate: true, Call.Function.IsWorkflow: false }
         && _connection is null;
 
-    public bool CompletesContexts => Context.Behaviors.CompleteContexts;
+    public bool CompletesContexts => completion is SavedContexts;
+
+    /// <summary>Whether keys or messages would be committed despite a rollback or unsaved rows.</summary>
+    public bool IsTorn => WriteCount > 0 && (_rollback is not null || FindUnsaved() is not []);
 
     public bool NeedsSharedSource => Context.Behaviors.RefuseOtherDataSources;
 
@@ -68,12 +71,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
 
     public DataSources Sources => Connections.Node.Sources;
 
-    public bool NeedsSave =>
-        (_unsaved is not null || _rollback is not null)
-        && (
-            CompletesContexts
-            || Context.Behaviors.Traps.IsWatched(nameof(Behaviors.CompleteContexts))
-        );
+    public bool NeedsSave => (_unsaved is not null || _rollback is not null) && completion.IsNeeded;
 
     /// <summary>Number of uncommitted writes and messages of the function or the calling step.</summary>
     public int WriteCount =>
@@ -157,10 +155,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
             OnRollback($"Keys or messages were written after the savepoint '{name}'.");
         }
 
-        if (CompletesContexts)
-        {
-            _unsaved?.ForEach(changes => changes.OnUndone());
-        }
+        completion.OnUndone(_unsaved);
 
         return OnSavepoint(name);
     }
@@ -190,14 +185,12 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
         }
     }
 
-    public async ValueTask SaveAsync(bool isError, CancellationToken ct)
-    {
-        if (!CompletesContexts)
-        {
-            ReportTrap();
-            return;
-        }
+    public ValueTask SaveAsync(bool isError, CancellationToken ct) =>
+        completion.CompleteAsync(this, Context.Address, isError, ct);
 
+    /// <summary>Saves the contexts, or fails the transaction after a rollback.</summary>
+    public async ValueTask SaveContextsAsync(bool isError, CancellationToken ct)
+    {
         // Code that rejects its input abandons its changes, and with them the work that depends on them.
         if (isError && FindUnsaved() is not [] && WriteCount > 0)
         {
@@ -358,24 +351,6 @@ internal sealed class FunctionDatabase(ApplicationDatabase database)
     }
 
     private List<IUnsavedChanges> FindUnsaved() => _unsaved?.FindAll(one => one.HasChanges()) ?? [];
-
-    private void ReportTrap()
-    {
-        try
-        {
-            if (WriteCount > 0 && (_rollback is not null || FindUnsaved() is not []))
-            {
-                Context.Behaviors.Traps.Report(
-                    nameof(Behaviors.CompleteContexts),
-                    $"'{Context.Address}' commits keys or messages despite a rollback or unsaved rows."
-                );
-            }
-        }
-        catch (InvalidOperationException)
-        {
-            // Invalid changes that are never saved must not fail the run.
-        }
-    }
 
     private ConnectionSlot? TakeUsed()
     {

@@ -11,9 +11,9 @@ namespace Waverless.Hosting.Views;
 /// <summary>Erases a key from the history of each node. Only other nodes can request this view.</summary>
 internal sealed class HistoryErasure(Node node) : INodeView
 {
-    private const string ViewName = "history/erase";
-    private const string App = "app";
-    private const string Key = "key";
+    public const string ViewName = "history/erase";
+    public const string App = "app";
+    public const string Key = "key";
 
     // A scan must not hold up the requests of another node, or fill the thread pool.
     private readonly TaskScheduler _scans =
@@ -22,36 +22,6 @@ internal sealed class HistoryErasure(Node node) : INodeView
     public string Name => ViewName;
 
     public bool IsPublic => false;
-
-    /// <inheritdoc cref="KeyEraser.EraseHistories"/>
-    public static async Task<string?> RequestAsync(
-        IServiceProvider services,
-        string app,
-        KvKey key,
-        CancellationToken ct
-    )
-    {
-        var behaviors = services.GetRequiredService<Behaviors>();
-        if (behaviors.EraseHistory)
-        {
-            return await EraseEverywhereAsync(services, app, key, ct);
-        }
-
-        if (
-            behaviors.Traps.IsWatched(nameof(Behaviors.EraseHistory))
-            && services.GetRequiredService<Node>() is { History: { } history } self
-            && self.Catalog.Current.Apps.ContainsKey(app)
-            && await MayQuoteAsync(history, app)
-        )
-        {
-            behaviors.Traps.Report(
-                nameof(Behaviors.EraseHistory),
-                $"The history of app '{app}' can quote the values of an erased key."
-            );
-        }
-
-        return null;
-    }
 
     public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct)
     {
@@ -92,63 +62,6 @@ internal sealed class HistoryErasure(Node node) : INodeView
         return history.Shared is null || await history.Shared.FlushAsync()
             ? default
             : Failed("A node cannot store its failures in the database.");
-    }
-
-    private static async Task<bool> MayQuoteAsync(InvocationHistory history, string app)
-    {
-        try
-        {
-            return history.FindGap() is not null
-                || (await history.ListAsync(new() { App = app })).Entries.Any(entry =>
-                    !entry.IsRedacted
-                );
-        }
-        catch (StorageException)
-        {
-            // The search only decides about a warning, so it must not fail the erasure.
-            return true;
-        }
-    }
-
-    private static async Task<string?> EraseEverywhereAsync(
-        IServiceProvider services,
-        string app,
-        KvKey key,
-        CancellationToken ct
-    )
-    {
-        var (self, views) = (
-            services.GetRequiredService<Node>(),
-            services.GetRequiredService<NodeViews>()
-        );
-        var query = ViewQuery.Empty.With(App, app).With(Key, Convert.ToHexString(key.Span));
-        if (self.Cluster is not { } cluster)
-        {
-            return (await views.ReadAsync(ViewName, query, ct)).Message;
-        }
-
-        NodeId[] nodes = [.. cluster.PresentNodes().Union([cluster.Self])];
-        var errors = await Task.WhenAll(nodes.Select(EraseAsync));
-        if (errors.FirstOrDefault(error => error is not null) is { } first)
-        {
-            return first;
-        }
-
-        var users = self.Catalog.Current.AppsWithAccessTo(app, includesHost: true);
-        await cluster.Erasures.RecordAsync(app, [.. users], nodes, ct);
-        return null;
-
-        async Task<string?> EraseAsync(NodeId id)
-        {
-            var response = await views.ReadAsync(
-                ViewName,
-                query.With(NodeViews.NodeArgument, $"{id.Value}"),
-                ct
-            );
-            return response.Code == ViewResponse.NotFound
-                ? $"Node {id} runs a version before 1.2.0, which cannot erase its history. Update the node."
-                : response.Message;
-        }
     }
 
     private static ViewResponse Failed(string reason) => ViewResponse.Error("unavailable", reason);
