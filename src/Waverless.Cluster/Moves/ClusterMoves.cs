@@ -147,7 +147,7 @@ internal sealed class ClusterMoves
         new BackgroundLoop(_parts.Time, MoveLimits.SweepInterval, _parts.Stopping)
         {
             IsDelayed = true,
-            // A cleanup can register the node again, so the moves of a process that has taken over its id could fail.
+            // A cleanup can register the node again, so the moves of its replacement could fail.
             While = () => !_parts.Members.IsReplaced,
             Work = (_parts.Health, ClusterWork.ShardCleanup, "unfinished imports"),
             IsTransient = failure => failure is StorageException,

@@ -52,8 +52,8 @@ internal static class TaskWaitExtensions
     }
 
     /// <summary>
-    /// Waits like <see cref="WithinAsync"/>, but throws nothing. Returns whether the task has ended, and leaves no
-    /// timer behind.
+    /// Waits like <see cref="WithinAsync"/>, but throws nothing. Returns whether the task has ended, and
+    /// leaves no timer behind.
     /// </summary>
     public static async Task<bool> EndsWithinAsync(
         this Task task,

@@ -1,6 +1,6 @@
 namespace Waverless.Concurrency;
 
-/// <summary>Runs rounds of work until the work is done or stopped. Backs off after failures, and reports them.</summary>
+/// <summary>Runs rounds of work until done or stopped. Reports failures, and backs off.</summary>
 /// <remarks>
 /// The loop runs on the caller's scheduler, and keeps no state between its runs. An exception that is not
 /// transient ends the loop and reaches the caller. If no code awaits the loop, start it with
@@ -21,7 +21,7 @@ internal sealed class BackgroundLoop(
     public BackgroundLoop(BackgroundTasks tasks, Backoff delays, WorkKind kind, object subject)
         : this(tasks.Delays, delays) => (_tasks, Work) = (tasks, (tasks.Health, kind, subject));
 
-    /// <summary>The entry that a failure adds to the health. A success or the end of the loop clears it.</summary>
+    /// <summary>Entry in the health. A success or the end of the loop clears the entry.</summary>
     public (BackgroundHealth Health, WorkKind Kind, object Subject)? Work { get; init; }
 
     /// <summary>Checked before each round. False ends the loop.</summary>
@@ -39,7 +39,7 @@ internal sealed class BackgroundLoop(
     private bool IsNeeded =>
         !stopping.IsCancellationRequested && _tasks?.IsStopping != true && While?.Invoke() != false;
 
-    /// <summary>Repeats work until it throws no exception. Returns false if the loop was stopped first.</summary>
+    /// <summary>Repeats work until it throws no exception. False if the loop was stopped first.</summary>
     public Task<bool> RetryAsync(Func<Task> work) =>
         RunAsync(async () =>
         {
@@ -47,7 +47,7 @@ internal sealed class BackgroundLoop(
             return Round.Done;
         });
 
-    /// <summary>Runs rounds until <see cref="Round.Done"/>. Returns false if the loop was stopped first.</summary>
+    /// <summary>Runs rounds until <see cref="Round.Done"/>. False if the loop was stopped first.</summary>
     public async Task<bool> RunAsync(Func<ValueTask<Round>> run)
     {
         var round = IsDelayed ? Round.Later : Round.Again;

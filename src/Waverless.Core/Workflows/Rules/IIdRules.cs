@@ -11,7 +11,7 @@ internal interface IIdRules : IPlugin
     /// <summary>Returns whether a request with one of the <see cref="KeyConflicts"/> is refused.</summary>
     bool Refuses(string conflict);
 
-    /// <summary>Returns the run with which a sender must compare its request. Null if there is none.</summary>
+    /// <summary>Returns the run with which a sender must compare its request, or null.</summary>
     ValueTask<Workflow?> FindHolderAsync(
         IWorkflowHost host,
         DeployedFunction target,

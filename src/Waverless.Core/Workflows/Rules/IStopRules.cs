@@ -29,7 +29,7 @@ internal interface IStopRules : IPlugin
     /// <summary>Returns the creation time of the run with which the turn replaces an ended run.</summary>
     DateTimeOffset RestartTimeOf(TurnContext turn);
 
-    /// <summary>Postpones a restart that finds a cancelled run. Returns false if the restart is lost.</summary>
+    /// <summary>Postpones a restart that finds a cancelled run. False if the restart is lost.</summary>
     ValueTask<bool> TryRestartAfterCleanupAsync(
         TurnContext turn,
         WorkflowJournal journal,
