@@ -69,7 +69,7 @@ internal static class NodeFactory
         // NodeDetails reports the mean processor usage since the previous reading of this meter. Start
         // the meter now, so that the first reading has a value.
         services.GetRequiredService<ProcessMeter>();
-        var node = new Node(
+        return new Node(
             new NodeParts
             {
                 Engine = engine,
@@ -165,10 +165,9 @@ internal static class NodeFactory
                             : services.GetRequiredService<NodeFolders>().Usage,
                     },
                 },
+                Outbox = ContextServices.FindOutbox(services),
             }
         );
-        node.Commits.Outbox = ContextServices.FindOutbox(services);
-        return node;
     }
 
     public static BackgroundHealth CreateHealth(IServiceProvider services) =>

@@ -216,7 +216,7 @@ internal sealed class IdleWait(TestSession session, Node node)
     private async Task<bool> IsIdleAsync()
     {
         var changes = session.Activity.Changes;
-        if (node.Commits.Outbox is { } outbox)
+        if (node.Parts.Outbox is { } outbox)
         {
             await outbox.FlushAsync(retries: true, CancellationToken.None);
         }

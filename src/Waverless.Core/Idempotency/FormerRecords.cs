@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 
@@ -12,16 +13,17 @@ namespace Waverless.Invocations.Idempotency;
 /// Finds idempotency records from before a change of the layout, the level, the tenants or a function's name.
 /// </summary>
 /// <remarks>These records do not change, so a read before the commit is enough.</remarks>
-internal static class FormerRecords
+internal sealed class FormerRecords(CommitPipeline commits, TimeSpan retention)
 {
+    /// <summary>Time for which idempotency keys are kept.</summary>
+    public TimeSpan Retention => retention;
+
     /// <summary>Returns where an earlier record of an operation may still exist.</summary>
-    /// <param name="commits">The commit pipeline.</param>
     /// <param name="layout">Current layout of the app. Null if the app is not deployed.</param>
     /// <param name="current">Place of a new record.</param>
     /// <param name="key">Partition key of the operation. Null if it has none.</param>
     /// <param name="partitionIn">Returns the operation's partition in a layout.</param>
-    public static IEnumerable<(PartitionId Home, RecordScope Scope)> PlacesOf(
-        CommitPipeline commits,
+    public IEnumerable<(PartitionId Home, RecordScope Scope)> PlacesOf(
         KeyPartitioner? layout,
         (PartitionId Home, RecordScope Scope) current,
         string? key,
@@ -31,7 +33,7 @@ internal static class FormerRecords
             ? []
             : (
                 from former in layout?.Former ?? []
-                where IsRetained(commits, former)
+                where IsRetained(former)
                 from scope in RecordScope
                     .In(former.Partitions, key, current.Scope.Tenant)
                     .WithShared
@@ -39,11 +41,7 @@ internal static class FormerRecords
             ).Union(current.Scope.WithShared.Skip(1).Select(shared => (current.Home, shared)));
 
     /// <summary>Returns where an earlier record of a bound message may still exist.</summary>
-    public static IEnumerable<(PartitionId Home, RecordScope Scope)> PlacesOf(
-        CommitPipeline commits,
-        string app,
-        Message message
-    )
+    public IEnumerable<(PartitionId Home, RecordScope Scope)> PlacesOf(string app, Message message)
     {
         if (!commits.Catalog.Apps.TryGetValue(message.Resolve(app).App, out var target))
         {
@@ -55,16 +53,13 @@ internal static class FormerRecords
             RecordScope.In(target.Partitions, message.PartitionKey, message.KeyCompartment)
         );
         var places = PlacesOf(
-            commits,
             target.Partitions,
             current,
             message.PartitionKey,
             layout => message.PartitionIn(target, layout)
         );
         places = KeySpellings.OtherOf(target, message) is { } other
-            ? places.Union(
-                PlacesOfSpelling(commits, target.Partitions, other, message.KeyCompartment)
-            )
+            ? places.Union(PlacesOfSpelling(target.Partitions, other, message.KeyCompartment))
             : places;
         return target.OtherNamesOf(message.Target.Function) is [_, ..] names
             ? WithNames(places.Prepend(current), names).Skip(1)
@@ -84,12 +79,10 @@ internal static class FormerRecords
         );
 
     /// <summary>Returns where a record may exist under another spelling of its partition key.</summary>
-    /// <param name="commits">The commit pipeline.</param>
     /// <param name="layout">Current layout of the app.</param>
     /// <param name="key">The other spelling. Null if there is none.</param>
     /// <param name="tenant">Tenant of the idempotency key.</param>
-    public static IEnumerable<(PartitionId Home, RecordScope Scope)> PlacesOfSpelling(
-        CommitPipeline commits,
+    public IEnumerable<(PartitionId Home, RecordScope Scope)> PlacesOfSpelling(
         KeyPartitioner layout,
         string? key,
         string? tenant
@@ -101,22 +94,19 @@ internal static class FormerRecords
         }
 
         var place = (layout.IdOfValue(key), new RecordScope(key, tenant));
-        return PlacesOf(commits, layout, place, key, one => one.IdOfValue(key).Number)
-            .Prepend(place);
+        return PlacesOf(layout, place, key, one => one.IdOfValue(key).Number).Prepend(place);
     }
 
     /// <summary>
     /// Returns where earlier layouts have a record under a partition key that the app has since changed or
     /// removed. Such a record belongs to the operation only if its fingerprint matches.
     /// </summary>
-    /// <param name="commits">The commit pipeline.</param>
     /// <param name="app">App that stores the record.</param>
     /// <param name="function">Function of the operation. Null for a batch.</param>
     /// <param name="tenant">Tenant of the idempotency key.</param>
     /// <param name="keyOf">Returns the key of the record in a scope.</param>
     /// <param name="ct">Cancels the search.</param>
-    public static ValueTask<(PartitionId Home, RecordScope Scope)[]> SearchAsync(
-        CommitPipeline commits,
+    public ValueTask<(PartitionId Home, RecordScope Scope)[]> SearchAsync(
         string app,
         DeployedFunction? function,
         string? tenant,
@@ -128,7 +118,7 @@ internal static class FormerRecords
         var (count, endedMs) = (0, 0L);
         foreach (var former in layout?.Former ?? [])
         {
-            if (IsRetained(commits, former) && HadOtherKey(former, layout!, function))
+            if (IsRetained(former) && HadOtherKey(former, layout!, function))
             {
                 count = Math.Max(count, former.Partitions.Count);
                 endedMs = Math.Max(endedMs, former.EndedMs);
@@ -137,13 +127,12 @@ internal static class FormerRecords
 
         return count == 0
             ? new([])
-            : ScanAsync(commits, layout!, function?.Manifest, count, endedMs, tenant, keyOf, ct);
+            : ScanAsync(layout!, function?.Manifest, count, endedMs, tenant, keyOf, ct);
     }
 
     /// <summary>Finds the record of a message under a changed or removed partition key, or null.</summary>
     /// <returns>The record, and whether the record can belong to another partition key.</returns>
-    public static async ValueTask<(PartitionId Home, byte[] Key, bool IsAmbiguous)?> SearchAsync(
-        CommitPipeline commits,
+    public async ValueTask<(PartitionId Home, byte[] Key, bool IsAmbiguous)?> SearchAsync(
         string app,
         Message message,
         CancellationToken ct
@@ -158,7 +147,6 @@ internal static class FormerRecords
         }
 
         var places = await SearchAsync(
-            commits,
             target.App,
             function,
             message.KeyCompartment,
@@ -197,15 +185,11 @@ internal static class FormerRecords
     ) => key is null || function?.Manifest.PartitionBy?.InPayload(payload) == key;
 
     /// <summary>Returns whether one of the messages can have an earlier record.</summary>
-    public static bool MayContain(
-        CommitPipeline commits,
-        string app,
-        IReadOnlyList<Message> messages
-    )
+    public bool MayContain(string app, IReadOnlyList<Message> messages)
     {
         for (var index = 0; index < messages.Count; index++)
         {
-            if (NeedsRead(messages[index]) && PlacesOf(commits, app, messages[index]).Any())
+            if (NeedsRead(messages[index]) && PlacesOf(app, messages[index]).Any())
             {
                 return true;
             }
@@ -215,8 +199,7 @@ internal static class FormerRecords
     }
 
     /// <summary>Returns the messages that have no earlier record, or else an error.</summary>
-    public static async ValueTask<(List<Message> Fresh, string? Error)> WithoutDuplicatesAsync(
-        CommitPipeline commits,
+    public async ValueTask<(List<Message> Fresh, string? Error)> WithoutDuplicatesAsync(
         string app,
         IReadOnlyList<Message> messages,
         CancellationToken ct
@@ -226,7 +209,7 @@ internal static class FormerRecords
         foreach (var message in messages)
         {
             var isDuplicate = false;
-            foreach (var (home, scope) in NeedsRead(message) ? PlacesOf(commits, app, message) : [])
+            foreach (var (home, scope) in NeedsRead(message) ? PlacesOf(app, message) : [])
             {
                 var key = new KvKey(IdempotencyScope.OfMessage(message, app, scope));
                 var into = new ArrayBufferWriter<byte>();
@@ -247,9 +230,7 @@ internal static class FormerRecords
             }
 
             var found =
-                !isDuplicate && NeedsRead(message)
-                    ? await SearchAsync(commits, app, message, ct)
-                    : null;
+                !isDuplicate && NeedsRead(message) ? await SearchAsync(app, message, ct) : null;
             if (found is { IsAmbiguous: true })
             {
                 return ([], Ambiguous(message.Resolve(app)));
@@ -266,10 +247,10 @@ internal static class FormerRecords
 
     private static bool Matches(Message message, ReadOnlySpan<byte> record) =>
         record.Length >= SHA256.HashSizeInBytes
-        && MessageAppender.HasFingerprint(message, record[..SHA256.HashSizeInBytes]);
+        && MessageFingerprint.Matches(message, record[..SHA256.HashSizeInBytes]);
 
-    private static bool IsRetained(CommitPipeline commits, FormerLayout former) =>
-        commits.NowMs - former.EndedMs < commits.Retention.TotalMilliseconds;
+    private bool IsRetained(FormerLayout former) =>
+        commits.NowMs - former.EndedMs < retention.TotalMilliseconds;
 
     // A function keeps its key if it uses partitioned data, and all of that data keeps its rules.
     private static bool HadOtherKey(
@@ -291,8 +272,7 @@ internal static class FormerRecords
             function?.Manifest.Kvs.Any(grant => grant.Pattern.Intersects(rule.Pattern)) == true;
     }
 
-    private static async ValueTask<(PartitionId Home, RecordScope Scope)[]> ScanAsync(
-        CommitPipeline commits,
+    private async ValueTask<(PartitionId Home, RecordScope Scope)[]> ScanAsync(
         KeyPartitioner layout,
         FunctionManifest? function,
         int count,
@@ -303,9 +283,7 @@ internal static class FormerRecords
     )
     {
         // A record that expires later belongs to another key of the current layout.
-        var lastMs = layout.IsKeyed
-            ? endedMs + (long)commits.Retention.TotalMilliseconds
-            : long.MaxValue;
+        var lastMs = layout.IsKeyed ? endedMs + (long)retention.TotalMilliseconds : long.MaxValue;
         string?[] names = [function?.Name, .. function?.FormerNames ?? []];
         var scopes = names
             .Distinct()

@@ -9,7 +9,8 @@ namespace Waverless.Invocations.Idempotency;
 
 /// <summary>Commits batches that host code submits with an idempotency key.</summary>
 /// <remarks>If the key was already used, the result is that of the first commit.</remarks>
-internal sealed class IdempotentBatch(CommitPipeline commits) : IBatchCommitter
+internal sealed class IdempotentBatch(CommitPipeline commits, FormerRecords former)
+    : IBatchCommitter
 {
     public bool Accepts(KvBatch batch) => batch.IdempotencyKey is not null;
 
@@ -62,8 +63,7 @@ internal sealed class IdempotentBatch(CommitPipeline commits) : IBatchCommitter
             }
 
             foreach (
-                var at in await FormerRecords.SearchAsync(
-                    commits,
+                var at in await former.SearchAsync(
                     home.App,
                     function: null,
                     scope.Tenant,
@@ -83,12 +83,7 @@ internal sealed class IdempotentBatch(CommitPipeline commits) : IBatchCommitter
             }
 
             commit.RequireAbsent(recordKey, KeyArea.System);
-            commit.PutFor(
-                recordKey,
-                own,
-                (long)commits.Retention.TotalMilliseconds,
-                KeyArea.System
-            );
+            commit.PutFor(recordKey, own, (long)former.Retention.TotalMilliseconds, KeyArea.System);
             var result = await commits.CommitAsync(app, home, commit, origin, ct);
             return result.Status == CommitStatus.ConditionFailed
                 ? await FindAsync(home, recordKey, fingerprint, ct)
@@ -128,15 +123,9 @@ internal sealed class IdempotentBatch(CommitPipeline commits) : IBatchCommitter
         return (
             scope,
             first is null
-                ? FormerRecords.PlacesOf(
-                    commits,
-                    layout,
-                    (home, scope),
-                    key,
-                    one => one.IdOfValue(key).Number
-                )
-                : FormerRecords
-                    .PlacesOf(commits, app, first with { KeyCompartment = scope.Tenant })
+                ? former.PlacesOf(layout, (home, scope), key, one => one.IdOfValue(key).Number)
+                : former
+                    .PlacesOf(app, first with { KeyCompartment = scope.Tenant })
                     .Where(at => at.Scope.Function is null)
         );
     }

@@ -13,7 +13,11 @@ namespace Waverless.Invocations.Idempotency;
 /// Duplicate calls wait for the first call and receive its response. The idempotency record is
 /// committed with the function's writes, so a call that fails without a commit leaves no record.
 /// </summary>
-internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time) : ICallReceipts
+internal sealed class IdempotentCalls(
+    CommitPipeline commits,
+    FormerRecords records,
+    TimeProvider time
+) : ICallReceipts
 {
     private readonly ConcurrentDictionary<(PartitionId, KvKey), RunningCall> _running = new();
 
@@ -96,7 +100,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
                 at.Home,
                 IdempotencyScope.OfCall(function.Address, principal, request.Key, at.Scope),
                 fingerprint,
-                commits.Retention
+                records.Retention
             )
             {
                 WithoutMethod = withoutMethod,
@@ -117,11 +121,9 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
             FormerPrincipal? former
         )
         {
-            var earlier = FormerRecords
-                .PlacesOf(commits, layout, place, key, one => one.IdOfValue(key).Number)
-                .Union(
-                    FormerRecords.PlacesOfSpelling(commits, layout, request.OtherSpelling, tenant)
-                );
+            var earlier = records
+                .PlacesOf(layout, place, key, one => one.IdOfValue(key).Number)
+                .Union(records.PlacesOfSpelling(layout, request.OtherSpelling, tenant));
             var names = function.Manifest.FormerNames;
             foreach (var at in FormerRecords.WithNames(earlier.Prepend(place), names))
             {
@@ -189,15 +191,7 @@ internal sealed class IdempotentCalls(CommitPipeline commits, TimeProvider time)
 
         ValueTask<(PartitionId Home, RecordScope Scope)[]> SearchAsync(
             Func<RecordScope, byte[]> keyOf
-        ) =>
-            FormerRecords.SearchAsync(
-                commits,
-                function.Address.App,
-                function,
-                tenant,
-                keyOf,
-                default
-            );
+        ) => records.SearchAsync(function.Address.App, function, tenant, keyOf, default);
     }
 
     private async ValueTask<InvocationResult> RunAsync(

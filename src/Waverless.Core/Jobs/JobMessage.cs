@@ -75,7 +75,7 @@ internal static class JobMessage
             {
                 Target = target,
                 Home = id.Home,
-                Job = TagOf(id.Key, id.Home.App, options),
+                Tag = TagOf(id.Key, id.Home.App, options),
             }
             : throw new ArgumentException(
                 $"The id '{id}' was created for a function of the app '{id.Home.App}', not for "

@@ -1,6 +1,7 @@
 using System.Text;
 using Waverless.Apps;
 using Waverless.Events;
+using Waverless.Kv.Messages;
 
 namespace Waverless.Jobs;
 
@@ -24,10 +25,20 @@ internal sealed record JobTag(
     FunctionAddress? OnFailure = null,
     string? User = null,
     ReplyAddress? Caller = null
-)
+) : IMessageTag
 {
     private const char Separator = '\n';
     private const int Lines = 5;
+
+    FunctionAddress[] IMessageTag.Followers =>
+        (Then ?? OnFailure) is null
+            ? []
+            : [.. new[] { Then, OnFailure }.OfType<FunctionAddress>().Distinct()];
+
+    string? IMessageTag.Spread => Caller is null ? Key : null;
+
+    byte[] IMessageTag.ToKey(ReadOnlySpan<byte> request, Baggage sender) =>
+        OwnedBy(sender).Encode(request);
 
     /// <summary>Returns the tag of an event. Null if the event is not a job.</summary>
     public static JobTag? Of(EventRecord? record)
@@ -77,4 +88,13 @@ internal sealed record JobTag(
         FunctionAddress.TryParse(text, out var address) ? address : null;
 
     private static string? Text(string text) => text.Length == 0 ? null : text;
+}
+
+internal static class MessageJobs
+{
+    extension(Message message)
+    {
+        /// <summary>Null if the message is not a job.</summary>
+        public JobTag? Job => message.Tag as JobTag;
+    }
 }

@@ -57,8 +57,21 @@ internal sealed class Node : IAsyncDisposable
         );
 
         var ready = _node.Readiness;
-        Jobs = new NodeJobs(_writes.Commits, _writes.Jobs, _writes.Sweeps, ready);
-        Workflows = new NodeWorkflows(_writes.Commits, _writes.Jobs, ready);
+        Jobs = new NodeJobs(
+            _writes.Commits,
+            _writes.JobQueue,
+            parts.Outbox,
+            _writes.Jobs,
+            _writes.Sweeps,
+            ready
+        );
+        Workflows = new NodeWorkflows(
+            _writes.Commits,
+            _events.Jobs,
+            parts.Outbox,
+            _writes.Jobs,
+            ready
+        );
         Detached = new DetachedCalls(_writes.Commits, Jobs.Queue, Execution.Budget, ready);
         KeyHistory = new KeyHistory(_node.LocalEngine);
         Triggers = new TriggerSwitch(_events.Queues, _timers.Deadlines, _node.LocalEngine, ready);

@@ -44,7 +44,7 @@ internal sealed class NodeExecution
 
         var (attempts, once) = (
             new AttemptFactory(Ids, time),
-            new IdempotentCalls(writes.Commits, time)
+            new IdempotentCalls(writes.Commits, writes.FormerRecords, time)
         );
         var starter = new CallStarter(Runner, limiter, Listeners, time, threads, node.Stopping);
         Calls = new(
@@ -154,11 +154,12 @@ internal sealed class NodeExecution
 
         var plugins = node.Catalog.Plugins;
         plugins.Add(
-            new JobResults(writes.Jobs, events.Jobs),
+            new JobResults(writes.Jobs, events.Jobs) { Queue = writes.JobQueue },
             new WorkflowHosts(
                 (run, hosts) =>
                     new WorkflowHost(run, hosts)
                     {
+                        Records = events.Jobs,
                         Behaviors = parts.Settings.Behaviors,
                         Middleware = parts.Middleware,
                         Retries = events.Retries,

@@ -8,6 +8,7 @@ using Waverless.Entities.Maintenance;
 using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 using Waverless.Runtime;
 using Waverless.Runtime.Middleware;
 using Waverless.Scheduling;
@@ -63,6 +64,9 @@ internal sealed record NodeParts
 
     /// <summary>Parts of features that are not in Core.</summary>
     public IReadOnlyList<IPlugin> Plugins { get; init; } = [];
+
+    /// <summary>Null unless services can join the database transactions of host code.</summary>
+    public IWorkOutbox? Outbox { get; init; }
 
     /// <summary>Observes the node's invocations. Used by tests. Null if there is no observer.</summary>
     public IInvocationObserver? Observer { get; init; }

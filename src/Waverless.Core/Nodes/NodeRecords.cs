@@ -25,7 +25,7 @@ internal static class NodeRecords
         plugins.Add([
             .. KernelKinds.Create(plugins),
             .. TimerKinds.Create(new(UnmarkedTimers.Select(parts.Settings.Behaviors))),
-            .. WorkflowKinds.Create(events.Queues.Starts),
+            .. WorkflowKinds.Create(events.Starts),
             new DebounceTransfer(parts.Engine, parts.Loggers.CreateLogger(LogCategory)),
             new JobKind(),
             new JobTransfer(events.Jobs),

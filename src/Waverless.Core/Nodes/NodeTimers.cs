@@ -18,6 +18,7 @@ internal sealed class NodeTimers
             IsServed = partition => node.Connection?.IsServed(partition) ?? true,
             Commits = writes.Commits,
             Local = node.LocalEngine,
+            KeyRetention = parts.Settings.IdempotencyRetention,
             Catalog = node.Catalog,
             Backlog = node.Backlog,
             Rules = node.Rules,

@@ -1,5 +1,6 @@
 using Waverless.Compatibility;
 using Waverless.Events;
+using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
@@ -42,7 +43,6 @@ internal sealed class NodeWrites
             events.Queues,
             node.Cascades,
             settings.Kv,
-            settings.IdempotencyRetention,
             parts.Time,
             new KvMetrics(parts.Meters, parts.Time, parts.Labels),
             system,
@@ -50,20 +50,9 @@ internal sealed class NodeWrites
             settings.Deferred
         )
         {
-            Binder = new(settings.Behaviors, parts.Contexts),
-
-            Jobs = events.Jobs,
             Quotas = events.Quotas,
             Contexts = parts.Contexts,
             Behaviors = settings.Behaviors,
-            FindWorkflow = async (function, id, ct) =>
-                node.Catalog.Current.Apps.TryGetValue(function.App, out var app)
-                && await new WorkflowLocation(parts.Engine, app.Partitions, function, id).ReadAsync(
-                    ct
-                )
-                    is { Status: { } status }
-                    ? (status.HasEnded, status.Key)
-                    : null,
         };
         Jobs = new JobRuns(
             parts.Engine,
@@ -79,14 +68,12 @@ internal sealed class NodeWrites
             new JobOwner(Jobs, events.Jobs),
             IrrevocableCalls.Adapt(new CallOwners(Commits, events.Jobs), settings.Behaviors)
         );
-        if (settings.Behaviors.StrictTimers)
-        {
-            node.Catalog.Plugins.Add(new TimerOwner(events.Parts));
-        }
 
         WorkflowAdapters.AddTo(node.Catalog.Plugins, settings.Behaviors);
+        FormerRecords = new(Commits, settings.IdempotencyRetention);
+        JobQueue = new(Commits, FormerRecords, events.Jobs);
+        node.Catalog.Plugins.Add(CommitPlugins.Select(Commits, FormerRecords, events, parts));
         Owners = new EventOwners(node.Catalog.Plugins);
-        node.Catalog.Plugins.Add(CommitPlugins.Select(Commits, parts));
         Sweeps = new OwnerSweeps(events.Parts, events.Queues, Owners);
         Blobs = new BlobStore(
             parts.Engine,
@@ -111,7 +98,7 @@ internal sealed class NodeWrites
             Commits,
             Collector,
             node.Tasks,
-            settings.Behaviors,
+            PartialErasure.Adapt(new FullErasure(), settings.Behaviors),
             isBuiltIn,
             app => IsLayoutStableAsync(node, app)
         )
@@ -128,6 +115,10 @@ internal sealed class NodeWrites
     public BlobCollector Collector { get; }
 
     public CommitPipeline Commits { get; }
+
+    public FormerRecords FormerRecords { get; }
+
+    public JobQueue JobQueue { get; }
 
     public JobRuns Jobs { get; }
 

@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 using Waverless.Runtime;
 using Waverless.Tenancy;
 using Waverless.Timers;
@@ -9,9 +10,12 @@ using Waverless.Timers;
 namespace Waverless.Invocations;
 
 /// <summary>The injected <see cref="ITimers"/>. In a run, it has the run's partition key.</summary>
-internal sealed class JoinedTimers(Func<string> app, CommitPipeline commits, NodeReadiness ready)
-    : JoinedService(commits, ready),
-        ITimers
+internal sealed class JoinedTimers(
+    Func<string> app,
+    CommitPipeline commits,
+    NodeReadiness ready,
+    IWorkOutbox? outbox
+) : JoinedService(commits, ready, outbox), ITimers
 {
     private string? _key;
 

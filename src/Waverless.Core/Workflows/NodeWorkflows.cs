@@ -14,10 +14,13 @@ using static Waverless.Workflows.WorkflowMessage;
 namespace Waverless.Workflows;
 
 /// <summary>Gives host code access to the workflows of the whole cluster.</summary>
-internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeReadiness ready)
-    : WorkSender,
-        IWorkflows,
-        IHasLossPolicy
+internal sealed class NodeWorkflows(
+    CommitPipeline commits,
+    JobRecords jobs,
+    IWorkOutbox? outbox,
+    JobRuns runs,
+    NodeReadiness ready
+) : WorkSender, IWorkflows, IHasLossPolicy
 {
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
 
@@ -33,7 +36,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         ValueTask<Workflow?>
     >? LimitWait { get; set; }
 
-    public WorkflowStarter Starter => new(this, commits, ready, _markers);
+    public WorkflowStarter Starter => new(this, commits, jobs, ready, _markers);
 
     private AmbientCompartment Caller => AmbientCompartment.As(commits.Contexts.Tenants?.IdType);
 
@@ -129,7 +132,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
         var location = await LocationOf(stored, id).ReadAsync(ct);
         var status = await location.OrQueuedAsync(ct);
         await _markers.CheckAsync(location, status, ct);
-        if (status is null && commits.Outbox is { } outbox)
+        if (status is null && outbox is not null)
         {
             var (subject, read) = (OutboxEntry.OrderOf(address, id), location.IfUnchanged());
             var waiting = await outbox.DeliverAsync(subject, location.Directory, read, ct);
@@ -412,8 +415,7 @@ internal sealed class NodeWorkflows(CommitPipeline commits, JobRuns runs, NodeRe
     }
 
     private Task FollowOutboxAsync(FunctionAddress function, string id, CancellationToken ct) =>
-        commits.Outbox is { HasSends: true } outbox
-        && outbox.IsSending(OutboxEntry.OrderOf(function, id))
+        outbox is { HasSends: true } && outbox.IsSending(OutboxEntry.OrderOf(function, id))
             ? outbox.FlushAsync(retries: false, ct)
             : Task.CompletedTask;
 

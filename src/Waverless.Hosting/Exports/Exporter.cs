@@ -46,7 +46,7 @@ internal sealed class Exporter : IDisposable
         ArgumentNullException.ThrowIfNull(destination);
         await store.OpenAsync();
         if (
-            store.Node.Commits.Outbox is { } outbox
+            store.Node.Parts.Outbox is { } outbox
             && !await outbox.TryDeliverAsync(
                 one => store.Owns(one) || one.App == store.Scope.App,
                 store.Token

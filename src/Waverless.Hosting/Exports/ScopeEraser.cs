@@ -57,9 +57,7 @@ internal sealed partial class ScopeEraser(ScopeStore store)
     /// <summary>Deletes all current data and work, and returns the partitions of the scope.</summary>
     public async Task<List<PartitionId>> ClearAsync()
     {
-        await (
-            store.Node.Commits.Outbox?.DeleteAsync(store.Owns, store.Token) ?? Task.CompletedTask
-        );
+        await (store.Node.Parts.Outbox?.DeleteAsync(store.Owns, store.Token) ?? Task.CompletedTask);
 
         // Outboxes and ending runs move records, so only a pass that finds nothing ends the deletion.
         for (var pass = 0; pass < PassesMax; pass++)

@@ -80,12 +80,13 @@ internal sealed class InjectedServices(Node node, IEnumerable<FunctionRegistrati
                 + "a string."
         );
 
-    private JoinedJobs Jobs() => new(node.Jobs, node.Commits, node.Readiness);
+    private JoinedJobs Jobs() => new(node.Jobs, node.Commits, node.Readiness, node.Parts.Outbox);
 
-    private JoinedWorkflows Workflows() => new(node.Workflows, node.Commits, node.Readiness);
+    private JoinedWorkflows Workflows() =>
+        new(node.Workflows, node.Commits, node.Readiness, node.Parts.Outbox);
 
     private JoinedTimers Timers(string? app) =>
-        new(() => app ?? FindApp(nameof(ITimers)), node.Commits, node.Readiness);
+        new(() => app ?? FindApp(nameof(ITimers)), node.Commits, node.Readiness, node.Parts.Outbox);
 
     private JoinedStore Store(string? app)
     {
@@ -93,7 +94,8 @@ internal sealed class InjectedServices(Node node, IEnumerable<FunctionRegistrati
         return new(
             () => named ?? node.StoredKeys(FindApp(nameof(IKvStore))),
             node.Commits,
-            node.Readiness
+            node.Readiness,
+            node.Parts.Outbox
         );
     }
 

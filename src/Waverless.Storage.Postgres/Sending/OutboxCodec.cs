@@ -92,7 +92,7 @@ internal static class OutboxCodec
             {
                 Home = home < 0 ? null : new PartitionId(target.App, home),
                 HasFinalKey = hasFinalKey,
-                Job = job,
+                Tag = job,
                 Request = job is null ? record.Key : default,
                 Flags = record.Flags,
                 Sender = new(record.Context),

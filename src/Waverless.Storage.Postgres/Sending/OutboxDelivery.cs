@@ -124,7 +124,7 @@ internal sealed class OutboxDelivery(Node node, OutboxTable table, FunctionConne
             new() { Messages = [message] }
         );
         var entry = new OutboxEntry(app, bound.Messages![0]);
-        if (commits.Check(entry) is { } refused)
+        if (commits.Check(entry.App, entry.Message) is { } refused)
         {
             Fail([row], refused.Reason!);
             return null;

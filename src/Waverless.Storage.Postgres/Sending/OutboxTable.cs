@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using Npgsql;
+using Waverless.Jobs;
 using Waverless.Kv.Messages;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Database;

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Npgsql;
 using Waverless.Hosting;
+using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 

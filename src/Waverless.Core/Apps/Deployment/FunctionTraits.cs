@@ -14,4 +14,7 @@ internal readonly record struct FunctionTraits
 
     /// <summary>Whether the function's batches can complete other events than that of the run.</summary>
     public bool CompletesEvents { get; init; }
+
+    /// <summary>Whether messages go to stored receivers, which keep former names of the function.</summary>
+    public bool HasReceivers { get; init; }
 }

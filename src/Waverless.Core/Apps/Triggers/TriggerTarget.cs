@@ -22,6 +22,9 @@ internal sealed record TriggerTarget(FunctionAddress Function, KeyTrigger Trigge
     /// <inheritdoc cref="FunctionManifest.Debounce"/>
     public FunctionDebounce? Debounce { get; init; }
 
+    /// <summary>Whether the events wait outside of their lane.</summary>
+    public bool IsHeld => Debounce is not null;
+
     /// <summary>
     /// Key patterns that the watched app has shared with the function's app. If the trigger watches
     /// the function's own app, the array is uninitialized (<c>IsDefault</c> is true).

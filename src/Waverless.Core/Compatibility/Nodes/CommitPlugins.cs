@@ -2,10 +2,13 @@ using Waverless.Apps;
 using Waverless.Entities.Maintenance;
 using Waverless.Events;
 using Waverless.Invocations.Idempotency;
+using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Nodes;
+using Waverless.Tenancy;
 using Waverless.Timers;
+using Waverless.Workflows;
 
 namespace Waverless.Compatibility;
 
@@ -13,18 +16,43 @@ namespace Waverless.Compatibility;
 internal static class CommitPlugins
 {
     /// <summary>Returns the plugins in the order of their checks and of their operations.</summary>
-    public static IPlugin[] Select(CommitPipeline commits, NodeParts parts)
+    public static IPlugin[] Select(
+        CommitPipeline commits,
+        FormerRecords former,
+        NodeEvents events,
+        NodeParts parts
+    )
     {
         var (engine, behaviors) = (parts.Engine, parts.Settings.Behaviors);
+        IPlugin[] timers = behaviors.StrictTimers
+            ?
+            [
+                new OwnedTimerRuns(),
+                new TimerOwner(events.Parts),
+                new TimerReplacement(engine, events.Queues),
+            ]
+            : [new QueuedTimerRuns(events.Queues, behaviors.Traps)];
         IPlugin?[] all =
         [
             // Batches and records
             new RespelledTimers(engine),
             behaviors.StrictEntities ? new PlainWrites(commits, parts.Entities) : null,
             behaviors.StrictCalls ? new UnsetKeyCheck() : null,
-            new IdempotentBatch(commits),
+            new IdempotentBatch(commits, former),
             new TimerWrites(),
-            behaviors.StrictTimers ? new TimerReplacement(engine, commits.Queues) : null,
+            .. timers,
+            // Messages
+            behaviors.InheritPriority
+                ? null
+                : new UninheritedPriority(),
+            new DebouncedSends(),
+            new JobSends(events.Jobs),
+            new WorkflowSends(commits, events.Starts),
+            new IdempotentSends(parts.Contexts, former),
+            parts.Contexts.Tenants is null ? null : new GivenJobIds(commits),
+            behaviors.DeadLetterUnreadableKeys
+                ? new UnreadableKeyStage()
+                : new RejectedBatches(behaviors.Traps),
             // Events
             new ShortEventValues(behaviors),
             new DebounceFormat(),

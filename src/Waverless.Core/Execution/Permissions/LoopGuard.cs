@@ -94,12 +94,9 @@ internal sealed class LoopGuard(
             var target = message.Resolve(app);
             var isDelayed = message.Options.IsDeferred;
             CheckMessage(target, isDelayed);
-            foreach (var next in new[] { message.Job?.Then, message.Job?.OnFailure }.Distinct())
+            foreach (var next in message.Tag?.Followers ?? [])
             {
-                if (next is { } address)
-                {
-                    CheckMessage((message with { Target = address }).Resolve(app), isDelayed);
-                }
+                CheckMessage((message with { Target = next }).Resolve(app), isDelayed);
             }
         }
 

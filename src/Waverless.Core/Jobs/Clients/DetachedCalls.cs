@@ -145,9 +145,9 @@ internal sealed class DetachedCalls(
                     request,
                     request.PartitionKey
                 ),
-            Job = new JobTag(commits.Jobs.NewKey(), User: request.JobUser),
+            Tag = new JobTag(jobs.Records.NewKey(), User: request.JobUser),
         };
-        if (commits.Jobs.RefuseWorkflow(request.Function, message.Job) is { } refused)
+        if (jobs.Records.RefuseWorkflow(request.Function, message.Job) is { } refused)
         {
             return Failed(request, refused.Status, refused.Reason);
         }

@@ -7,25 +7,30 @@ using Waverless.Kv.Messages;
 namespace Waverless.Invocations;
 
 /// <summary>Enqueues the jobs of a run that have idempotency keys.</summary>
-internal sealed class IdempotentJobs(InvocationRun run)
+internal sealed class IdempotentJobs(InvocationRun run, JobQueue queue)
 {
-    private readonly JobQueue _queue = new(run.Commits);
-
     // The position of each job among the transaction's messages, by the record of its key.
     private readonly Dictionary<KvKey, (int Index, Message Job)> _buffered = [];
 
     public static IdempotentJobs Of(InvocationRun run) =>
-        run.Find<IdempotentJobs>() ?? run.Attach(new IdempotentJobs(run));
+        run.Find<IdempotentJobs>()
+        ?? run.Attach(new IdempotentJobs(run, run.Catalog.Plugins.Find<JobResults>()!.Queue));
 
     /// <summary>Enqueues a job, and returns the id of the first job with its key.</summary>
     public async ValueTask<string> EnqueueAsync(Message job, CancellationToken ct)
     {
         var context = run.Outgoing();
         job = job.Bind(run.Catalog, run.Call.Address.App, run.Call.PartitionKey, context);
-        job = run.Commits.Binder.InCompartment(run.Catalog, run.Call.Address.App, job, context);
+        job = IdempotentSends.WithTenant(
+            run.Commits.Contexts,
+            run.Catalog,
+            run.Call.Address.App,
+            job,
+            context
+        );
         job = job with { SenderSpelling = KeySpellings.OtherOf(run.Call) };
         var batch = new KvBatch();
-        batch.Add(job with { IsFromWorkflow = run.IsNested });
+        batch.Add(job with { IsUndeclared = run.IsNested });
         OutgoingMessages.Validate(
             run.Catalog,
             run.Function,
@@ -39,7 +44,7 @@ internal sealed class IdempotentJobs(InvocationRun run)
         {
             return run.IsAtomic
                 ? await BufferAsync(job, batch, ct)
-                : IdOf(await _queue.EnqueueAsync(job, context, ct), job);
+                : IdOf(await queue.EnqueueAsync(job, context, ct), job);
         }
         catch (StorageException failure)
         {
@@ -59,7 +64,7 @@ internal sealed class IdempotentJobs(InvocationRun run)
             );
         }
 
-        var (record, writes) = (_queue.RecordOf(job), run.EnsureTransaction().Writes);
+        var (record, writes) = (queue.RecordOf(job), run.EnsureTransaction().Writes);
         var name = run.Catalog.CurrentOf(job.Target).Function;
         var key = new KvKey(IdempotencyScope.WithFunction(record, name));
 
@@ -77,13 +82,13 @@ internal sealed class IdempotentJobs(InvocationRun run)
                 : throw Reused(job);
         }
 
-        if (await _queue.FindAsync(job, ct) is { } earlier)
+        if (await queue.FindAsync(job, ct) is { } earlier)
         {
             return IdOf(earlier, job);
         }
 
         var id = new JobId(job.Job!.Key, home);
-        _queue.Claim(batch.Commit, record, id);
+        queue.Claim(batch.Commit, record, id);
         _buffered[key] = (writes.Messages.Count, job);
         await new InvocationWrites(run).CommitAsync(batch, ct);
         return $"{id}";

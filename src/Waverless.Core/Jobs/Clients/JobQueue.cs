@@ -12,8 +12,10 @@ namespace Waverless.Jobs;
 /// Enqueues jobs on behalf of host code. If an earlier job has the same idempotency key, the result
 /// contains the id of that job.
 /// </summary>
-internal sealed class JobQueue(CommitPipeline commits)
+internal sealed class JobQueue(CommitPipeline commits, FormerRecords former, JobRecords records)
 {
+    public JobRecords Records => records;
+
     /// <summary>Enqueues a job.</summary>
     /// <param name="message">Message from <see cref="JobMessage"/>.</param>
     /// <param name="context">Context of the job.</param>
@@ -27,7 +29,8 @@ internal sealed class JobQueue(CommitPipeline commits)
     {
         var (catalog, app) = (commits.Catalog, message.Target.App);
         message = Bind(
-            commits.Binder.InCompartment(
+            IdempotentSends.WithTenant(
+                commits.Contexts,
                 catalog,
                 app,
                 message.Bind(catalog, app, null, context),
@@ -115,7 +118,7 @@ internal sealed class JobQueue(CommitPipeline commits)
         commit.PutFor(
             IdempotencyScope.JobOf(once),
             Encoding.UTF8.GetBytes(id.Key),
-            (long)commits.Retention.TotalMilliseconds,
+            (long)former.Retention.TotalMilliseconds,
             KeyArea.System
         );
     }
@@ -148,7 +151,7 @@ internal sealed class JobQueue(CommitPipeline commits)
     private async ValueTask<QueuedJob?> FindFormerAsync(Message message, CancellationToken ct)
     {
         var target = message.Target;
-        foreach (var (home, scope) in FormerRecords.PlacesOf(commits, target.App, message))
+        foreach (var (home, scope) in former.PlacesOf(target.App, message))
         {
             if (await FindAtAsync(home, scope, message, ct) is { } stored)
             {
@@ -156,7 +159,7 @@ internal sealed class JobQueue(CommitPipeline commits)
             }
         }
 
-        var found = await FormerRecords.SearchAsync(commits, target.App, message, ct);
+        var found = await former.SearchAsync(target.App, message, ct);
         return found is (var at, var record, IsAmbiguous: false)
                 ? await FindAsync(at, record, message, ct)
             : found is null && !await MayHaveRunAsCallAsync(message, ct) ? null
@@ -174,8 +177,7 @@ internal sealed class JobQueue(CommitPipeline commits)
         commits.Behaviors.StrictJobs
         && message is { Principal: { } principal, Target: var target }
         && commits.Catalog.TryFind(target.App, target.Function, out var function)
-        && await FormerRecords.SearchAsync(
-            commits,
+        && await former.SearchAsync(
             target.App,
             function,
             message.KeyCompartment,
@@ -228,7 +230,7 @@ internal sealed class JobQueue(CommitPipeline commits)
             );
         }
 
-        if (!MessageAppender.HasFingerprint(message, record.Span[..SHA256.HashSizeInBytes]))
+        if (!MessageFingerprint.Matches(message, record.Span[..SHA256.HashSizeInBytes]))
         {
             var reason = "The idempotency key was already used with another payload.";
             return new QueuedJob(

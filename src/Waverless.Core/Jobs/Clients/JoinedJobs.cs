@@ -10,9 +10,12 @@ using Waverless.Tenancy;
 namespace Waverless.Invocations;
 
 /// <summary>The injected <see cref="IJobs"/>.</summary>
-internal sealed class JoinedJobs(NodeJobs jobs, CommitPipeline commits, NodeReadiness ready)
-    : JoinedService(commits, ready),
-        IJobs
+internal sealed class JoinedJobs(
+    NodeJobs jobs,
+    CommitPipeline commits,
+    NodeReadiness ready,
+    IWorkOutbox? outbox
+) : JoinedService(commits, ready, outbox), IJobs
 {
     private bool _isUnconfined;
 
@@ -46,7 +49,7 @@ internal sealed class JoinedJobs(NodeJobs jobs, CommitPipeline commits, NodeRead
         CallerContext.Leave();
         if (!Joins(out var run))
         {
-            if (options?.OrderingKey is not null && Commits.Outbox is { HasSends: true })
+            if (options?.OrderingKey is not null && Outbox is { HasSends: true })
             {
                 await FollowOutboxAsync(
                     "",
@@ -72,7 +75,7 @@ internal sealed class JoinedJobs(NodeJobs jobs, CommitPipeline commits, NodeRead
         await Commits.OpenAsync(Ready, null, ct);
         var id = JobMessage.NewId(
             Commits.Catalog,
-            Commits.Jobs,
+            jobs.Queue.Records,
             null,
             function,
             options ?? JobOptions.Default,

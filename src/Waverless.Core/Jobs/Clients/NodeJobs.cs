@@ -14,6 +14,8 @@ namespace Waverless.Jobs;
 /// <summary>Gives host code access to the jobs of the whole cluster.</summary>
 internal sealed class NodeJobs(
     CommitPipeline commits,
+    JobQueue queue,
+    IWorkOutbox? outbox,
     JobRuns runs,
     OwnerSweeps sweeps,
     NodeReadiness ready
@@ -27,7 +29,7 @@ internal sealed class NodeJobs(
 
     public LossPolicy Losses => commits.Behaviors.Losses;
 
-    public JobQueue Queue { get; } = new(commits);
+    public JobQueue Queue => queue;
 
     /// <summary>Limits a wait for a job. Receives the wait and a lookup. Set only by the test host.</summary>
     public Func<
@@ -54,7 +56,7 @@ internal sealed class NodeJobs(
         );
         var id = JobMessage.NewId(
             commits.Catalog,
-            commits.Jobs,
+            queue.Records,
             null,
             function,
             chosen,
@@ -78,7 +80,7 @@ internal sealed class NodeJobs(
         JobMessage
             .NewId(
                 commits.Catalog,
-                commits.Jobs,
+                queue.Records,
                 null,
                 function,
                 options ?? JobOptions.Default,
@@ -265,7 +267,7 @@ internal sealed class NodeJobs(
                 }
             }
 
-            if (polls == 0 && commits.Outbox is { } outbox)
+            if (polls == 0 && outbox is not null)
             {
                 var read = new Commit();
                 read.RequireAbsent(JobRecords.StoreKeyOf(id.Key), KeyArea.System);
@@ -303,7 +305,7 @@ internal sealed class NodeJobs(
         ageMs is >= 0 and < InTransitMsMin
         || (
             commits.Behaviors.StrictJobs
-            && Math.Abs(ageMs) < commits.Jobs.Retention.TotalMilliseconds
+            && Math.Abs(ageMs) < queue.Records.Retention.TotalMilliseconds
         );
 
     /// <summary>

@@ -5,6 +5,8 @@ namespace Waverless.Jobs;
 /// <summary>Writes the status of a job in the commit that completes the job's event.</summary>
 internal sealed class JobResults(JobRuns jobs, JobRecords records) : ICommitPlugin
 {
+    public required JobQueue Queue { get; init; }
+
     public JobRecords Records => records;
 
     public void Enlist(InvocationRun run)

@@ -24,10 +24,4 @@ public static class KvCommitExtensions
         var result = ct.CanBeCanceled ? await write.AsTask().OrCancelledAsync(ct) : await write;
         return result.IsCommitted ? result : throw new KvWriteException(result);
     }
-
-    /// <summary>Applies <see cref="Behaviors.ThrowOnRefusedWrites"/> to a write.</summary>
-    internal static ValueTask<CommitResult> Under(
-        this ValueTask<CommitResult> write,
-        Behaviors behaviors
-    ) => behaviors.ThrowOnRefusedWrites ? write.EnsureCommittedAsync() : write;
 }

@@ -41,10 +41,10 @@ internal sealed record Message(
     public string? RequestLine { get; init; }
 
     /// <summary>
-    /// Whether the sender is a workflow. A workflow may call any function that accepts calls or
-    /// messages, even if the workflow does not declare that function as a target.
+    /// Whether the target can be any function that accepts calls or messages, even if the sender does
+    /// not declare that function.
     /// </summary>
-    public bool IsFromWorkflow { get; init; }
+    public bool IsUndeclared { get; init; }
 
     /// <summary>Whether the message begins a new cascade, as a delayed message does.</summary>
     public bool LeavesCascade { get; init; }
@@ -56,10 +56,8 @@ internal sealed record Message(
     /// </summary>
     public bool IsReply { get; init; }
 
-    /// <summary>
-    /// Job data, such as the follow-up functions. Null if the message is not a job.
-    /// </summary>
-    public JobTag? Job { get; init; }
+    /// <summary>Null for a plain message.</summary>
+    public IMessageTag? Tag { get; init; }
 
     /// <summary>
     /// Partition in which the function runs. If null, the message options determine the partition.
@@ -123,37 +121,7 @@ internal sealed record Message(
     )
     {
         ArgumentNullException.ThrowIfNull(options);
-        CheckKey(options.IdempotencyKey, nameof(options.IdempotencyKey));
-        CheckKey(options.OrderingKey, nameof(options.OrderingKey));
-        CheckKey(options.PartitionKey, nameof(options.PartitionKey));
-        FairnessKeys.Checked(options.FairnessKey);
-        if (options.Delay < TimeSpan.Zero || options.Delay > MessageLimits.DelayMax)
-        {
-            throw new ArgumentOutOfRangeException(
-                nameof(options),
-                $"The message delay is {options.Delay}; expected 0 to "
-                    + $"{MessageLimits.DelayDaysMax} days."
-            );
-        }
-
-        if (!Enum.IsDefined(options.Priority))
-        {
-            throw new ArgumentOutOfRangeException(
-                nameof(options),
-                $"'{options.Priority}' is not a valid priority; expected High, Normal or Low."
-            );
-        }
-
-        if (options.Debounce is { } debounce)
-        {
-            CheckKey(debounce.Key ?? "", "debounce key");
-            options = debounce.FindError(options) is { } error
-                ? throw new ArgumentException(error, nameof(options))
-                : options with
-                {
-                    OrderingKey = debounce.Key,
-                };
-        }
+        options = MessageOptions.Checked(options);
 
         // The JsonRequest flag is needed only if the payload is a JSON string. Other messages omit
         // the flag, because an event record without flags is shorter.
@@ -199,23 +167,6 @@ internal sealed record Message(
                     + "name of a function in the same app.",
                 nameof(function)
             );
-    }
-
-    private static void CheckKey(string? key, string what)
-    {
-        if (key is null)
-        {
-            return;
-        }
-
-        var bytes = Encoding.UTF8.GetByteCount(key);
-        if (bytes is 0 or > MessageLimits.KeyBytesMax)
-        {
-            throw new ArgumentException(
-                $"The message's {what} is {bytes} bytes long; expected 1 to "
-                    + $"{MessageLimits.KeyBytesMax}."
-            );
-        }
     }
 
     /// <summary>Returns the message with its partition key, if its target is in a keyed app.</summary>
@@ -304,9 +255,11 @@ internal sealed record Message(
     /// <summary>Whether the sender has supplied the id of the job, which can therefore be in use.</summary>
     public bool HasGivenId { get; init; }
 
-    /// <summary>Whether the sender decides the key. A workflow that has started keeps its own.</summary>
-    public bool TakesKey =>
-        !WorkflowInput.IsIn(Request.Span) || WorkflowInput.IsStartIn(Request.Span);
+    /// <summary>Whether the sender decides the key. An existing receiver keeps its own.</summary>
+    public bool TakesKey => !EventHeaders.Has(Request.Span, EventTraits.Continues);
+
+    /// <inheritdoc cref="EventTraits.Addressed"/>
+    public bool IsAddressed => EventHeaders.Has(Request.Span, EventTraits.Addressed);
 
     /// <summary>Returns the partition in which the target function of a bound message runs.</summary>
     public PartitionId PartitionIn(CatalogSnapshot catalog, string app)
@@ -330,9 +283,12 @@ internal sealed record Message(
         }
 
         var known = Home?.Number % layout.Count;
-        if (WorkflowInput.IsIn(Request.Span))
+        if (IsAddressed)
         {
-            return known ?? layout.DirectoryOf(Options.OrderingKey!).Number;
+            return known
+                ?? layout
+                    .IdOfValue(EventHeaders.ScopeOf(Options.OrderingKey!) ?? Options.OrderingKey)
+                    .Number;
         }
 
         if (!layout.IsKeyed)
@@ -358,10 +314,8 @@ internal sealed record Message(
             return 0;
         }
 
-        return Job?.Caller is not null
+        return Tag is { Spread: null }
             ? known ?? 0
-            : layout
-                .IdOfValue(Options.OrderingKey ?? Options.IdempotencyKey ?? Job?.Key ?? Spread)
-                .Number;
+            : layout.IdOfValue(Options.GroupKey ?? Tag?.Spread ?? Spread).Number;
     }
 }

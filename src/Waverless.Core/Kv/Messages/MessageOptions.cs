@@ -1,5 +1,8 @@
+using System.Security.Cryptography;
+using System.Text;
 using Waverless.Apps;
 using Waverless.Events;
+using Waverless.Flow;
 
 namespace Waverless.Kv;
 
@@ -87,7 +90,16 @@ public sealed record MessageOptions
     internal TypedValue? Source { get; init; }
 
     /// <summary>Whether the message counts toward the limit of delayed messages.</summary>
-    internal bool IsDeferred => Delay > TimeSpan.Zero || Debounce is not null;
+    internal bool IsDeferred => Delay > TimeSpan.Zero || IsMerged;
+
+    /// <summary>Whether the message replaces the waiting message with its key.</summary>
+    internal bool IsMerged => Debounce is not null;
+
+    /// <summary>Whether time passes before the message is due.</summary>
+    internal bool HasDelay => Delay > TimeSpan.Zero || Debounce?.Quiet > TimeSpan.Zero;
+
+    /// <summary>The key whose messages must meet in one partition. Null if there is none.</summary>
+    internal string? GroupKey => OrderingKey ?? IdempotencyKey;
 
     /// <summary>Headers that are added to those of the sender. All following work inherits them.</summary>
     /// <value>At most 64 headers and 8 KiB. Names ignore case. Default: none.</value>
@@ -108,6 +120,72 @@ public sealed record MessageOptions
             IsJson = true,
             Source = source,
         };
+
+    /// <summary>Returns options with which a message replaces no message with another payload.</summary>
+    internal MessageOptions OnlyFor(ReadOnlySpan<byte> payload) =>
+        this with
+        {
+            Debounce = null,
+            IdempotencyKey = IdempotencyKey is { } once
+                ? $"{once}/{Convert.ToHexString(SHA256.HashData(payload))}"
+                : null,
+        };
+
+    /// <summary>Returns valid options with their implied ordering key.</summary>
+    /// <exception cref="ArgumentException">A key, the priority or the delay is invalid.</exception>
+    internal static MessageOptions Checked(MessageOptions options)
+    {
+        CheckKey(options.IdempotencyKey, nameof(options.IdempotencyKey));
+        CheckKey(options.OrderingKey, nameof(options.OrderingKey));
+        CheckKey(options.PartitionKey, nameof(options.PartitionKey));
+        FairnessKeys.Checked(options.FairnessKey);
+        if (options.Delay < TimeSpan.Zero || options.Delay > MessageLimits.DelayMax)
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(options),
+                $"The message delay is {options.Delay}; expected 0 to "
+                    + $"{MessageLimits.DelayDaysMax} days."
+            );
+        }
+
+        if (!Enum.IsDefined(options.Priority))
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(options),
+                $"'{options.Priority}' is not a valid priority; expected High, Normal or Low."
+            );
+        }
+
+        if (options.Debounce is { } debounce)
+        {
+            CheckKey(debounce.Key ?? "", "debounce key");
+            options = debounce.FindError(options) is { } error
+                ? throw new ArgumentException(error, nameof(options))
+                : options with
+                {
+                    OrderingKey = debounce.Key,
+                };
+        }
+
+        return options;
+    }
+
+    private static void CheckKey(string? key, string what)
+    {
+        if (key is null)
+        {
+            return;
+        }
+
+        var bytes = Encoding.UTF8.GetByteCount(key);
+        if (bytes is 0 or > MessageLimits.KeyBytesMax)
+        {
+            throw new ArgumentException(
+                $"The message's {what} is {bytes} bytes long; expected 1 to "
+                    + $"{MessageLimits.KeyBytesMax}."
+            );
+        }
+    }
 }
 
 /// <summary>A priority that may be unset. Unset equals normal, as the public property shows it.</summary>

@@ -26,26 +26,26 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
             return Of(catalog, sender, target, payloadBytes: 0);
         }
 
-        foreach (
-            var next in (ReadOnlySpan<FunctionAddress?>)[message.Job?.Then, message.Job?.OnFailure]
-        )
+        foreach (var next in message.Tag?.Followers ?? [])
         {
-            if (next is { } address && Of(catalog, sender, address, 0) is { } refused)
+            if (Of(catalog, sender, next, 0) is { } refused)
             {
                 return refused;
             }
         }
 
-        return Of(catalog, sender, target, message.Payload.Length, message.IsFromWorkflow)
-            ?? (message.Options.Debounce is null ? null : ValidateDebounce(catalog, target))
+        return Of(catalog, sender, target, message.Payload.Length, message.IsUndeclared)
+            ?? (message.Options.IsMerged ? ValidateMerged(catalog, target) : null)
             ?? ValidateKey(catalog, sender, target, message);
     }
 
-    private static MessageRejection? ValidateDebounce(
+    // The ordering key cannot be both the id of a receiver and the key of a merge.
+    private static MessageRejection? ValidateMerged(
         CatalogSnapshot catalog,
         FunctionAddress target
     ) =>
-        catalog.TryFind(target.App, target.Function, out var found) && found.Manifest.IsWorkflow
+        catalog.TryFind(target.App, target.Function, out var found)
+        && found.Manifest.Traits.HasReceivers
             ? new(
                 InvocationStatus.PermissionDenied,
                 $"A message to the workflow '{target}' cannot be debounced. Send the message to a function "
@@ -87,7 +87,7 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
         DeployedFunction? sender,
         FunctionAddress target,
         int payloadBytes,
-        bool isOfWorkflow = false
+        bool isUndeclared = false
     )
     {
         if (!catalog.TryFind(target.App, target.Function, out var found))
@@ -111,7 +111,7 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
             );
         }
 
-        if (isOfWorkflow)
+        if (isUndeclared)
         {
             return found.Manifest is { Rpc: false, Messages: false }
                 ? new MessageRejection(
@@ -125,7 +125,7 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
             sender is not null
             && !sender.Manifest.Sends.Contains(target)
             && !(
-                found.Manifest.IsWorkflow
+                found.Manifest.Traits.HasReceivers
                 && sender.Manifest.Sends.Select(catalog.CurrentOf).Contains(found.Address)
             )
         )

@@ -17,11 +17,11 @@ internal static class UnreadableKeys
     {
         var (target, options) = (message.Resolve(app), message.Options);
         if (
-            message is not { IsBound: true, Job: null, Request.IsEmpty: true }
+            message is not { IsBound: true, Tag: null, Request.IsEmpty: true }
             || message is { KeyError: null, PartitionKey: not null }
             || !catalog.TryFind(target.App, target.Function, out var function)
             || function.Manifest
-                is not { PartitionBy: { IsAssigned: false } source, IsWorkflow: false }
+                is not { PartitionBy: { IsAssigned: false } source, Traits.HasReceivers: false }
         )
         {
             return null;
@@ -39,13 +39,7 @@ internal static class UnreadableKeys
         {
             Request = Tag.ToArray(),
             PartitionKey = given.Key,
-            Options = options with
-            {
-                Debounce = null,
-                IdempotencyKey = options.IdempotencyKey is { } once
-                    ? $"{once}/{Convert.ToHexString(SHA256.HashData(message.Payload.Span))}"
-                    : null,
-            },
+            Options = options.OnlyFor(message.Payload.Span),
         };
     }
 

@@ -27,7 +27,6 @@ internal sealed class CommitPipeline(
     EventQueues completions,
     CascadeRegistry cascades,
     KvLimits limits,
-    TimeSpan retention,
     TimeProvider time,
     KvMetrics metrics,
     SystemCommits system,
@@ -43,18 +42,7 @@ internal sealed class CommitPipeline(
 
     public Lockouts Lockouts => system.Lockouts;
 
-    public required MessageBinder Binder { get; init; }
-
-    /// <summary>Writes the status of jobs.</summary>
-    public required JobRecords Jobs { get; init; }
-
-    /// <summary>Reads the workflow with a stored name and an id. Returns null if there is none.</summary>
-    public required Func<
-        FunctionAddress,
-        string,
-        CancellationToken,
-        Task<(bool HasEnded, string? Key)?>
-    > FindWorkflow { get; init; }
+    public MessageBinder Binder { get; } = new();
 
     public required Behaviors Behaviors { get; init; }
 
@@ -66,12 +54,6 @@ internal sealed class CommitPipeline(
     public required ContextRule Contexts { get; init; }
 
     public required BacklogQuotas Quotas { get; init; }
-
-    /// <summary>Null unless services can join the database transactions of host code.</summary>
-    public IWorkOutbox? Outbox { get; set; }
-
-    /// <summary>Time for which idempotency keys are kept.</summary>
-    public TimeSpan Retention => retention;
 
     public IStorageEngine Engine => engine;
 
@@ -144,15 +126,26 @@ internal sealed class CommitPipeline(
             ? Binder.Bind(Catalog, app, commit, origin)
             : origin;
         var committing =
-            FormerRecords.MayContain(this, app, bound.Messages ?? [])
-            || WorkflowNames.NeedLookup(this, bound.Messages)
-            || Tenancy.GivenJobIds.AreIn(Contexts, bound.Messages)
-                ? CommitFreshAsync(app, home, commit, bound, ct)
+            bound.Messages is { Count: > 0 } messages && NeedLookup(app, messages)
+                ? LookUpAndCommitAsync(app, home, commit, bound, ct)
                 : CommitCoreAsync(app, home, commit, bound, ct);
         return metrics.Watch(app, committing, began, bytes);
     }
 
-    private async ValueTask<CommitResult> CommitFreshAsync(
+    private bool NeedLookup(string app, IReadOnlyList<Message> messages)
+    {
+        foreach (var stage in catalog.Plugins.Of<IMessageStage>())
+        {
+            if (stage.NeedsLookup(app, messages))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private async ValueTask<CommitResult> LookUpAndCommitAsync(
         string app,
         PartitionId? home,
         Commit commit,
@@ -160,12 +153,18 @@ internal sealed class CommitPipeline(
         CancellationToken ct
     )
     {
-        var messages = await WorkflowNames.ResolveAsync(this, app, origin, ct);
-        var (fresh, error) = await FormerRecords.WithoutDuplicatesAsync(this, app, messages, ct);
-        error ??= await Tenancy.GivenJobIds.FindErrorAsync(engine, Catalog, Contexts, app, origin);
-        return error is null
-            ? await CommitCoreAsync(app, home, commit, origin with { Messages = fresh }, ct)
-            : CommitResult.Rejected(CommitRejection.IdempotencyKeyReused, error);
+        foreach (var stage in catalog.Plugins.Of<IMessageStage>())
+        {
+            var found = await stage.LookUpAsync(app, origin, ct);
+            if (found.Refusal is { } refusal)
+            {
+                return refusal;
+            }
+
+            origin = origin with { Messages = found.Messages };
+        }
+
+        return await CommitCoreAsync(app, home, commit, origin, ct);
     }
 
     /// <summary>Makes one attempt to commit, with bound messages.</summary>
@@ -381,9 +380,9 @@ internal sealed class CommitPipeline(
     }
 
     /// <summary>Returns the rejection that a commit of a bound message would get now, or null.</summary>
-    public CommitResult? Check(OutboxEntry entry)
+    public CommitResult? Check(string app, Message message)
     {
-        var ((app, message), snapshot, trial, delayed) = (entry, Catalog, new Commit(), 0);
+        var (snapshot, trial, delayed) = (Catalog, new Commit(), 0);
         var origin = new CommitOrigin(null, default, message.Sender!.Value)
         {
             Messages = [message],
@@ -418,9 +417,12 @@ internal sealed class CommitPipeline(
 
         foreach (var message in messages)
         {
-            var refused =
-                MessageRejection.Of(snapshot, app, origin.Function, message)
-                ?? Jobs.RefuseWorkflow(message.Resolve(app), message.Job);
+            var refused = MessageRejection.Of(snapshot, app, origin.Function, message);
+            foreach (var stage in snapshot.Plugins.Of<IMessageStage>())
+            {
+                refused ??= stage.Refuse(app, message);
+            }
+
             if (refused is not null)
             {
                 return refused.ToResult();
@@ -451,9 +453,7 @@ internal sealed class CommitPipeline(
             commit,
             completions,
             origin,
-            nowMs,
-            retention,
-            Jobs
+            nowMs
         ).Append(messages);
         return null;
     }

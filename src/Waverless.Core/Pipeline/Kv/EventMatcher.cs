@@ -8,6 +8,16 @@ namespace Waverless.Kv;
 /// <summary>Limits the values in a function's events to <see cref="EventRecord.ValueBytesMax"/>.</summary>
 internal interface IShortValues : IPlugin;
 
+/// <summary>Stores the events of triggers with <see cref="TriggerTarget.IsHeld"/>.</summary>
+internal interface ITriggerHold : IPlugin
+{
+    /// <summary>Converts a ready event, and returns the place at which the event waits.</summary>
+    (EventState State, long DueMs, byte Priority) Hold(
+        TriggerTarget target,
+        ref EventRecord record
+    );
+}
+
 /// <summary>
 /// Adds the events that a commit triggers: one event for each changed key and triggered function.
 /// If the commit changes a key several times, only the last change triggers functions, because the
@@ -35,7 +45,7 @@ internal readonly ref struct EventMatcher(
     private const int NameBytesMax = 512;
 
     /// <summary>Adds the events. Returns the rejection by a backlog quota, or null.</summary>
-    public CommitResult? Run(ref int debounced)
+    public CommitResult? Run(ref int held)
     {
         var lastOfKey = commit.MutationCount > LookAheadMax ? LastMutations() : null;
         var reader = commit.Read();
@@ -60,7 +70,7 @@ internal readonly ref struct EventMatcher(
                 }
 
                 var key = Append(target, operation).FairnessKey;
-                debounced += target.Debounce is null ? 0 : 1;
+                held += target.IsHeld ? 1 : 0;
                 if (
                     !origin.Context.FollowsEvent
                     && pipeline.Quotas.Check(target.Function, key) is { } refusal
@@ -182,10 +192,11 @@ internal readonly ref struct EventMatcher(
         };
         var state = depth > CascadeLimits.DepthMax ? EventState.Dead : EventState.Ready;
         var (dueMs, priority) = (0L, record.Context.Priority);
-        if (target.Debounce is { } debounce && state == EventState.Ready)
+        if (target.IsHeld && state == EventState.Ready)
         {
-            record = HeldEvent.Arriving(record, debounce, priority);
-            (state, dueMs, priority) = HeldEvent.Arrival;
+            (state, dueMs, priority) = pipeline
+                .Catalog.Plugins.Find<ITriggerHold>()!
+                .Hold(target, ref record);
         }
         else if (isLocal && commit.EventCount == 0 && IsLikelyToCommit)
         {

@@ -10,14 +10,14 @@ namespace Waverless.Kv;
 /// <param name="commits">The node's pipeline.</param>
 /// <param name="blobs">Deletes the key's blobs.</param>
 /// <param name="tasks">Provides the delays.</param>
-/// <param name="behaviors">Decides whether waiting events lose their values.</param>
+/// <param name="reach">Selects the copies to erase.</param>
 /// <param name="isBuiltIn">Whether the engine handles an <see cref="Erasure"/>.</param>
 /// <param name="isLayoutStable">Returns whether no repartitioning of an app is running.</param>
 internal sealed class KeyEraser(
     CommitPipeline commits,
     BlobCollector blobs,
     BackgroundTasks tasks,
-    Behaviors behaviors,
+    IErasureReach reach,
     bool isBuiltIn,
     Func<string, ValueTask<bool>> isLayoutStable
 )
@@ -27,9 +27,6 @@ internal sealed class KeyEraser(
 
     /// <summary>Number of commits that are searched in steps. The first step covers all older ones.</summary>
     private const int CommitsMax = 128 * 1024;
-
-    /// <summary>Time for which triggered functions can still receive the erased values.</summary>
-    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan FirstPollDelay = TimeSpan.FromMilliseconds(2);
 
@@ -131,7 +128,7 @@ internal sealed class KeyEraser(
 
             // Dumps outlive every retention, and any failure of the sharing apps can quote the values.
             var sharing = commits.Catalog.AppsWithAccessTo(home.App).ToHashSet();
-            foreach (var app in commits.Catalog.AppsWithAccessTo(home.App, behaviors.EraseHistory))
+            foreach (var app in reach.AppsToRedact(commits.Catalog, home.App))
             {
                 UsedKeys? used = sharing.Contains(app) ? null : UsedKeys.OfWholeApp(home.App);
                 await (Failures?.RedactAsync(app, used) ?? Task.CompletedTask);
@@ -153,26 +150,19 @@ internal sealed class KeyEraser(
         CancellationToken ct
     )
     {
-        var step = behaviors.EraseWaitingEvents ? ErasureStep.Events : ErasureStep.DeadLetters;
         foreach (var (partition, name) in PlacesOf(home, key))
         {
             var drain = new Erasure(ErasureStep.Drain, name, until);
             await PollAsync(
                 async () =>
                     (await SendAsync(partition, drain, ct)).Status != CommitStatus.ConditionFailed,
-                // Events that keep their values need only the time of a quick function.
-                behaviors.EraseWaitingEvents
-                    ? DrainTimeout
-                    : DrainTimeout / 10,
+                reach.DrainTimeout,
                 ct
             );
-            var result = await SendAsync(partition, drain with { Step = step }, ct);
+            var result = await SendAsync(partition, drain with { Step = reach.EventStep }, ct);
             if (result.Status == CommitStatus.ConditionFailed)
             {
-                behaviors.Traps.Report(
-                    nameof(Behaviors.EraseWaitingEvents),
-                    $"Waiting events of app '{partition.App}' keep the value of an erased key."
-                );
+                reach.OnValuesKept(partition.App);
             }
             else if (!result.IsCommitted)
             {

@@ -14,9 +14,11 @@ namespace Waverless.Invocations;
 /// A run is found through the execution context, so that singletons and nested scopes also join it. The
 /// node's own code uses the services that this class wraps.
 /// </remarks>
-internal abstract class JoinedService(CommitPipeline commits, NodeReadiness ready)
-    : WorkSender,
-        IHasLossPolicy
+internal abstract class JoinedService(
+    CommitPipeline commits,
+    NodeReadiness ready,
+    IWorkOutbox? outbox
+) : WorkSender, IHasLossPolicy
 {
     public const string Advice = "To do this separately, call OutsideTransaction() on the service.";
 
@@ -36,6 +38,8 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
 
     protected NodeReadiness Ready => ready;
 
+    protected IWorkOutbox? Outbox => outbox;
+
     /// <summary>The run in which reads take place. Null to read the committed state.</summary>
     protected FunctionContext? Reader => Caller is null ? null : Rule.Reader;
 
@@ -52,13 +56,13 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
             : null;
 
     private IHostTransaction? HostTransaction =>
-        _isExplicit || commits.Outbox is null ? _chosen : HostTransactions.FindOpen(_ofScope);
+        _isExplicit || outbox is null ? _chosen : HostTransactions.FindOpen(_ofScope);
 
     // The service can outlive its scope, which then resolves nothing.
     public override WorkSender In(IServiceProvider? scope)
     {
         var copy = (JoinedService)base.In(scope);
-        copy._ofScope = commits.Outbox is null ? null : scope?.GetService<HostTransactions>();
+        copy._ofScope = outbox is null ? null : scope?.GetService<HostTransactions>();
         copy._ofScope?.Enter();
         return copy;
     }
@@ -75,7 +79,7 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
     {
         ArgumentNullException.ThrowIfNull(transaction);
         return With(
-            commits.Outbox?.Join(transaction)
+            outbox?.Join(transaction)
                 ?? throw new InvalidOperationException(
                     "InTransaction needs a host that calls UsePostgres, and that sets 'Waverless:Defaults' "
                         + "to '1.3' or 'Waverless:Compatibility:JoinServices' to true."
@@ -97,8 +101,8 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
                     Target = one.Resolve(app),
                 }
             )
-            .Any(one => commits.Outbox!.IsSending(OutboxEntry.OrderOf(one)!))
-            ? commits.Outbox!.FlushAsync(retries: false, ct)
+            .Any(one => outbox!.IsSending(OutboxEntry.OrderOf(one)!))
+            ? outbox!.FlushAsync(retries: false, ct)
             : Task.CompletedTask;
 
     protected static InvocationRun RunOf(FunctionContext context) =>
@@ -144,7 +148,7 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
             return true;
         }
 
-        if (!_isExplicit && commits.Outbox is { } outbox)
+        if (!_isExplicit && outbox is not null)
         {
             outbox.RefuseAmbient();
             if (isSend && HostTransactions.ContextsOf(_ofScope) is not [])
@@ -186,7 +190,7 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
     protected async ValueTask<bool> HasPendingAsync(string subject, Func<Message, bool> matches) =>
         Reader is { } run
             ? await InspectAsync(run, writes => writes?.Messages.Any(matches) == true)
-            : commits.Outbox is { } outbox
+            : outbox is not null
                 && (HostTransactions.OfSave is not null || outbox.IsSending(subject))
                 && HostTransaction is { } open
                 && (await open.ReadAsync(outbox, subject)).Exists(one => matches(one.Message));
@@ -222,7 +226,12 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
                 Sender = new(context),
             }
         ));
-        if (entries.Select(commits.Check).FirstOrDefault(one => one is not null) is { } refused)
+        if (
+            entries
+                .Select(one => commits.Check(app, one.Message))
+                .FirstOrDefault(one => one is not null) is
+            { } refused
+        )
         {
             throw new KvWriteException(refused);
         }
@@ -240,7 +249,7 @@ internal abstract class JoinedService(CommitPipeline commits, NodeReadiness read
             }
         }
 
-        await open.AddAsync(commits.Outbox!, entries, ct);
+        await open.AddAsync(outbox!, entries, ct);
     }
 
     private static bool IsTurn(FunctionContext context) =>

@@ -6,6 +6,7 @@ using Waverless.Concurrency;
 using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 using Waverless.Runtime;
 using Waverless.Tenancy;
 
@@ -15,8 +16,9 @@ namespace Waverless.Invocations;
 internal sealed class JoinedStore(
     Func<AppKvStore> store,
     CommitPipeline commits,
-    NodeReadiness ready
-) : JoinedService(commits, ready), IIndexingStore
+    NodeReadiness ready,
+    IWorkOutbox? outbox
+) : JoinedService(commits, ready, outbox), IIndexingStore
 {
     public string App => store().App;
 
@@ -98,7 +100,7 @@ internal sealed class JoinedStore(
 
     public ValueTask<CommitResult> CommitAsync(KvBatch batch, CancellationToken ct = default) =>
         Joins(out var run, isSend: batch is { Messages.Count: > 0 }) ? JoinAsync(run, batch, ct)
-        : Commits.Outbox is { HasSends: true } ? CommitAfterOutboxAsync(batch, ct)
+        : Outbox is { HasSends: true } ? CommitAfterOutboxAsync(batch, ct)
         : TenantStore.Over(InScope(store())).CommitAsync(batch, ct);
 
     public ValueTask<CommitResult> EraseAsync(KvKey key, CancellationToken ct = default)

@@ -366,13 +366,13 @@ public sealed partial class KvBatch
     }
 
     /// <summary>Returns a copy whose messages need no declarations, like the calls of a workflow.</summary>
-    internal KvBatch FromWorkflow()
+    internal KvBatch WithoutDeclarations()
     {
         var copy = new KvBatch();
         copy.AppendAll(this);
         for (var index = 0; index < _messages.Count; index++)
         {
-            copy._messages[index] = copy._messages[index] with { IsFromWorkflow = true };
+            copy._messages[index] = copy._messages[index] with { IsUndeclared = true };
         }
 
         return copy;

@@ -7,25 +7,24 @@ using Waverless.Kv.Messages;
 namespace Waverless.Tenancy;
 
 /// <summary>Keeps a job in a batch from replacing the status of another tenant's job.</summary>
-internal static class GivenJobIds
+internal sealed class GivenJobIds(CommitPipeline commits) : IMessageStage
 {
-    public static bool AreIn(ContextRule contexts, IReadOnlyList<Message>? messages) =>
-        contexts.Tenants is not null && messages?.Any(message => message.HasGivenId) == true;
+    public bool NeedsLookup(string app, IReadOnlyList<Message> messages) =>
+        messages.Any(message => message.HasGivenId);
 
-    /// <summary>Returns null if no id belongs to another tenant. The messages must be bound.</summary>
-    public static async ValueTask<string?> FindErrorAsync(
-        IStorageEngine engine,
-        CatalogSnapshot catalog,
-        ContextRule contexts,
+    public async ValueTask<MessageLookup> LookUpAsync(
         string app,
-        CommitOrigin origin
-    )
+        CommitOrigin origin,
+        CancellationToken ct
+    ) =>
+        await FindErrorAsync(app, origin) is { } error
+            ? new([], CommitResult.Rejected(CommitRejection.IdempotencyKeyReused, error))
+            : new(origin.Messages!);
+
+    private async ValueTask<string?> FindErrorAsync(string app, CommitOrigin origin)
     {
-        foreach (
-            var message in origin.Messages!.Where(one =>
-                one.HasGivenId && contexts.Tenants is not null
-            )
-        )
+        var (engine, catalog) = (commits.Engine, commits.Catalog);
+        foreach (var message in origin.Messages!.Where(one => one.HasGivenId))
         {
             var tenant = message.ContextWith(catalog, app, origin.Context).Baggage.Compartment;
             var id = new JobId(message.Job!.Key, message.PartitionIn(catalog, app));

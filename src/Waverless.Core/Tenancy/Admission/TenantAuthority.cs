@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Events;
+using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 

@@ -73,7 +73,14 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
                     default
                 )
                     is var stored
-                && await parts.Commits.FindWorkflow(stored, text, default) is { HasEnded: false }
+                && await WorkflowNames.ReadAsync(
+                    parts.Engine,
+                    parts.Catalog.Current,
+                    stored,
+                    text,
+                    default
+                )
+                    is { HasEnded: false }
             )
             {
                 return new KvKey(id);

@@ -45,6 +45,9 @@ internal sealed record DeadlineParts
 
     public required ILogger Logger { get; init; }
 
+    /// <summary>Time for which idempotency keys are kept.</summary>
+    public required TimeSpan KeyRetention { get; init; }
+
     public IStorageEngine Engine => Commits.Engine;
 
     /// <summary>
@@ -64,7 +67,7 @@ internal sealed record DeadlineParts
     /// </summary>
     public required Func<PartitionId, bool> IsServed { get; init; }
 
-    public bool IsStrict => Commits.Behaviors.StrictTimers;
+    public ITimerRuns Runs => Catalog.Plugins.Find<ITimerRuns>()!;
 
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 }

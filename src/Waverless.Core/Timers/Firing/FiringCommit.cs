@@ -56,11 +56,9 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
                 Kind = EventKind.Timer,
                 Key = TimerFiring.Encode(TimerKeys.NameOf(key), momentMs, missed),
                 Payload = timer.Payload,
-                OrderingKey =
-                    !timer.When.MayOverlap ? key
-                    : commits.Behaviors.StrictTimers
-                        ? (byte[])[.. Encoding.UTF8.GetBytes($"{momentMs}"), .. key]
-                    : [],
+                OrderingKey = timer.When.MayOverlap
+                    ? commits.Catalog.Plugins.Find<ITimerRuns>()!.OverlapKeyOf(key, momentMs)
+                    : key,
                 Cascade = new CascadeRef(0, 0, 0, 1),
                 CreatedMs = nowMs,
                 PartitionKey = partitionKey,
@@ -189,12 +187,9 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
             Log.Skipped(parts.Logger, partition, TimerKeys.NameOf(key), latest);
         }
 
-        // The ordering key separates the starts of workflows, but not their runs.
-        var isSingle =
-            parts.IsStrict && !timer.When.MayOverlap && function is { Manifest.IsWorkflow: true };
         var fired = Math.Min(
             moments.Count,
-            isSingle ? 1 : TimerLimits.FiringsPerCommit - Commit.EventCount
+            parts.Runs.FiringsMax(timer, function, TimerLimits.FiringsPerCommit - Commit.EventCount)
         );
         for (var i = 0; i < fired; i++)
         {
@@ -232,10 +227,7 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
         else
         {
             Commit.Delete(key, KeyArea.System);
-            if (parts.IsStrict && TimerChange.PlaceOf(catalog, partition, timer).Home != partition)
-            {
-                Commit.Put(TimerKeys.Sent, default, KeyArea.System);
-            }
+            parts.Runs.OnLastFiring(Commit, catalog, partition, timer);
         }
     }
 

@@ -82,7 +82,7 @@ internal sealed class PartitionDeadlines : IDisposable
     /// <summary>Plans another read of a passed deadline whose record the store still needs.</summary>
     public void OnSkipped(long deadlineMs)
     {
-        var retentionMs = (long)_driver.Parts.Commits.Retention.TotalMilliseconds;
+        var retentionMs = (long)_driver.Parts.KeyRetention.TotalMilliseconds;
         lock (_lock)
         {
             _skippedMs = Math.Min(_skippedMs, deadlineMs);

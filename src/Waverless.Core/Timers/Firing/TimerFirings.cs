@@ -120,21 +120,8 @@ internal sealed class TimerFirings(
         TimerRecord timer
     )
     {
-        if (!parts.IsStrict)
+        if (!parts.Runs.AwaitsPrevious(partition, key, timer))
         {
-            var traps = parts.Commits.Behaviors.Traps;
-            if (
-                timer.When.At is null
-                && traps.IsWatched(nameof(Behaviors.StrictTimers))
-                && parts.Events.HasTimer(partition, timer.Function, new KvKey(key))
-            )
-            {
-                traps.Report(
-                    nameof(Behaviors.StrictTimers),
-                    $"A timer of '{partition.App}/{timer.Function}' queues up behind its previous run."
-                );
-            }
-
             return false;
         }
 

@@ -167,9 +167,9 @@ internal sealed class TimerSetup(DeadlineParts parts)
                 {
                     Rename(commit, home.App, entry, renamed, wanted);
                 }
-                else if (parts.IsStrict)
+                else
                 {
-                    TimerOwner.End(commit, home.App, entry.Key.Span);
+                    parts.Runs.OnReplaced(commit, home.App, entry.Key.Span);
                 }
 
                 TimerChange.Delete(commit, entry.Key.Utf8.ToArray());
@@ -178,9 +178,9 @@ internal sealed class TimerSetup(DeadlineParts parts)
             {
                 declared.Remove(name);
             }
-            else if (parts.IsStrict)
+            else
             {
-                TimerOwner.End(commit, home.App, entry.Key.Span);
+                parts.Runs.OnReplaced(commit, home.App, entry.Key.Span);
             }
         }
 
@@ -217,10 +217,8 @@ internal sealed class TimerSetup(DeadlineParts parts)
         else
         {
             TimerChange.Set(commit, key, wanted, parts.NowMs);
-            if (parts.IsStrict)
-            {
-                TimerOwner.End(commit, app, old.Key.Span);
-            }
+
+            parts.Runs.OnReplaced(commit, app, old.Key.Span);
         }
     }
 

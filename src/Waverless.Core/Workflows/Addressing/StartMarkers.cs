@@ -105,12 +105,3 @@ internal sealed class StartMarkers(AppCatalog catalog, TimeSpan retention, Func<
             )
         );
 }
-
-/// <summary>Finds the node's <see cref="StartMarkers"/>.</summary>
-internal static class StartMarkersExtensions
-{
-    extension(EventQueues queues)
-    {
-        public StartMarkers Starts => queues.Plugins.Find<StartMarkers>()!;
-    }
-}

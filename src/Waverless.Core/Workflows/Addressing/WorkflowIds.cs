@@ -19,8 +19,7 @@ internal static class WorkflowIds
         tenant is null ? id : $"{Separator}{tenant}{Separator}{id}";
 
     /// <summary>Returns the tenant in a stored id. Null if it contains none.</summary>
-    public static string? TenantOf(string stored) =>
-        PrefixLength(stored) is > 0 and var length ? stored[1..(length - 1)] : null;
+    public static string? TenantOf(string stored) => EventHeaders.ScopeOf(stored);
 
     /// <summary>Returns the partition that a stored id selects.</summary>
     public static PartitionId DirectoryOf(this KeyPartitioner layout, string id) =>

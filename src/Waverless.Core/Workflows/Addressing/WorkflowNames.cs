@@ -2,6 +2,7 @@ using System.Buffers;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Jobs;
+using Waverless.Workflows;
 
 namespace Waverless.Kv.Messages;
 
@@ -70,58 +71,17 @@ internal static class WorkflowNames
         return given;
     }
 
-    public static bool NeedLookup(CommitPipeline commits, IReadOnlyList<Message>? messages) =>
-        messages is { Count: > 0 }
-        && (commits.Catalog.RenamedWorkflows > 0 || commits.Queues.Rules.PauseCount > 0)
-        && messages.Any(NamesOnlyId);
-
-    /// <summary>Addresses the messages that name only an id to the names of their workflows.</summary>
-    /// <remarks>Omits a duplicate start that a pause could hold until the ended run has expired.</remarks>
-    public static async ValueTask<IReadOnlyList<Message>> ResolveAsync(
-        CommitPipeline commits,
-        string app,
-        CommitOrigin origin,
+    /// <summary>Reads the workflow with a stored name and an id. Returns null if there is none.</summary>
+    public static async Task<Workflow?> ReadAsync(
+        IStorageEngine engine,
+        CatalogSnapshot catalog,
+        FunctionAddress function,
+        string id,
         CancellationToken ct
-    )
-    {
-        List<Message> resolved = [];
-        foreach (var message in origin.Messages!)
-        {
-            if (!NamesOnlyId(message))
-            {
-                resolved.Add(message);
-                continue;
-            }
-
-            var (id, rules) = (message.Options.OrderingKey!, commits.Queues.Rules);
-            var target = await FindAsync(
-                commits.Engine,
-                commits.Catalog,
-                message.Resolve(app),
-                id,
-                ct
-            );
-            var key = (message.Sender?.Value ?? origin.Context)
-                .Named(message.Options.FairnessKey)
-                .OrImplied(message.PartitionKey)
-                .FairnessKey;
-            var isPausedStart =
-                (rules.IsPaused(target) || (key is not null && rules.IsPaused(target, key)))
-                && WorkflowInput.Decode(message.Request.Span)
-                    is { IsStart: true, Name: "", Type: null };
-            if (
-                !isPausedStart
-                || await commits.FindWorkflow(target, id, ct) is not { HasEnded: true } ended
-                || ended.Key != (message.PartitionKey ?? ended.Key)
-            )
-            {
-                resolved.Add(message with { Target = target });
-            }
-        }
-
-        return resolved;
-    }
-
-    private static bool NamesOnlyId(Message message) =>
-        message.Home is null && WorkflowInput.IsIn(message.Request.Span);
+    ) =>
+        catalog.Apps.TryGetValue(function.App, out var app)
+        && await new WorkflowLocation(engine, app.Partitions, function, id).ReadAsync(ct)
+            is { Status: { } status }
+            ? status
+            : null;
 }

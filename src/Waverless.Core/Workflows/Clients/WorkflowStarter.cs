@@ -12,6 +12,7 @@ namespace Waverless.Workflows;
 internal sealed class WorkflowStarter(
     NodeWorkflows workflows,
     CommitPipeline commits,
+    JobRecords jobs,
     NodeReadiness ready,
     OldMarkers markers
 )
@@ -34,7 +35,7 @@ internal sealed class WorkflowStarter(
         WorkflowMessage.EnsureDeployed(commits.Catalog, address);
         var message = WorkflowMessage.Start(
             function,
-            options.Id ?? commits.Jobs.NewKey(),
+            options.Id ?? jobs.NewKey(),
             input.ToArray(),
             options.Delay
         );
@@ -43,7 +44,7 @@ internal sealed class WorkflowStarter(
             message,
             options,
             commits.Catalog,
-            commits.Jobs,
+            jobs,
             sender: null,
             commits.Contexts.CompartmentContext
         );

@@ -14,8 +14,9 @@ namespace Waverless.Invocations;
 internal sealed class JoinedWorkflows(
     NodeWorkflows workflows,
     CommitPipeline commits,
-    NodeReadiness ready
-) : JoinedService(commits, ready), IWorkflows
+    NodeReadiness ready,
+    IWorkOutbox? outbox
+) : JoinedService(commits, ready, outbox), IWorkflows
 {
     public IWorkflows OutsideTransaction() => (IWorkflows)With(null);
 

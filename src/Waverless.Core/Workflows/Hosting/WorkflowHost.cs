@@ -31,7 +31,7 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node)
 
     public required RetryPolicy Retries { get; init; }
 
-    public JobRecords Records => run.Commits.Jobs;
+    public required JobRecords Records { get; init; }
 
     public IStorageEngine Engine => run.Commits.Engine;
 

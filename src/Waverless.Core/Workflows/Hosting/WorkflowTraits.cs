@@ -9,6 +9,7 @@ internal static class WorkflowTraits
         new()
         {
             HasCheckpoints = true,
+            HasReceivers = true,
             LoadsContext = true,
             CallsUndeclared = true,
             CompletesEvents = true,

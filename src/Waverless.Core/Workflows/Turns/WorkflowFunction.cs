@@ -289,7 +289,7 @@ internal static class WorkflowFunction
         batch.Add(
             message with
             {
-                IsFromWorkflow = true,
+                IsUndeclared = true,
                 IsBound = true,
                 PartitionKey = key,
                 Home = layout.DirectoryOf(id),

@@ -268,7 +268,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         batch.Add(
             WithScope(ForTenant(WorkflowMessage.Start(target.ToString(), id, payload))) with
             {
-                IsFromWorkflow = true,
+                IsUndeclared = true,
             }
         );
         Write(batch, start: $"{target}/{Convert.ToHexString(SHA256.HashData(payload))}");

@@ -33,7 +33,7 @@ internal sealed class WorkflowOutbox(FunctionAddress address, PartitionId partit
             {
                 Home = home,
                 Request = message.Encode(),
-                IsFromWorkflow = true,
+                IsUndeclared = true,
                 IsBound = true,
                 PartitionKey = message.IsStart ? StartKey : null,
                 ForwardedFromMs = createdMs,
@@ -90,7 +90,7 @@ internal sealed class WorkflowOutbox(FunctionAddress address, PartitionId partit
                 )
                 {
                     Request = new WorkflowInput(kind).Encode(),
-                    IsFromWorkflow = true,
+                    IsUndeclared = true,
                 }
             );
 
@@ -120,7 +120,7 @@ internal sealed class WorkflowOutbox(FunctionAddress address, PartitionId partit
             LeavesCascade = true,
             IsBound = true,
             PartitionKey = message.IsStart ? StartKey : null,
-            IsFromWorkflow = true,
+            IsUndeclared = true,
         };
 
     public void Reply(
@@ -135,7 +135,7 @@ internal sealed class WorkflowOutbox(FunctionAddress address, PartitionId partit
                 Home = parent.Home,
                 IsReply = true,
                 Request = new WorkflowInput(kind, parent.Step, Type: type).Encode(),
-                IsFromWorkflow = true,
+                IsUndeclared = true,
             }
         );
 
@@ -153,8 +153,8 @@ internal sealed class WorkflowOutbox(FunctionAddress address, PartitionId partit
             ? new Message(target, payload, MessageOptions.Default)
             {
                 Home = target.App == address.App ? partition : null,
-                Job = new JobTag("", Caller: caller),
-                IsFromWorkflow = true,
+                Tag = new JobTag("", Caller: caller),
+                IsUndeclared = true,
 
                 // The flag marks a JSON string, so that a string parameter of the called function
                 // receives the decoded text without quotation marks.
@@ -167,7 +167,7 @@ internal sealed class WorkflowOutbox(FunctionAddress address, PartitionId partit
                     WorkflowInputKind.Start,
                     Type: caller.ToString()
                 ).Encode(),
-                IsFromWorkflow = true,
+                IsUndeclared = true,
             };
     }
 

@@ -80,7 +80,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
 
     private ValueTask<CommitResult> WriteAsync(KvBatch batch, CancellationToken ct)
     {
-        batch = run.IsNested && batch.Messages.Count > 0 ? batch.FromWorkflow() : batch;
+        batch = run.IsNested && batch.Messages.Count > 0 ? batch.WithoutDeclarations() : batch;
         var function = run.Function;
         var reachesOther = run.Permissions.Demand(batch.Commit);
         var buffered = run.Transaction?.Writes.Messages.Count ?? 0;

@@ -19,9 +19,7 @@ internal readonly ref struct MessageAppender(
     Commit commit,
     EventQueues completions,
     CommitOrigin origin,
-    long nowMs,
-    TimeSpan retention,
-    JobRecords jobs
+    long nowMs
 )
 {
     /// <summary>Adds one event for each message.</summary>
@@ -66,10 +64,8 @@ internal readonly ref struct MessageAppender(
         var deployed = catalog.Apps[target.App];
         var layout = deployed.Partitions;
         var home = layout.IdOf(message.PartitionIn(deployed, layout));
-        PartitionId? elsewhere = home == partition ? null : home;
-        var function = Encoding.UTF8.GetBytes(target.Function);
         var delayMs = (long)Math.Ceiling(options.Delay.TotalMilliseconds);
-        var isDelayed = delayMs > 0 || options.Debounce?.Quiet > TimeSpan.Zero;
+        var isDelayed = options.HasDelay;
         RecordRelation(target, home, isDelayed);
         var isRoot = isDelayed || message.LeavesCascade;
         var step =
@@ -84,32 +80,25 @@ internal readonly ref struct MessageAppender(
             : EventState.Ready;
         var partitionKey =
             message.PartitionKey
-            ?? (message.TakesKey ? null : WorkflowIds.TenantOf(options.OrderingKey!))
+            ?? (message.TakesKey ? null : EventHeaders.ScopeOf(options.OrderingKey!))
             ?? (
-                layout.Count > 1 || deployed.Declared.Count > 1 || options.Debounce is not null
+                layout.Count > 1 || deployed.Declared.Count > 1 || options.IsMerged
                     ? options.PartitionKey
                     : null
             );
         var inherited = message.ContextWith(catalog, app, origin.Context);
         var priority = (byte?)options.NamedPriority ?? inherited.Priority;
         var sender = message.HasFinalKey ? inherited with { FairnessKey = null } : inherited;
-        var passesPriority =
-            jobs.Behaviors.InheritPriority
-            || priority == inherited.Priority
-            || options.FairnessKey is not null
-            || sender.HasNamedKey
-            || deployed.Manifest.IsKeyed;
         var context = sender
             .Named(options.FairnessKey)
             .OrImplied(message.PartitionKey ?? options.PartitionKey) with
         {
-            Priority = passesPriority ? priority : EventPosition.NormalPriority,
+            Priority = priority,
         };
-        var job = message.Job?.OwnedBy(context.Baggage);
         var record = new EventRecord
         {
             Kind = EventKind.Message,
-            Key = job?.Encode(message.Request.Span) ?? message.Request,
+            Key = message.Tag?.ToKey(message.Request.Span, context.Baggage) ?? message.Request,
             Payload = message.Payload,
             OrderingKey = options.OrderingKey is { } key ? Encoding.UTF8.GetBytes(key) : default,
             Cascade = isRoot ? default : origin.Cascade with { Depth = depth },
@@ -130,44 +119,37 @@ internal readonly ref struct MessageAppender(
             };
         }
 
-        var dueMs = isDelayed ? nowMs + delayMs : 0;
-        if (options.Debounce is { } debounce && !isTooDeep)
+        var draft = new MessageEvent
         {
-            record = HeldEvent.Arriving(record, debounce.Times, priority);
-            (state, dueMs, priority) = HeldEvent.Arrival;
+            Message = message,
+            SenderApp = app,
+            Inherited = inherited,
+            App = deployed,
+            Layout = layout,
+            IsLocal = home == partition,
+            Target = new(home, target.Function, state, isDelayed ? nowMs + delayMs : 0, priority),
+            Record = record,
+        };
+        foreach (var stage in catalog.Plugins.Of<IMessageStage>())
+        {
+            stage.Prepare(ref draft, commit);
         }
 
-        if (job is not null && elsewhere is null)
-        {
-            jobs.Enqueued(commit, home, target.Function, record, job, dueMs);
-        }
+        Store(draft);
+    }
 
-        // A start with a partition already has a status.
-        if (elsewhere is null && message.Home is null)
+    private void Store(in MessageEvent draft)
+    {
+        var (home, name, state, dueMs, priority) = draft.Target;
+        var (function, record) = (Encoding.UTF8.GetBytes(name), draft.Record);
+        PartitionId? elsewhere = draft.IsLocal ? null : home;
+        if (draft.Once is { } once)
         {
-            completions.Starts.Add(
-                commit,
-                new(home, target.Function, state, dueMs, priority),
-                record
-            );
-        }
-
-        if (options.IdempotencyKey is not null)
-        {
-            var once = new EventOnce(
-                IdempotencyScope.OfMessage(
-                    message,
-                    app,
-                    RecordScope.In(layout, message.PartitionKey, message.KeyCompartment)
-                ),
-                (long)retention.TotalMilliseconds,
-                FingerprintOf(message)
-            );
             commit.AddEventOnce(once, elsewhere, function, state, dueMs, priority, record);
             return;
         }
 
-        if (state == EventState.Ready && home == partition && IsFirst)
+        if (state == EventState.Ready && draft.IsLocal && IsFirst)
         {
             completions.WakeAhead(partition, function);
         }
@@ -183,31 +165,6 @@ internal readonly ref struct MessageAppender(
             record
         );
     }
-
-    /// <summary>
-    /// Returns a hash of a message's payload. If the message represents an asynchronous call, the
-    /// hash ignores JSON formatting, as it does for synchronous calls.
-    /// </summary>
-    private static byte[] FingerprintOf(Message message) =>
-        message.Principal is null
-            ? SHA256.HashData(ScriptMarks.IdentityOf(message.Payload))
-            : PayloadFingerprint
-                .Of(RequestInput.IdentityOf(message.Flags, message.Payload))
-                .With(message.RequestLine)
-                .Normalized;
-
-    /// <summary>
-    /// Returns whether a message has the same payload as an earlier one with the same idempotency key.
-    /// </summary>
-    /// <param name="message">The message.</param>
-    /// <param name="earlier">Stored hash of the earlier payload.</param>
-    public static bool HasFingerprint(Message message, ReadOnlySpan<byte> earlier) =>
-        message.Principal is null
-            ? FingerprintOf(message).AsSpan().SequenceEqual(earlier)
-            : PayloadFingerprint
-                .Of(RequestInput.IdentityOf(message.Flags, message.Payload))
-                .With(message.RequestLine)
-                .Matches(earlier);
 
     private bool IsFirst => commit.EventCount == 0 && commit.ConditionCount == 0;
 }

@@ -7,25 +7,10 @@ using Waverless.Tenancy;
 
 namespace Waverless.Kv.Messages;
 
-/// <summary>Gives the messages and timers of commits their partition keys. Thread-safe.</summary>
-internal sealed class MessageBinder(Behaviors behaviors, ContextRule contexts)
+/// <summary>Gives the messages and records of commits their partition keys. Thread-safe.</summary>
+internal sealed class MessageBinder
 {
     private long _spread;
-
-    /// <summary>Returns a message with the tenant of its idempotency key.</summary>
-    public Message InCompartment(
-        CatalogSnapshot catalog,
-        string app,
-        Message message,
-        in WorkContext writer
-    ) =>
-        message is { Options.IdempotencyKey: not null, KeyCompartment: null }
-        && contexts.TenantOfKey(message.ContextWith(catalog, app, writer).Baggage) is { } tenant
-            ? message with
-            {
-                KeyCompartment = tenant,
-            }
-            : message;
 
     /// <summary>Returns an origin with its inherited key and with bound messages.</summary>
     /// <param name="catalog">Deployed apps.</param>
@@ -54,63 +39,60 @@ internal sealed class MessageBinder(Behaviors behaviors, ContextRule contexts)
                 ?? WorkKeys.InCommit(own.Declared, commit);
         }
 
-        var messages = origin.Messages ?? [];
-        Message[]? changed = null;
-        var spelling =
-            origin.Call?.App?.Manifest.InferredKeyType is not null
-            && messages.Any(one => one.Options.IdempotencyKey is not null)
-                ? KeySpellings.OtherOf(origin.Call)
-                : null;
-        for (var index = 0; index < messages.Count; index++)
+        var bound = origin with
         {
-            var bound = InCompartment(
-                catalog,
-                app,
-                messages[index].Bind(catalog, app, key, origin.Context),
-                origin.Context
-            );
-            bound = spelling is null ? bound : bound with { SenderSpelling = spelling };
-            if (origin.IsHostBatch && UnreadableKeys.Mark(catalog, app, bound) is { } marked)
+            InheritedKey = key,
+            Messages = Replace(
+                origin.Messages ?? [],
+                (catalog, app, key, origin.Context),
+                static (message, by) => message.Bind(by.catalog, by.app, by.key, by.Context)
+            ),
+        };
+        foreach (var stage in catalog.Plugins.Of<IMessageStage>())
+        {
+            if (stage.Bind(catalog, app, bound) is var changed && changed != bound.Messages)
             {
-                if (behaviors.DeadLetterUnreadableKeys)
-                {
-                    bound = marked;
-                }
-                else if (messages.Count > 1)
-                {
-                    behaviors.Traps.Report(
-                        nameof(Behaviors.DeadLetterUnreadableKeys),
-                        $"A whole batch was rejected, because a message to '{bound.Resolve(app)}' has no "
-                            + "valid partition key."
-                    );
-                }
-            }
-
-            if (
-                bound is
-                { IsBound: true, PartitionKey: null, Spread: null, Options.OrderingKey: null }
-            )
-            {
-                bound = bound with
-                {
-                    Spread =
-                        spread
-                        ?? Interlocked
-                            .Increment(ref _spread)
-                            .ToString(CultureInfo.InvariantCulture),
-                };
-            }
-
-            if (!ReferenceEquals(bound, messages[index]))
-            {
-                (changed ??= [.. messages])[index] = bound;
+                bound = bound with { Messages = changed };
             }
         }
 
-        return origin with
+        return bound with
         {
-            InheritedKey = key,
-            Messages = changed ?? messages,
+            Messages = Replace(
+                bound.Messages!,
+                (Binder: this, spread),
+                static (message, by) => by.Binder.Spread(message, by.spread)
+            ),
         };
     }
+
+    /// <summary>Maps messages. Returns the same list if no message changes.</summary>
+    public static IReadOnlyList<Message> Replace<T>(
+        IReadOnlyList<Message> messages,
+        in T state,
+        Func<Message, T, Message> map
+    )
+    {
+        Message[]? changed = null;
+        for (var index = 0; index < messages.Count; index++)
+        {
+            var mapped = map(messages[index], state);
+            if (!ReferenceEquals(mapped, messages[index]))
+            {
+                (changed ??= [.. messages])[index] = mapped;
+            }
+        }
+
+        return changed ?? messages;
+    }
+
+    private Message Spread(Message message, string? value) =>
+        message is { IsBound: true, PartitionKey: null, Spread: null, Options.OrderingKey: null }
+            ? message with
+            {
+                Spread =
+                    value
+                    ?? Interlocked.Increment(ref _spread).ToString(CultureInfo.InvariantCulture),
+            }
+            : message;
 }

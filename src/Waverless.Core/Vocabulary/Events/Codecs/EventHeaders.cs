@@ -9,6 +9,12 @@ internal static class EventHeaders
     /// <summary>Surrounds the scope with which the id of a receiver can begin.</summary>
     public const char ScopeSeparator = '\u001F';
 
+    /// <summary>Returns the partition key in the id of a receiver. Null if the id contains none.</summary>
+    public static string? ScopeOf(string id) =>
+        id is [ScopeSeparator, ..] && id.IndexOf(ScopeSeparator, 1) is > 0 and var end
+            ? id[1..end]
+            : null;
+
     private const int Lines = 5;
 
     /// <summary>Returns whether the key of a message has any of the traits.</summary>

@@ -92,7 +92,7 @@ internal sealed record OutboxEntry(string App, Message Message)
     /// <summary>Returns a text that is equal for messages that must stay in order, or null.</summary>
     public static string? OrderOf(Message message) =>
         message.Options.OrderingKey is not { } key ? null
-        : WorkflowInput.IsIn(message.Request.Span) ? OrderOf(message.Target, key)
+        : message.IsAddressed ? OrderOf(message.Target, key)
         : OrderOf(message.Target, key) + message.PartitionKey;
 
     public static string OrderOf(FunctionAddress function, string key) => $"{function}\n{key}\n";

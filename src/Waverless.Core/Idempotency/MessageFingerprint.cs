@@ -1,0 +1,34 @@
+using System.Security.Cryptography;
+using Waverless.Binary;
+using Waverless.Kv.Messages;
+
+namespace Waverless.Invocations.Idempotency;
+
+/// <summary>Detects that the idempotency key of a message was used with another payload.</summary>
+internal static class MessageFingerprint
+{
+    /// <summary>
+    /// Returns a hash of a message's payload. If the message represents an asynchronous call, the
+    /// hash ignores JSON formatting, as it does for synchronous calls.
+    /// </summary>
+    public static byte[] Of(Message message) =>
+        message.Principal is null
+            ? SHA256.HashData(ScriptMarks.IdentityOf(message.Payload))
+            : PayloadFingerprint
+                .Of(RequestInput.IdentityOf(message.Flags, message.Payload))
+                .With(message.RequestLine)
+                .Normalized;
+
+    /// <summary>
+    /// Returns whether a message has the same payload as an earlier one with the same idempotency key.
+    /// </summary>
+    /// <param name="message">The message.</param>
+    /// <param name="earlier">Stored hash of the earlier payload.</param>
+    public static bool Matches(Message message, ReadOnlySpan<byte> earlier) =>
+        message.Principal is null
+            ? Of(message).AsSpan().SequenceEqual(earlier)
+            : PayloadFingerprint
+                .Of(RequestInput.IdentityOf(message.Flags, message.Payload))
+                .With(message.RequestLine)
+                .Matches(earlier);
+}
