@@ -90,7 +90,7 @@ internal sealed class AmbientContext
         }
     }
 
-    /// <summary>Ends the function or request. Its remaining tasks gain no right to name a compartment.</summary>
+    /// <summary>Ends the function or request. Its remaining tasks cannot name a compartment.</summary>
     public static void End() =>
         Replace(
             Current?._root

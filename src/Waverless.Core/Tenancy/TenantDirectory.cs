@@ -43,7 +43,7 @@ internal static class TenantDirectory
     }
 
     /// <summary>Returns the tenants of one partition.</summary>
-    /// <param name="rules">Rules of the keys. <see cref="PartitionRule.OfCompartments"/> finds private keys.</param>
+    /// <param name="rules">Rules of the keys, including the rule that finds private keys.</param>
     /// <param name="scan">Reads stored keys. <see cref="OwnedScan"/> omits copies of moving keys.</param>
     public static async ValueTask<SortedSet<string>> ListAsync(
         IEnumerable<PartitionRule> rules,

@@ -1,7 +1,6 @@
 using Waverless.Events;
 using Waverless.Kv.Messages;
 using Waverless.Simulation;
-using Waverless.Tenancy;
 
 namespace Waverless.Tenancy;
 

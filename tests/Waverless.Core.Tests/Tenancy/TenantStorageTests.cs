@@ -3,7 +3,6 @@ using Waverless.Kv;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;
 using Waverless.Simulation.Databases;
-using Waverless.Tenancy;
 
 namespace Waverless.Tenancy;
 

@@ -4,7 +4,6 @@ using Waverless.Kv;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;
 using Waverless.Simulation.Databases;
-using Waverless.Tenancy;
 using Waverless.Timers;
 
 namespace Waverless.Tenancy;

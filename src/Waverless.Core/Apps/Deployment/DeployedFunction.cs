@@ -73,6 +73,23 @@ internal sealed class DeployedFunction
                     ),
             ];
 
+    /// <summary>The places in a payload where the app's other declarations expect a key.</summary>
+    /// <remarks>Only their names apply, because another function can take its whole payload.</remarks>
+    public IEnumerable<PartitionKeySource> ImpliedKeySources =>
+        NeedsFirstPartition
+            ? []
+            : App
+                .Manifest.Functions.Select(one => one.PartitionBy?.Name)
+                .OfType<string>()
+                .Concat(
+                    App.Manifest.EntityKeys.OrderByDescending(key =>
+                            Manifest.Kvs.Any(grant => grant.Pattern.Equals(key.Pattern))
+                        )
+                        .Select(key => key.Name)
+                )
+                .Distinct(StringComparer.OrdinalIgnoreCase)
+                .Select(name => new PartitionKeySource(name));
+
     /// <summary>Returns whether two functions belong to one app, and their keys have one name.</summary>
     public bool HasKeyKindOf(DeployedFunction other) =>
         Address.App == other.Address.App

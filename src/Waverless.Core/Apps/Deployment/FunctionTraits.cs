@@ -17,4 +17,7 @@ internal readonly record struct FunctionTraits
 
     /// <summary>Whether messages go to stored receivers, which keep former names of the function.</summary>
     public bool HasReceivers { get; init; }
+
+    /// <summary>Whether work that a key trigger has started stores the data key as its input.</summary>
+    public bool StoresTriggerKey { get; init; }
 }

@@ -25,7 +25,7 @@ internal static class RunPlugins
         );
         if (behaviors.CompleteReads)
         {
-            plugins.Add(new BlobReads());
+            plugins.Add(new BlobReads(), new MergingScanRouter());
         }
 
         if (behaviors.StrictEntities)

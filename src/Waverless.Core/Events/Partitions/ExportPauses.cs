@@ -21,7 +21,7 @@ internal sealed class ExportPauses
 
     /// <summary>Returns the end of the pauses that a writer must wait for, or null.</summary>
     /// <param name="app">App of the commit.</param>
-    /// <param name="writer">Context of the writer. Without a compartment, it can write for any compartment.</param>
+    /// <param name="writer">Context of the writer. Without a compartment, it can write for any.</param>
     public Task? Find(string app, in WorkContext writer) =>
         Volatile.Read(ref _all).IsEmpty || app == PartitionId.MetadataApp
             ? null

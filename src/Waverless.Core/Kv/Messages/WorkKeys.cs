@@ -126,7 +126,7 @@ internal static class WorkKeys
             return declared;
         }
 
-        foreach (var source in SourcesOf(function))
+        foreach (var source in function.ImpliedKeySources)
         {
             if (source.InPayload(payload) is { } key)
             {
@@ -137,10 +137,9 @@ internal static class WorkKeys
         return null;
     }
 
-    // The input of a workflow that a key trigger has started is the data key.
     private static string? InTriggerKey(DeployedFunction function, ReadOnlySpan<byte> input)
     {
-        if (!function.Manifest.IsWorkflow || function.NeedsFirstPartition)
+        if (!function.Manifest.Traits.StoresTriggerKey || function.NeedsFirstPartition)
         {
             return null;
         }
@@ -156,23 +155,6 @@ internal static class WorkKeys
 
         return key;
     }
-
-    // Only the names of other functions' keys apply. Such a function can take its whole payload as the key.
-    private static IEnumerable<PartitionKeySource> SourcesOf(DeployedFunction function) =>
-        function.NeedsFirstPartition
-            ? []
-            : function
-                .App.Manifest.Functions.Select(one => one.PartitionBy?.Name)
-                .OfType<string>()
-                .Concat(
-                    function
-                        .App.Manifest.EntityKeys.OrderByDescending(key =>
-                            function.Manifest.Kvs.Any(grant => grant.Pattern.Equals(key.Pattern))
-                        )
-                        .Select(key => key.Name)
-                )
-                .Distinct(StringComparer.OrdinalIgnoreCase)
-                .Select(name => new PartitionKeySource(name));
 
     /// <summary>Returns whether an app's data had no partition keys at a time.</summary>
     public static bool PredatesKeys(KeyPartitioner layout, long timeMs)

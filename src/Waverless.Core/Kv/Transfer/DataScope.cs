@@ -32,7 +32,7 @@ internal readonly record struct DataScope(string? App, string? Compartment)
     /// <summary>Returns whether a fence has the additional byte that an erasure leaves.</summary>
     public static bool IsErased(ReadOnlySpan<byte> fence) => fence.Length > sizeof(long) + 1;
 
-    /// <summary>Returns whether the scope can have records of an app and a compartment. Null is any.</summary>
+    /// <summary>Returns whether the scope overlaps an app and a compartment. Null is any.</summary>
     public bool Matches(string? app, string? compartment) =>
         (App ?? app) == (app ?? App)
         && (Compartment ?? compartment) == (compartment ?? Compartment);

@@ -121,7 +121,7 @@ internal sealed class Lockouts
 
     /// <summary>Returns an import since a version that can have changed some records, or null.</summary>
     /// <param name="app">App of the records. Null for all apps.</param>
-    /// <param name="compartment">Compartment of the records. Null for all compartments, empty for none.</param>
+    /// <param name="compartment">Compartment of the records. Null for all, empty for none.</param>
     /// <param name="began">The version before the records were read.</param>
     public Lockout? FindImport(string? app, string? compartment, long began)
     {
@@ -159,7 +159,7 @@ internal sealed class Lockouts
         }
     }
 
-    /// <summary>Makes a commit depend on the fences of its compartments. Returns a refusal, or null.</summary>
+    /// <summary>Requires the fences of a commit's compartments. Returns a refusal, or null.</summary>
     /// <param name="commit">The commit.</param>
     /// <param name="app">App of the commit.</param>
     /// <param name="rules">Assigns the app's keys to compartments. Null if the app has none.</param>

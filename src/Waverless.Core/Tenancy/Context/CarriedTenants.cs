@@ -7,27 +7,8 @@ namespace Waverless.Tenancy;
 /// <summary>Reads the tenant of a host that has <c>CarryScoped</c> instead of <c>UseTenants</c>.</summary>
 internal static class CarriedTenants
 {
-    /// <summary>Name of the value of <c>CarryScoped</c> that is the tenant. Its case is ignored.</summary>
-    private const string TenantName = "tenant";
-
-    extension(Baggage baggage)
-    {
-        /// <summary>The tenant, escaped as in a URL. Null if there is none.</summary>
-        /// <remarks>Other carried values can differ for each request, so they must not separate keys.</remarks>
-        public string? Tenant =>
-            baggage
-                .Scoped?.Split('&')
-                .FirstOrDefault(pair =>
-                    pair.StartsWith(TenantName + "=", StringComparison.OrdinalIgnoreCase)
-                )
-                ?[(TenantName.Length + 1)..]
-                is { Length: > 0 } tenant
-                ? tenant
-                : null;
-    }
-
     public static bool HasTenant(this CarriedServices? carried) =>
-        carried?.Contains(TenantName) == true;
+        carried?.Contains(TenantBaggage.TenantName) == true;
 
     /// <summary>Returns the tenant of code that reads through a service of the host, or null.</summary>
     public static string? TenantOfHost(this ContextRule rule, IServiceProvider? scope)

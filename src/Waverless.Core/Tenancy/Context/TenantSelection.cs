@@ -16,19 +16,19 @@ internal static class TenantSelection
 
     extension(AmbientContext)
     {
-        /// <exception cref="InvalidOperationException">The caller is a function of another tenant.</exception>
+        /// <exception cref="InvalidOperationException">The function has another tenant.</exception>
         public static AmbientContext BeginTenant(AmbientCompartment tenant) =>
             AmbientContext.Current?.OwnCompartment is { } own && own != tenant.Key
                 ? throw new InvalidOperationException(
-                    $"The function runs for the tenant '{FairnessKeys.Of(own)}', and cannot leave that tenant. "
-                        + "Send a message to a function with [AcrossTenants]."
+                    $"The function runs for the tenant '{FairnessKeys.Of(own)}', and cannot leave that "
+                        + "tenant. Send a message to a function with [AcrossTenants]."
                 )
                 : AmbientContext.BeginUnchecked(tenant);
     }
 
     extension(AmbientCompartment caller)
     {
-        /// <summary>Returns the tenant of the calling code in the standard spelling of the host's ids.</summary>
+        /// <summary>Returns the caller's tenant in the standard spelling of the host's ids.</summary>
         /// <exception cref="ArgumentException">The id is no value of the type.</exception>
         public static AmbientCompartment As(Type? idType)
         {
@@ -38,13 +38,13 @@ internal static class TenantSelection
 
         /// <summary>Returns the tenant to which a service is confined. Null across tenants.</summary>
         /// <param name="service">Name of the service, for errors.</param>
-        /// <param name="given">Tenant that the caller has named, in normal form. Null if there is none.</param>
+        /// <param name="given">Tenant that the caller has named, in normal form, or null.</param>
         /// <exception cref="InvalidOperationException">The tenant is missing, or differs.</exception>
         public string? Demand(string service, string? given = null) =>
             caller.Key is not null && (given ?? caller.Key) != caller.Key
                 ? throw new InvalidOperationException(
-                    $"The code runs for the tenant '{FairnessKeys.Of(caller.Key)}', and cannot use {service} for "
-                        + $"'{FairnessKeys.Of(given)}'. Omit the key."
+                    $"The code runs for the tenant '{FairnessKeys.Of(caller.Key)}', and cannot use "
+                        + $"{service} for '{FairnessKeys.Of(given)}'. Omit the key."
                 )
             : caller.IsAcross ? given
             : caller.Key

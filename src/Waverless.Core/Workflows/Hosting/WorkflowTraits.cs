@@ -13,5 +13,6 @@ internal static class WorkflowTraits
             LoadsContext = true,
             CallsUndeclared = true,
             CompletesEvents = true,
+            StoresTriggerKey = true,
         };
 }

@@ -79,45 +79,10 @@ internal readonly struct InvocationReads(InvocationRun run)
         }
     }
 
-    public ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct)
-    {
-        var scan = new QualifiedScan(run.Commits, run.Call.Home, range);
-        return
-            run.Behaviors.CompleteReads
-            && AppLayouts.Of(run.Catalog, scan.Partition.App)
-                is { Declared.IsKeyed: false, Stored: { Count: > 1 } layout }
-            ? ScanAllAsync(layout, scan, range, ct)
+    public ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct) =>
+        run.Commits.Catalog.Plugins.Find<IScanRouter>() is { } router
+            ? router.ScanAsync(run, range, ct)
             : ScanAsync(null, range, isDetached: false, ct);
-    }
-
-    /// <summary>Scans every partition that can have keys of the range.</summary>
-    private ValueTask<KvPage> ScanAllAsync(
-        KeyPartitioner layout,
-        in QualifiedScan scan,
-        KvRange range,
-        CancellationToken ct
-    )
-    {
-        var (reads, partitions) = (
-            this,
-            layout.PartitionsOf(scan.Range.From.Span, scan.Range.To.Span)
-        );
-        return scan.Range.From == range.From
-                ? MergedScan.ReadPageAsync(
-                    layout,
-                    partitions,
-                    range,
-                    run.Commits.Limits,
-                    (number, part) =>
-                        reads.ScanAsync(layout.IdOf(number), part, isDetached: false, ct)
-                )
-            : partitions is [0] ? ScanAsync(null, range, isDetached: false, ct)
-            : throw new InvocationRefusedException(
-                InvocationStatus.PermissionDenied,
-                $"The range can have keys in several partitions of the app '{scan.Partition.App}'. Read "
-                    + "single keys, or call a function of that app."
-            );
-    }
 
     /// <summary>Scans all keys of a partition, or for null, the partition key that the range fixes.</summary>
     public async ValueTask<KvPage> ScanAsync(
@@ -335,4 +300,10 @@ internal readonly struct InvocationReads(InvocationRun run)
         DerivedKeys.IsPerPartition(key.Span)
             ? (run.ViewOf(run.Call.Address.App)?.FindPartition(key.Span) ?? run.Call.Home, key)
             : run.Commits.Locate(run.Function.Address.App, key);
+}
+
+/// <summary>Selects the partitions of a function's scan. Without a router, a scan reads one.</summary>
+internal interface IScanRouter : IPlugin
+{
+    ValueTask<KvPage> ScanAsync(InvocationRun run, KvRange range, CancellationToken ct);
 }

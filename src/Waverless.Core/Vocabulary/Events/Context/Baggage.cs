@@ -26,7 +26,7 @@ internal enum BaggageTag : ushort
     /// <summary>A partition key from before its app was partitioned by another value.</summary>
     FormerKey = 42,
 
-    /// <summary>The label that keeps work apart, such as a tenant, in the normal form of partition keys.</summary>
+    /// <summary>The label that keeps work apart, such as a tenant, in normal form.</summary>
     Compartment = 43,
 
     /// <summary>The number of scripts in the chain of events that has led to the work.</summary>

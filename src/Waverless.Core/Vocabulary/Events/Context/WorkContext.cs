@@ -100,7 +100,7 @@ internal readonly record struct WorkContext
             }
             : this;
 
-    /// <summary>Sets the compartment, and makes it the fairness key unless one is named. Ignores null.</summary>
+    /// <summary>Sets the compartment, also as the fairness key unless one is named. Ignores null.</summary>
     public WorkContext InCompartment(string? compartment) =>
         compartment is null
             ? this
