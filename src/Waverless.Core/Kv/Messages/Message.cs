@@ -25,7 +25,7 @@ internal sealed record Message(
     /// </summary>
     public string? Principal { get; init; }
 
-    /// <summary>Compartment of the idempotency key. Null if compartments share their keys.</summary>
+    /// <summary>Compartment of the idempotency key. Null if keys are shared.</summary>
     public string? KeyCompartment { get; init; }
 
     /// <summary>Flags that the platform sets on the event.</summary>

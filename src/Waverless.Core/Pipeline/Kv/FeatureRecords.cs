@@ -3,7 +3,8 @@ using Waverless.Invocations;
 
 namespace Waverless.Kv;
 
-/// <summary>Recognizes records that start work later. The store limits their number.</summary>
+/// <summary>Recognizes records that start work later.</summary>
+/// <remarks>Their commits are checked against <see cref="DeferredBounds"/>, and never backdated.</remarks>
 internal interface IDeferredRecords : IPlugin
 {
     bool AreIn(Commit commit);

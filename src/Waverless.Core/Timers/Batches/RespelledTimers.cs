@@ -68,8 +68,8 @@ internal sealed class RespelledTimers(IStorageEngine engine) : IBatchCheck
     {
         // ForKey reaches the given and the standard spelling.
         var given = call.App!.Manifest.StandardKey(stored) == stored ? call.PartitionKey! : stored;
-        return $"'{call.Address}' cannot change the timer '{name}', which is stored under another spelling of "
-            + "its partition key. In host code, set the timer again or delete it with "
+        return $"'{call.Address}' cannot change the timer '{name}', which is stored under another spelling "
+            + "of its partition key. In host code, set the timer again or delete it with "
             + $"ITimers.ForKey(\"{PartitionKeyText.Display(given)}\").";
     }
 }

@@ -310,7 +310,8 @@ internal readonly struct InvocationWrites(InvocationRun run)
             throw new InvocationRefusedException(
                 InvocationStatus.PermissionDenied,
                 $"'{run.Call.Address}' cannot change the {first.Kind} '{first.Name}', because its message "
-                    + "has no partition key. Declare a key for the function, or send the message with PartitionKey."
+                    + "has no partition key. Declare a key for the function, or send the message with "
+                    + "PartitionKey."
             );
         }
     }
