@@ -135,6 +135,57 @@ public sealed class CompletionDelayTests
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_chain_of_slow_runs_commits_once_per_hop(bool isAwaited)
+    {
+        const int Links = 100;
+        var sim = Create(isForced: false);
+        sim.App("app")
+            .Function("root", f => f.Rpc().Writes("n"), call => call.SetAsync("n", "x"))
+            .Function("link", f => f.OnSet("n").Writes("n"), async call =>
+            {
+                await sim.DelayAsync(3);
+                if (++_runs <= Links)
+                {
+                    await call.SetAsync("n", "x");
+                }
+            });
+        sim.Run(async () =>
+        {
+            var node = await BootAsync(sim);
+            await node.CallAsync("app/root", cascade: isAwaited);
+            await node.DrainedAsync("app");
+
+            Assert.Equal(Links + 2, _commits.Count);
+            Assert.Equal(Links + 1, _commits.Sum(commit => commit.Completions));
+        });
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_completion_does_not_wait_for_a_long_next_run(bool isAwaited)
+    {
+        var sim = Create(isForced: false);
+        sim.App("app")
+            .Function("root", f => f.Rpc().Writes("n"), call => call.SetAsync("n", "x"))
+            .Function("on", f => f.OnSet("n"), async _ => await sim.DelayAsync(++_runs == 1 ? 100 : 900));
+        sim.Run(async () =>
+        {
+            var node = await BootAsync(sim);
+            var first = node.CallAsync("app/root", cascade: isAwaited);
+            await sim.DelayAsync(50);
+            await node.CallAsync("app/root");
+            await sim.DelayAsync(isAwaited ? 51 : 61);
+
+            Assert.Equal((2, 1), (_runs, await node.StoredEventsAsync("app")));
+            Assert.True(first.IsCompleted);
+            Assert.True((await first).IsCompleted);
+        });
+    }
+
     [Fact]
     public void A_crash_before_the_completion_is_committed_runs_the_function_again()
     {

@@ -232,7 +232,9 @@ internal sealed class PendingEvent
         !RunsAlone
         && !other.RunsAlone
         && !other.IsParked
-        && Record.Cascade with { Depth = 0 } == other.Record.Cascade with { Depth = 0 };
+        && SharesCascade(other);
+
+    public bool SharesCascade(PendingEvent other) => Record.Cascade with { Depth = 0 } == other.Record.Cascade with { Depth = 0 };
 
     /// <summary>
     /// Returns the due time of the event's retry in Unix milliseconds. If the last failure has a

@@ -180,12 +180,26 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
         }
     }
 
+    /// <summary>Lets the commit of a run include the completions, but does not wait long for it.</summary>
+    public void OnRunStarting(PendingEvent next)
+    {
+        // The clock of the test host stands still.
+        if (parts.CompletionDelay > TimeSpan.Zero || parts.Activity is not null || DelaysCaller(next))
+        {
+            StartFlush();
+        }
+        else
+        {
+            FlushSoon();
+        }
+    }
+
     /// <summary>
     /// Starts committing the pending event completions. If the store syncs commits to disk, the flush
     /// is delayed briefly so that another commit can include the completions. The flush does not wait
     /// for events that are still running.
     /// </summary>
-    public void StartFlush()
+    private void StartFlush()
     {
         if (parts.CompletionDelay == TimeSpan.Zero || parts.Tasks.IsStopping)
         {
@@ -252,7 +266,8 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
 
         // The timer was set for completions that may have been committed since. Flush only if the
         // oldest remaining completion has waited for the full delay.
-        var rest = parts.CompletionDelay - Age;
+        var delay = parts.CompletionDelay;
+var rest = (delay > TimeSpan.Zero ? delay : BusyFlushDelay) - Age;
         if (rest > TimeSpan.Zero)
         {
             FlushIn(rest);
@@ -352,6 +367,26 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
                 lane.Ended(run);
             }
         }
+    }
+
+    /// <summary>Returns whether a caller waits for a completion, but not for the next event.</summary>
+    private bool DelaysCaller(PendingEvent next)
+    {
+        if (!IsAwaited)
+        {
+            return false;
+        }
+
+        using var locked = _lock.EnterScope();
+        foreach (var (_, pending) in _waiting)
+        {
+            if (!pending.SharesCascade(next) && HasWaiter(pending))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private void Track(PendingEvent pending)

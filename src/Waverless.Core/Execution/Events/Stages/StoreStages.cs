@@ -11,14 +11,14 @@ internal sealed class ConsumedStage : RunStage
     public override ValueTask<EarlyEnd?> EnterAsync(EventWork work) => new(EarlyEnd.Completed);
 }
 
-/// <summary>Stores earlier completions, which would otherwise wait for a slow function's commit.</summary>
+/// <summary>Limits the time that earlier completions wait for a slow function's commit.</summary>
 internal sealed class FlushStage : CommonStage
 {
     public override bool AppliesTo(in EventWork work) => !work.Function.Statistics.IsQuick;
 
     public override ValueTask<EarlyEnd?> EnterAsync(EventWork work)
     {
-        work.Lane.Completions.StartFlush();
+        work.Lane.Completions.OnRunStarting(work.Event);
         return default;
     }
 }
