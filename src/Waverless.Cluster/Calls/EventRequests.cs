@@ -155,7 +155,7 @@ internal sealed class EventRequests(
     {
         try
         {
-            if (pending.Job is { Caller: null } tag && parts.Settings.Behaviors.StrictJobs)
+            if (pending.Job is { Caller: null } tag && jobs.Records.Rules.AwaitsCancelled)
             {
                 var job = new JobId(tag.Key, new(wire.App, (int)wire.Partition));
                 pending.Run = await jobs.BeginRemoteAsync(job, caller.Token);

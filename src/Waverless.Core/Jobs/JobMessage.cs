@@ -44,8 +44,7 @@ internal static class JobMessage
         );
         var key = jobs.NewKey();
         if (
-            jobs.Behaviors.StrictJobs
-            && jobs.RefuseWorkflow(target, TagOf(key, target.App, options)) is { } refused
+            jobs.Rules.Refuse(target, options) is { } refused
         )
         {
             throw new ArgumentException(refused.Reason);
@@ -75,7 +74,7 @@ internal static class JobMessage
             {
                 Target = target,
                 Home = id.Home,
-                Tag = TagOf(id.Key, id.Home.App, options),
+                Tag = JobTag.Of(id.Key, id.Home.App, options),
             }
             : throw new ArgumentException(
                 $"The id '{id}' was created for a function of the app '{id.Home.App}', not for "
@@ -84,21 +83,4 @@ internal static class JobMessage
             );
     }
 
-    private static JobTag TagOf(string key, string app, JobOptions options)
-    {
-        return new(
-            key,
-            Resolve(options.Then, nameof(options.Then)),
-            Resolve(options.OnFailure, nameof(options.OnFailure))
-        );
-
-        FunctionAddress? Resolve(string? name, string what) =>
-            name is null ? null
-            : FunctionAddress.TryParse(name, out var address) ? address
-            : NameRules.RefuseFunction(name) is null ? new FunctionAddress(app, name)
-            : throw new ArgumentException(
-                $"{what} is '{name}'; expected 'app/function', or the name of a function in the app "
-                    + $"'{app}'."
-            );
     }
-}

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -18,15 +17,13 @@ namespace Waverless.Jobs;
 /// <param name="time">Clock of the node.</param>
 /// <param name="retention">Time for which the status is kept after the job has ended.</param>
 /// <param name="catalog">Deployed apps.</param>
-/// <param name="behaviors">Behaviors of the host.</param>
-/// <param name="limits">Limits of the store.</param>
+/// <param name="rules">Rules of the host's level.</param>
 internal sealed class JobRecords(
     Random random,
     TimeProvider time,
     TimeSpan retention,
     AppCatalog catalog,
-    Behaviors behaviors,
-    KvLimits limits
+    IJobRules rules
 )
 {
     private readonly byte[] _secret = SecretOf(random);
@@ -40,7 +37,7 @@ internal sealed class JobRecords(
     /// <summary>Time for which the status is kept after the job ends.</summary>
     public TimeSpan Retention => retention;
 
-    public Behaviors Behaviors => behaviors;
+    public IJobRules Rules => rules;
 
     public DateTimeOffset Now => time.GetUtcNow();
 
@@ -62,31 +59,7 @@ internal sealed class JobRecords(
 
     /// <summary>Refuses a job whose function or continuation is a workflow. Otherwise null.</summary>
     public MessageRejection? RefuseWorkflow(FunctionAddress function, JobTag? tag)
-    {
-        if (!behaviors.StrictJobs || tag is not { Caller: null })
-        {
-            return null;
-        }
-
-        foreach (var one in (ReadOnlySpan<FunctionAddress?>)[function, tag.Then, tag.OnFailure])
-        {
-            if (
-                one is { } target
-                && catalog.Current.TryFind(target.App, target.Function, out var found)
-                && found.Manifest.IsWorkflow
-            )
-            {
-                return new(
-                    InvocationStatus.BadPayload,
-                    $"'{target}' is a workflow, and a job would succeed as soon as the workflow starts. Use "
-                        + "IWorkflows.StartAsync, context.StartWorkflowAsync, or a request without "
-                        + "'Prefer: respond-async'."
-                );
-            }
-        }
-
-        return null;
-    }
+    => tag is { Caller: null } ? rules.Refuse(function, tag) : null;
 
     /// <summary>Adds the status of a job to a commit, which then fails if the status exists.</summary>
     public void EnqueuedOnce(
@@ -182,15 +155,6 @@ internal sealed class JobRecords(
             }
         );
 
-    /// <summary>Records in a commit that the attempt of a workflow's call has an outcome.</summary>
-    public void EndAttempt(Commit commit, ReplyAddress? caller, EventRecord record)
-    {
-        if (caller is not null && behaviors.StrictCancellation)
-        {
-            commit.Delete(caller.AttemptKeyOf(record), KeyArea.System);
-        }
-    }
-
     /// <summary>Records in a commit that a job will be retried after a failed attempt.</summary>
     public void Retrying(
         Commit commit,
@@ -224,7 +188,7 @@ internal sealed class JobRecords(
         var (record, tag) = (letter.Record, pending.Job!);
         if (tag.Caller is { } caller)
         {
-            EndAttempt(commit, caller, record);
+            rules.EndAttempt(commit, caller, record);
             var error = Encoding.UTF8.GetBytes(record.LastError ?? "");
             Reachable(caller, home.App, record.PartitionKey, record.CreatedMs)
                 .Reply(commit, home, hasSucceeded: false, record.StackTrace, error, record, NowMs);
@@ -268,13 +232,7 @@ internal sealed class JobRecords(
 
     /// <summary>Returns an error if a response must be stored and is too large. Otherwise null.</summary>
     public InvocationResult? ValidateStored(FunctionAddress function, in InvocationResult result) =>
-        behaviors.KeepLargeResults && result.Body.Length > limits.ResultBytesMax
-            ? InvocationResult.Fail(
-                InvocationStatus.TooLarge,
-                $"The response of '{function}' has {result.Body.Length} bytes, but a job or an idempotency "
-                    + $"key stores at most {limits.ResultBytesMax}. Write a blob, and return its key."
-            )
-            : null;
+        rules.Validate(function, result);
 
     /// <summary>
     /// Records in a commit that a job's function has returned. Writes the new status and queues the
@@ -294,7 +252,7 @@ internal sealed class JobRecords(
     {
         if (tag.Caller is { } caller)
         {
-            EndAttempt(commit, caller, record);
+            rules.EndAttempt(commit, caller, record);
             var type = ResponseHead.Join(result.ContentType, result.Head);
             Reachable(caller, home.App, record.PartitionKey, record.CreatedMs)
                 .Reply(commit, home, hasSucceeded: true, type, result.Body, record, NowMs);
@@ -302,30 +260,15 @@ internal sealed class JobRecords(
         }
 
         var now = Now;
-        var isKept = behaviors.KeepLargeResults || result.Body.Length <= JobLimits.ResultBytesMax;
-        var isRefused = result.HttpStatus >= 400 && behaviors.FailJobsOnErrorStatus;
-        var error = isRefused ? $"The function responded with status {result.HttpStatus}." : null;
-        if (result.HttpStatus >= 400 && !isRefused)
-        {
-            behaviors.Traps.Report(
-                nameof(Behaviors.FailJobsOnErrorStatus),
-                $"A job of '{home.App}/{function}' counts as succeeded despite status {result.HttpStatus}."
-            );
-        }
-        else if (isRefused && tag.OnFailure is not null && !behaviors.StrictJobs)
-        {
-            behaviors.Traps.Report(
-                nameof(Behaviors.StrictJobs),
-                $"A job of '{home.App}/{function}' failed by its status, and did not run its OnFailure."
-            );
-        }
+        var verdict = rules.Judge(new(home.App, function), tag, result);
+var error = verdict.IsFailure ? $"The function responded with status {result.HttpStatus}." : null;
 
         Put(
             commit,
             tag,
             Describe(home, function, record, tag) with
             {
-                State = isRefused ? JobState.Failed : JobState.Succeeded,
+                State = verdict.IsFailure ? JobState.Failed : JobState.Succeeded,
                 Attempts = record.Attempt + 1,
                 Progress = progress?.Value,
                 ProgressText = progress?.Text,
@@ -333,9 +276,9 @@ internal sealed class JobRecords(
                 StackTrace = null,
                 StartedAt = now - elapsed,
                 EndedAt = now,
-                Result = isKept ? result : null,
+                Result = verdict.KeepsResult ? result : null,
                 ContinuedBy =
-                    error is not null && behaviors.StrictJobs
+                    error is not null && verdict.Continues
                         ? ContinueFailed(
                             commit,
                             tag,
@@ -345,7 +288,7 @@ internal sealed class JobRecords(
                                 record.WithFailure(NowMs, ErrorClass.Failed, error, null)
                             )
                         )
-                    : !isRefused && tag.Then is { } next
+                    : !verdict.IsFailure && tag.Then is { } next
                         ? Continue(
                             commit,
                             home,

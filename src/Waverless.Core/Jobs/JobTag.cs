@@ -64,6 +64,26 @@ internal sealed record JobTag(
             : null;
     }
 
+    /// <summary>Returns the tag of a new job.</summary>
+    /// <exception cref="ArgumentException">The address of a continuation is invalid.</exception>
+    public static JobTag Of(string key, string app, JobOptions options)
+    {
+        return new(
+            key,
+            Resolve(options.Then, nameof(options.Then)),
+            Resolve(options.OnFailure, nameof(options.OnFailure))
+        );
+
+        FunctionAddress? Resolve(string? name, string what) =>
+            name is null ? null
+            : FunctionAddress.TryParse(name, out var address) ? address
+            : NameRules.RefuseFunction(name) is null ? new FunctionAddress(app, name)
+            : throw new ArgumentException(
+                $"{what} is '{name}'; expected 'app/function', or the name of a function in the app "
+                    + $"'{app}'."
+            );
+    }
+
     /// <summary>Returns the tag with the owner of its sender, unless the tag has a user.</summary>
     public JobTag OwnedBy(Baggage sender) =>
         User is null && sender.Owner is { } owner ? this with { User = owner } : this;

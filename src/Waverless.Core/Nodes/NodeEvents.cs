@@ -18,8 +18,7 @@ internal sealed class NodeEvents
             parts.Time,
             settings.JobRetention,
             node.Catalog,
-            settings.Behaviors,
-            settings.Kv
+            EarlierJobRules.Adapt(new JobRules(node.Catalog, settings.Kv, settings.JobRetention), settings.Behaviors)
         );
         var rules = EarlierEventRules.Adapt(new EventRules(), settings.Behaviors);
         Retries = new RetryPolicy(
@@ -104,7 +103,7 @@ internal sealed class NodeEvents
             Functions.Parked,
             Queues.Keeper,
             node.Readiness,
-            new JobReplays(Jobs)
+            UncheckedReplays.Adapt(new JobReplays(Jobs), settings.Behaviors)
         );
     }
 

@@ -42,7 +42,7 @@ internal sealed class CallOwners(CommitPipeline commits, JobRecords records) : I
     }
 
     public void Retry(in EventChange change, EventRecord record, long dueMs) =>
-        records.EndAttempt(change.Commit, change.Event.Job!.Caller!, record);
+        records.Rules.EndAttempt(change.Commit, change.Event.Job!.Caller!, record);
 
     public void Bury(in EventChange change, DeadLetter letter)
     {

@@ -303,10 +303,7 @@ internal sealed class NodeJobs(
     // A function can create the id long before it commits.
     private bool MayBeInTransit(long ageMs) =>
         ageMs is >= 0 and < InTransitMsMin
-        || (
-            commits.Behaviors.StrictJobs
-            && Math.Abs(ageMs) < queue.Records.Retention.TotalMilliseconds
-        );
+        || Math.Abs(ageMs) < runs.Records.Rules.IdLifetime.TotalMilliseconds;
 
     /// <summary>
     /// Returns the partitions in which to look for a job. Its id names the wrong partition if the job was

@@ -48,7 +48,7 @@ internal sealed class JobRuns(
     public async ValueTask<JobRun> BeginAsync(FunctionLane lane, PendingEvent pending, JobTag tag)
     {
         var id = new JobId(tag.Key, lane.Partition.Id);
-        var run = NewRun(id, records.Behaviors.StrictJobs, lane.Partition.Ownership.Token);
+        var run = NewRun(id, records.Rules.AwaitsCancelled, lane.Partition.Ownership.Token);
         _runs[id] = run;
         while (!lane.Partition.Ownership.HasEnded)
         {
