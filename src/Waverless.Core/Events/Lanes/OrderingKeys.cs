@@ -36,6 +36,7 @@ internal sealed class OrderingKeys
 internal sealed class KeyChain(KvKey key)
 {
     private PriorityQueue<PendingEvent, CommitOrder>? _waiting;
+    private RareState? _rare;
 
     public KvKey Key => key;
 
@@ -51,21 +52,21 @@ internal sealed class KeyChain(KvKey key)
     /// <summary>
     /// The key's events that were left on disk, one range per share. Null if there are none.
     /// </summary>
-    public List<SpilledRange>? Ranges { get; set; }
+    public List<SpilledRange>? Ranges { get => _rare?.Ranges; set => RareFor(value)?.Ranges = value; }
 
     /// <summary>Whether the event that holds the key receives the later events while it runs.</summary>
     public bool IsWatched { get; set; }
 
     /// <summary>Called once when a further event begins to wait.</summary>
-    public Action? Watcher { get; set; }
+    public Action? Watcher { get => _rare?.Watcher; set => RareFor(value)?.Watcher = value; }
 
     /// <summary>The event that became ready last.</summary>
     public PendingEvent? Head { get; set; }
 
     /// <summary>Number of cancellations and terminations of a receiver. No pause holds their key.</summary>
-    public int Stops { get; private set; }
+    public int Stops => _rare?.Stops ?? 0;
 
-    public int Terminations { get; private set; }
+    public int Terminations => _rare?.Terminations ?? 0;
 
     /// <summary>Counts an event that arrives (1) or ends (-1). Returns whether it is a stop.</summary>
     public bool CountStop(EventRecord record, int change)
@@ -75,8 +76,9 @@ internal sealed class KeyChain(KvKey key)
             return false;
         }
 
-        Stops = Math.Max(0, Stops + change);
-        Terminations = Math.Clamp(
+        _rare ??= new();
+_rare.Stops = Math.Max(0, Stops + change);
+        _rare.Terminations = Math.Clamp(
             Terminations + (record.Has(EventTraits.Terminates) ? change : 0),
             0,
             Stops
@@ -115,4 +117,15 @@ internal sealed class KeyChain(KvKey key)
     public void Remove(PendingEvent pending) => _waiting!.Remove(pending, out _, out _);
 
     public PendingEvent Dequeue() => _waiting!.Dequeue();
+
+    private RareState? RareFor(object? value) => value is null ? _rare : _rare ??= new();
+
+    /// <summary>The state that most keys never have.</summary>
+    private sealed class RareState
+    {
+        public List<SpilledRange>? Ranges;
+        public Action? Watcher;
+        public int Stops;
+        public int Terminations;
+    }
 }
