@@ -15,7 +15,8 @@ internal sealed class FunctionQueues(EventParts parts)
     private readonly List<FunctionQueue> _inOrder = [];
     private Action<FunctionQueue>? _startDrain;
 
-    /// <summary>Events that wait for a retry.</summary>
+    /// <summary>Null if all work waits in lanes.</summary>
+    public IWaitingWork? Waiting => parts.Catalog.Plugins.Find<IWaitingWork>();/// <summary>Events that wait for a retry.</summary>
     public DueQueue Due { get; } = new(parts.Time);
 
     public ParkedEvents Parked { get; } = new(parts.Bounds.ParkedMax);
@@ -90,7 +91,7 @@ internal sealed class FunctionQueues(EventParts parts)
     public List<QueueState> Describe(string? app, int keysMax) =>
         [
             .. from queue in QueuesOf(app)
-            let groups = parts.Waiting?.Describe(queue.Address) ?? []
+            let groups = Waiting?.Describe(queue.Address) ?? []
             select queue.Survey(survey => survey.Describe(groups, keysMax)) into state
             where state is not null
             select state,
@@ -120,7 +121,7 @@ internal sealed class FunctionQueues(EventParts parts)
         }
 
         FlowWait? wait = null;
-        var isProxy = parts.Waiting?.TryExplain(queue.Address, stored, out wait) == true;
+        var isProxy = Waiting?.TryExplain(queue.Address, stored, out wait) == true;
         return queue.Survey(survey =>
             survey.Explain(partition.Number, stored, isProxy, wait, parts.NowMs)
         );

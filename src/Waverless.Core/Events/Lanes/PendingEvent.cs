@@ -124,24 +124,16 @@ internal sealed class PendingEvent
     /// </summary>
     public KvKey OrderingKey { get; set; }
 
+    /// <summary>Sets an ordering key that applies within the event's fairness key.</summary>
+    public void OrderBy(KvKey key) => (OrderingKey, OrderScope) = (key, Record.FairnessKey);
+
     /// <summary>Adds the partition key of a message to its ordering key.</summary>
     /// <remarks>
     /// The result must not depend on the app's layout, because a lane can load events before that is known.
     /// Without a declaration, the key of an old message does depend on it.
     /// </remarks>
-    public void ScopeOrder(PartitionKeySource? source, bool hasCompartments, Plugins plugins)
+    public void ScopeOrder(PartitionKeySource? source, bool hasCompartments)
     {
-        if (
-            Record.Kind == EventKind.Message
-            && Record.Has(EventTraits.Merged)
-            && plugins.Find<IEventHolder>() is { } holder
-        )
-        {
-            var scope = source?.InEvent(Record) ?? Record.PartitionKey;
-            OrderingKey = holder.OrderingKeyOf(Record, scope);
-            OrderScope = Record.FairnessKey;
-            return;
-        }
 
         // The ordering key of a receiver is its id, which is unique in the whole app.
         if (

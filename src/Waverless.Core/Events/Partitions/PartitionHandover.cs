@@ -143,7 +143,7 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
         {
             await lane.RecoverAsync(ct);
             queues.Find(lane.Partition.Id)?.Held?.Wake();
-            parts.Waiting?.Recover(lane.Partition, lane.Address);
+            parts.Catalog.Plugins.Find<IWaitingWork>()?.Recover(lane.Partition, lane.Address);
         }
     }
 }

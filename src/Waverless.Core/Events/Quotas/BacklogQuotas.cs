@@ -30,7 +30,7 @@ internal sealed class BacklogQuotas(EventParts parts, FunctionQueues queues, lon
     /// <summary>Whether events or other work wait on this node.</summary>
     public bool HasBacklog => OutsideLanes > 0 || parts.Backlog.All.Any(app => app.Count > 0);
 
-    private int OutsideLanes => parts.Waiting?.Count ?? 0;
+    private int OutsideLanes => queues.Waiting?.Count ?? 0;
 
     /// <summary>Replaces the counts of the other nodes.</summary>
     public void SetElsewhere(IEnumerable<KeyBacklog> counts)
@@ -223,7 +223,7 @@ internal sealed class BacklogQuotas(EventParts parts, FunctionQueues queues, lon
     }
 
     private long CountOf(FunctionAddress function, string key) =>
-        queues.CountOf(function, key) + (parts.Waiting?.CountOf(function, key) ?? 0);
+        queues.CountOf(function, key) + (queues.Waiting?.CountOf(function, key) ?? 0);
 
     private long KeyedCountOf(FunctionAddress function) =>
         queues.CountOf(function) - queues.CountOf(function, null);

@@ -32,9 +32,6 @@ internal sealed record EventParts
 
     public required IEventRules EventRules { get; init; }
 
-    /// <summary>Null if all work waits in lanes.</summary>
-    public IWaitingWork? Waiting => Catalog.Plugins.Find<IWaitingWork>();
-
     public required CascadeRegistry Cascades { get; init; }
 
     public required TimeProvider Time { get; init; }

@@ -68,7 +68,14 @@ internal sealed class LaneSpill(
         }
 
         HasSeenFindable |= pending.Record.Has(EventTraits.Findable);
-        pending.ScopeOrder(_scope.Source, _scope.HasCompartments, catalog.Plugins);
+        if (pending.Record is { Kind: EventKind.Message } message && message.Has(EventTraits.Merged) && catalog.Plugins.Find<IEventHolder>() is { } holder)
+{
+var key = _scope.Source?.InEvent(message) ?? message.PartitionKey;
+pending.OrderBy(holder.OrderingKeyOf(message, key));
+return;
+}
+
+pending.ScopeOrder(_scope.Source, _scope.HasCompartments);
     }
 
     /// <summary>Adds an event that was just committed, unless a read has already found it.</summary>
