@@ -30,7 +30,7 @@ internal sealed class DebounceTransfer(IStorageEngine engine, ILogger logger)
         );
         foreach (var function in events.Unmerged.Keys)
         {
-            Log.DebounceKeyChanged(logger, new(events.Store.App, function));
+            DebounceLog.DebounceKeyChanged(logger, new(events.Store.App, function));
         }
     }
 

@@ -411,7 +411,7 @@ internal sealed class Debouncer(
         if (isOutdated && !_hasWarned)
         {
             _hasWarned = true;
-            Log.DebounceKeyChanged(parts.Logger, new(partition.Id.App, function));
+            DebounceLog.DebounceKeyChanged(parts.Logger, new(partition.Id.App, function));
         }
     }
 

@@ -43,9 +43,7 @@ internal static class JobMessage
                 )
         );
         var key = jobs.NewKey();
-        if (
-            jobs.Rules.Refuse(target, options) is { } refused
-        )
+        if (jobs.Rules.Refuse(target, options) is { } refused)
         {
             throw new ArgumentException(refused.Reason);
         }
@@ -82,5 +80,4 @@ internal static class JobMessage
                 nameof(id)
             );
     }
-
-    }
+}

@@ -58,8 +58,8 @@ internal sealed class JobRecords(
     }
 
     /// <summary>Refuses a job whose function or continuation is a workflow. Otherwise null.</summary>
-    public MessageRejection? RefuseWorkflow(FunctionAddress function, JobTag? tag)
-    => tag is { Caller: null } ? rules.Refuse(function, tag) : null;
+    public MessageRejection? RefuseWorkflow(FunctionAddress function, JobTag? tag) =>
+        tag is { Caller: null } ? rules.Refuse(function, tag) : null;
 
     /// <summary>Adds the status of a job to a commit, which then fails if the status exists.</summary>
     public void EnqueuedOnce(
@@ -261,7 +261,9 @@ internal sealed class JobRecords(
 
         var now = Now;
         var verdict = rules.Judge(new(home.App, function), tag, result);
-var error = verdict.IsFailure ? $"The function responded with status {result.HttpStatus}." : null;
+        var error = verdict.IsFailure
+            ? $"The function responded with status {result.HttpStatus}."
+            : null;
 
         Put(
             commit,

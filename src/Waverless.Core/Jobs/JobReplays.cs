@@ -8,15 +8,14 @@ internal sealed class JobReplays(JobRecords records) : IReplayRules
 {
     // The workflow still waits for a call that became a dead letter without an attempt.
     public string? FindObstacle(DeadLetter letter) =>
-         letter.Record.Attempt > 0
-        && JobTag.Of(letter.Record) is { Caller: { } caller }
+        letter.Record.Attempt > 0 && JobTag.Of(letter.Record) is { Caller: { } caller }
             ? $"The workflow '{caller.Workflow}' has received the failure of this call, and would not learn "
                 + "of another run. Retry the workflow if necessary, and drop the dead letter."
             : null;
 
     public void AddTo(Commit commit, DeadLetterId id, EventRecord record)
     {
-        if ( JobTag.Of(record) is { Caller: null } job)
+        if (JobTag.Of(record) is { Caller: null } job)
         {
             records.Replayed(commit, id.Partition, id.Function, record with { Attempt = 0 }, job);
         }

@@ -75,7 +75,8 @@ internal sealed class JobRules(AppCatalog catalog, KvLimits limits, TimeSpan ret
 
     public string? CallerOf(Message job) => job.Principal;
 
-    public InvocationResult? Validate(FunctionAddress function, in InvocationResult result) => result.Body.Length > limits.ResultBytesMax
+    public InvocationResult? Validate(FunctionAddress function, in InvocationResult result) =>
+        result.Body.Length > limits.ResultBytesMax
             ? InvocationResult.Fail(
                 InvocationStatus.TooLarge,
                 $"The response of '{function}' has {result.Body.Length} bytes, but a job or an idempotency "

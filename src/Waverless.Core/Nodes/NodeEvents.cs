@@ -18,7 +18,10 @@ internal sealed class NodeEvents
             parts.Time,
             settings.JobRetention,
             node.Catalog,
-            EarlierJobRules.Adapt(new JobRules(node.Catalog, settings.Kv, settings.JobRetention), settings.Behaviors)
+            EarlierJobRules.Adapt(
+                new JobRules(node.Catalog, settings.Kv, settings.JobRetention),
+                settings.Behaviors
+            )
         );
         var rules = EarlierEventRules.Adapt(new EventRules(), settings.Behaviors);
         Retries = new RetryPolicy(

@@ -144,14 +144,18 @@ public sealed class CompletionDelayTests
         var sim = Create(isForced: false);
         sim.App("app")
             .Function("root", f => f.Rpc().Writes("n"), call => call.SetAsync("n", "x"))
-            .Function("link", f => f.OnSet("n").Writes("n"), async call =>
-            {
-                await sim.DelayAsync(3);
-                if (++_runs <= Links)
+            .Function(
+                "link",
+                f => f.OnSet("n").Writes("n"),
+                async call =>
                 {
-                    await call.SetAsync("n", "x");
+                    await sim.DelayAsync(3);
+                    if (++_runs <= Links)
+                    {
+                        await call.SetAsync("n", "x");
+                    }
                 }
-            });
+            );
         sim.Run(async () =>
         {
             var node = await BootAsync(sim);
@@ -171,7 +175,11 @@ public sealed class CompletionDelayTests
         var sim = Create(isForced: false);
         sim.App("app")
             .Function("root", f => f.Rpc().Writes("n"), call => call.SetAsync("n", "x"))
-            .Function("on", f => f.OnSet("n"), async _ => await sim.DelayAsync(++_runs == 1 ? 100 : 900));
+            .Function(
+                "on",
+                f => f.OnSet("n"),
+                async _ => await sim.DelayAsync(++_runs == 1 ? 100 : 900)
+            );
         sim.Run(async () =>
         {
             var node = await BootAsync(sim);

@@ -15,8 +15,15 @@ internal sealed class EarlierJobRules(IJobRules latest, Behaviors behaviors) : I
     public TimeSpan IdLifetime => behaviors.StrictJobs ? latest.IdLifetime : TimeSpan.Zero;
 
     public static IJobRules Adapt(IJobRules latest, Behaviors behaviors) =>
-        behaviors is { StrictJobs: true, StrictCancellation: true, KeepLargeResults: true, FailJobsOnErrorStatus: true }
-            ? latest : new EarlierJobRules(latest, behaviors);
+        behaviors
+            is {
+                StrictJobs: true,
+                StrictCancellation: true,
+                KeepLargeResults: true,
+                FailJobsOnErrorStatus: true
+            }
+            ? latest
+            : new EarlierJobRules(latest, behaviors);
 
     public MessageRejection? Refuse(FunctionAddress function, JobTag tag) =>
         behaviors.StrictJobs ? latest.Refuse(function, tag) : null;
@@ -50,7 +57,8 @@ internal sealed class EarlierJobRules(IJobRules latest, Behaviors behaviors) : I
         return new(
             IsFailure: isError && behaviors.FailJobsOnErrorStatus,
             Continues: behaviors.StrictJobs,
-            KeepsResult: behaviors.KeepLargeResults || result.Body.Length <= JobLimits.ResultBytesMax
+            KeepsResult: behaviors.KeepLargeResults
+                || result.Body.Length <= JobLimits.ResultBytesMax
         );
     }
 

@@ -16,7 +16,9 @@ internal sealed class FunctionQueues(EventParts parts)
     private Action<FunctionQueue>? _startDrain;
 
     /// <summary>Null if all work waits in lanes.</summary>
-    public IWaitingWork? Waiting => parts.Catalog.Plugins.Find<IWaitingWork>();/// <summary>Events that wait for a retry.</summary>
+    public IWaitingWork? Waiting => parts.Catalog.Plugins.Find<IWaitingWork>();
+
+    /// <summary>Events that wait for a retry.</summary>
     public DueQueue Due { get; } = new(parts.Time);
 
     public ParkedEvents Parked { get; } = new(parts.Bounds.ParkedMax);

@@ -52,13 +52,21 @@ internal sealed class KeyChain(KvKey key)
     /// <summary>
     /// The key's events that were left on disk, one range per share. Null if there are none.
     /// </summary>
-    public List<SpilledRange>? Ranges { get => _rare?.Ranges; set => RareFor(value)?.Ranges = value; }
+    public List<SpilledRange>? Ranges
+    {
+        get => _rare?.Ranges;
+        set => RareFor(value)?.Ranges = value;
+    }
 
     /// <summary>Whether the event that holds the key receives the later events while it runs.</summary>
     public bool IsWatched { get; set; }
 
     /// <summary>Called once when a further event begins to wait.</summary>
-    public Action? Watcher { get => _rare?.Watcher; set => RareFor(value)?.Watcher = value; }
+    public Action? Watcher
+    {
+        get => _rare?.Watcher;
+        set => RareFor(value)?.Watcher = value;
+    }
 
     /// <summary>The event that became ready last.</summary>
     public PendingEvent? Head { get; set; }
@@ -77,7 +85,7 @@ internal sealed class KeyChain(KvKey key)
         }
 
         _rare ??= new();
-_rare.Stops = Math.Max(0, Stops + change);
+        _rare.Stops = Math.Max(0, Stops + change);
         _rare.Terminations = Math.Clamp(
             Terminations + (record.Has(EventTraits.Terminates) ? change : 0),
             0,

@@ -134,7 +134,6 @@ internal sealed class PendingEvent
     /// </remarks>
     public void ScopeOrder(PartitionKeySource? source, bool hasCompartments)
     {
-
         // The ordering key of a receiver is its id, which is unique in the whole app.
         if (
             (source is not null || hasCompartments)
@@ -221,12 +220,10 @@ internal sealed class PendingEvent
     /// A batch never mixes cascades, so that one cascade cannot delay the caller of another.
     /// </remarks>
     public bool SharesBatch(PendingEvent other) =>
-        !RunsAlone
-        && !other.RunsAlone
-        && !other.IsParked
-        && SharesCascade(other);
+        !RunsAlone && !other.RunsAlone && !other.IsParked && SharesCascade(other);
 
-    public bool SharesCascade(PendingEvent other) => Record.Cascade with { Depth = 0 } == other.Record.Cascade with { Depth = 0 };
+    public bool SharesCascade(PendingEvent other) =>
+        Record.Cascade with { Depth = 0 } == other.Record.Cascade with { Depth = 0 };
 
     /// <summary>
     /// Returns the due time of the event's retry in Unix milliseconds. If the last failure has a

@@ -184,7 +184,11 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
     public void OnRunStarting(PendingEvent next)
     {
         // The clock of the test host stands still.
-        if (parts.CompletionDelay > TimeSpan.Zero || parts.Activity is not null || DelaysCaller(next))
+        if (
+            parts.CompletionDelay > TimeSpan.Zero
+            || parts.Activity is not null
+            || DelaysCaller(next)
+        )
         {
             StartFlush();
         }
@@ -267,7 +271,7 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
         // The timer was set for completions that may have been committed since. Flush only if the
         // oldest remaining completion has waited for the full delay.
         var delay = parts.CompletionDelay;
-var rest = (delay > TimeSpan.Zero ? delay : BusyFlushDelay) - Age;
+        var rest = (delay > TimeSpan.Zero ? delay : BusyFlushDelay) - Age;
         if (rest > TimeSpan.Zero)
         {
             FlushIn(rest);

@@ -175,20 +175,4 @@ internal static partial class Log
         FunctionAddress function,
         TimeSpan timeout
     );
-
-    [LoggerMessage(
-        1120,
-        LogLevel.Warning,
-        "Another app has started a workflow of {Function} during a repartitioning. Until the workflow runs, "
-            + "its id may not be found, and its events and cancellations can be lost."
-    )]
-    public static partial void StartHidden(ILogger logger, FunctionAddress function);
-
-    [LoggerMessage(
-        1121,
-        LogLevel.Warning,
-        "Debounced messages of {Function} have an outdated partition key. Later messages do not replace "
-            + "them, and can run first. Send the latest payloads again when the backlog is empty."
-    )]
-    public static partial void DebounceKeyChanged(ILogger logger, FunctionAddress function);
 }

@@ -68,14 +68,18 @@ internal sealed class LaneSpill(
         }
 
         HasSeenFindable |= pending.Record.Has(EventTraits.Findable);
-        if (pending.Record is { Kind: EventKind.Message } message && message.Has(EventTraits.Merged) && catalog.Plugins.Find<IEventHolder>() is { } holder)
-{
-var key = _scope.Source?.InEvent(message) ?? message.PartitionKey;
-pending.OrderBy(holder.OrderingKeyOf(message, key));
-return;
-}
+        if (
+            pending.Record is { Kind: EventKind.Message } message
+            && message.Has(EventTraits.Merged)
+            && catalog.Plugins.Find<IEventHolder>() is { } holder
+        )
+        {
+            var key = _scope.Source?.InEvent(message) ?? message.PartitionKey;
+            pending.OrderBy(holder.OrderingKeyOf(message, key));
+            return;
+        }
 
-pending.ScopeOrder(_scope.Source, _scope.HasCompartments);
+        pending.ScopeOrder(_scope.Source, _scope.HasCompartments);
     }
 
     /// <summary>Adds an event that was just committed, unless a read has already found it.</summary>

@@ -1,4 +1,5 @@
 using System.Text;
+using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -12,8 +13,11 @@ namespace Waverless.Events;
 /// <param name="catalog">Deployed apps.</param>
 /// <param name="retention">Time for which the marker of a termination is kept.</param>
 /// <param name="isUnderstood">Returns whether all nodes delete the records.</param>
-internal sealed class StartMarkers(AppCatalog catalog, TimeSpan retention, Func<bool> isUnderstood)
-    : IArrivalRule
+internal sealed partial class StartMarkers(
+    AppCatalog catalog,
+    TimeSpan retention,
+    Func<bool> isUnderstood
+) : IArrivalRule
 {
     /// <summary>The message that only deletes outdated markers.</summary>
     public static WorkflowInput Check { get; } = new(WorkflowInputKind.Wake, Name: "markers");
@@ -79,7 +83,7 @@ internal sealed class StartMarkers(AppCatalog catalog, TimeSpan retention, Func<
         if (MayMiss(delivery.Source, target.Partition, record))
         {
             var function = new FunctionAddress(target.Partition.App, target.Function);
-            delivery.Warning ??= logger => Log.StartHidden(logger, function);
+            delivery.Warning ??= logger => StartHidden(logger, function);
         }
 
         // A frozen partition accepts events but no marker, and waits for the outbox.
@@ -88,6 +92,14 @@ internal sealed class StartMarkers(AppCatalog catalog, TimeSpan retention, Func<
             Add(delivery.Commit, target, record, mayRepeat);
         }
     }
+
+    [LoggerMessage(
+        1120,
+        LogLevel.Warning,
+        "Another app has started a workflow of {Function} during a repartitioning. Until the workflow runs, "
+            + "its id may not be found, and its events and cancellations can be lost."
+    )]
+    private static partial void StartHidden(ILogger logger, FunctionAddress function);
 
     /// <summary>Returns whether a repartitioning can miss a start.</summary>
     private bool MayMiss(PartitionId source, PartitionId target, EventRecord record) =>
