@@ -25,8 +25,6 @@ internal sealed class EventQueues(
 
     public ExportPauses ExportPauses => parts.ExportPauses;
 
-    public Plugins Plugins => parts.Catalog.Plugins;
-
     public FlowRules Rules => parts.Rules;
 
     public IEnumerable<PartitionInbox> Inboxes => _inboxes.Values;
