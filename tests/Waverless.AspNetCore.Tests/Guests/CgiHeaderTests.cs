@@ -41,7 +41,7 @@ public sealed class CgiHeaderTests
             await node.Client.AskAsync("POST /app/web?echo", Encoding.UTF8.GetBytes(Page))
         );
         Assert.False(
-            node.Services.GetRequiredService<Compatibility.Behaviors>()
+            node.Services.GetRequiredService<Waverless.Compatibility.Behaviors>()
                 .Traps.IsWatched("RequireCgiAnswer")
         );
     }
