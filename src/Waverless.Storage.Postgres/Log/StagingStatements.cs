@@ -54,7 +54,7 @@ internal sealed class StagingStatements
     }
 
     /// <summary>Returns whether an error comes from the conditions of <see cref="Check"/>.</summary>
-    /// <remarks>A deferred trigger can raise any state, but only after the check has returned a row.</remarks>
+    /// <remarks>A deferred trigger can raise any state, but only after the check has completed.</remarks>
     public static bool IsRefusal(PostgresException error, NpgsqlBatchCommand check) =>
         check.Rows == 0 && error.SqlState == PostgresErrorCodes.InvalidTextRepresentation;
 
