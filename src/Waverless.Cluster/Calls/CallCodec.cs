@@ -202,7 +202,7 @@ internal static class CallCodec
         wire is null ? default : new(wire.RootNode, wire.BootId, wire.Id, wire.Depth);
 
     /// <summary>Encodes a result without its body.</summary>
-    public static CallReply Encode(in InvocationResult result)
+    public static CallReply Encode(in InvocationResult result, FunctionAddress called = default)
     {
         var wire = new CallReply
         {
@@ -217,7 +217,7 @@ internal static class CallCodec
 
         if (result.Error is { } error)
         {
-            wire.Error = error;
+            (wire.Error, wire.Code) = (error, (uint)result.CodeFor(called));
         }
 
         if (result.Head is { } head)
@@ -256,7 +256,9 @@ internal static class CallCodec
     )
     {
         var result = Decode(wire, body);
-        var code = ErrorTexts.OfCall(result.Status, wire.Error, called);
+        var code = wire.HasCode
+            ? (FailureCode)wire.Code
+            : ErrorTexts.OfCall(result.Status, wire.Error, called);
         return result with
         {
             Code = code,

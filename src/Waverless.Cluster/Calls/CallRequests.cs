@@ -55,7 +55,7 @@ internal sealed class CallRequests(
             : Payload.None;
         var timeout = patience - CallLimits.ResponseGrace;
         var result = await RunAsync(wire, version, payload, timeout, null, ct);
-        var reply = CallCodec.Encode(result);
+        var reply = CallCodec.Encode(result, new(wire.App, wire.Function));
         if (result.Body.Length <= CallLimits.MessageBytesMax)
         {
             var body = new BytesField(CallReply.BodyFieldNumber, new(result.Body));
@@ -112,7 +112,7 @@ internal sealed class CallRequests(
             { } result
         )
         {
-            await WriteAsync(stream, result, ct);
+            await WriteAsync(stream, result, new(wire.App, wire.Function), ct);
         }
     }
 
@@ -121,7 +121,7 @@ internal sealed class CallRequests(
         var wire = await PeerFrames.ReadAsync(stream.Input, ResponseRequest.Parser, ct);
         if (wire is not null && _storedResults.Take(wire.Id) is { } result)
         {
-            await WriteAsync(stream, result, ct);
+            await WriteAsync(stream, result, called: default, ct);
         }
     }
 
@@ -159,10 +159,11 @@ internal sealed class CallRequests(
     private static async ValueTask WriteAsync(
         TransportStream stream,
         InvocationResult result,
+        FunctionAddress called,
         CancellationToken ct
     )
     {
-        PeerFrames.Write(stream.Output, 0, CallCodec.Encode(result));
+        PeerFrames.Write(stream.Output, 0, CallCodec.Encode(result, called));
         await stream.Output.WriteAsync(result.Body, ct);
         await stream.Output.CompleteAsync();
     }

@@ -35,7 +35,7 @@ internal sealed class ExchangeRequests(FunctionInvoker invoker, AppCatalog catal
             : await invoker.InvokeAsync(request, ct);
         if (!exchange.HasBegun)
         {
-            PeerFrames.Write(stream.Output, 0, CallCodec.Encode(result));
+            PeerFrames.Write(stream.Output, 0, CallCodec.Encode(result, request.Function));
         }
         else if (!result.IsCompleted)
         {

@@ -112,6 +112,7 @@ internal sealed class LockRequests(
                     State = LockReply.Types.State.Refused,
                     Status = (uint)refused.Status,
                     Message = refused.Message,
+                    Code = (uint)refused.Code,
                 }
             );
         }

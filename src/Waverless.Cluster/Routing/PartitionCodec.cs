@@ -19,8 +19,9 @@ internal static class PartitionCodec
     public static Revision Revision(RevisionRef? wire) =>
         wire is null ? default : new(wire.Incarnation, wire.Partition, wire.Number);
 
-    public static CommitReply Reply(in CommitResult result) =>
-        new()
+    public static CommitReply Reply(in CommitResult result)
+    {
+        var reply = new CommitReply
         {
             Status = (uint)result.Status,
             Revision = Revision(result.Revision),
@@ -28,11 +29,19 @@ internal static class PartitionCodec
             Rejection = (uint)result.Rejection,
             Reason = result.Reason ?? "",
         };
+        if (result.Reason is not null)
+        {
+            reply.Code = (uint)result.Code;
+        }
+
+        return reply;
+    }
 
     public static CommitResult Result(CommitReply reply)
     {
         var code = (CommitRejection)reply.Rejection switch
         {
+            _ when reply.HasCode => (FailureCode)reply.Code,
             CommitRejection.Unavailable => ErrorTexts.OfUnavailable(reply.Reason),
             CommitRejection.Overloaded => ErrorTexts.OfOverloaded(reply.Reason),
             _ => FailureCode.None,
@@ -50,15 +59,20 @@ internal static class PartitionCodec
     }
 
     public static StorageFailure Failure(StorageException failure) =>
-        new() { Error = (uint)failure.Error, Message = failure.Message };
+        new()
+        {
+            Error = (uint)failure.Error,
+            Message = failure.Message,
+            Code = (uint)failure.Code,
+        };
 
     public static StorageException Failure(StorageFailure failure)
     {
         var error = (StorageError)failure.Error;
         var code =
-            error == StorageError.Unavailable
-                ? ErrorTexts.OfUnavailable(failure.Message)
-                : FailureCode.None;
+            failure.HasCode ? (FailureCode)failure.Code
+            : error == StorageError.Unavailable ? ErrorTexts.OfUnavailable(failure.Message)
+            : FailureCode.None;
         return new(error, CopiedErrors.Track(failure.Message, code)) { Code = code };
     }
 
@@ -66,9 +80,9 @@ internal static class PartitionCodec
     {
         var status = (InvocationStatus)reply.Status;
         var code =
-            status == InvocationStatus.Unavailable
-                ? ErrorTexts.OfUnavailable(reply.Message)
-                : FailureCode.None;
+            reply.HasCode ? (FailureCode)reply.Code
+            : status == InvocationStatus.Unavailable ? ErrorTexts.OfUnavailable(reply.Message)
+            : FailureCode.None;
         return new(status, CopiedErrors.Track(reply.Message, code)) { Code = code };
     }
 }

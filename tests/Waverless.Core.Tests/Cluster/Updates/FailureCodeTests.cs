@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Google.Protobuf;
 using Waverless.Apps;
 using Waverless.Cluster.Calls;
 using Waverless.Cluster.Messages.Wire;
@@ -72,6 +73,36 @@ public sealed class FailureCodeTests
         var reply = new CallReply { Status = (uint)status, Error = text };
 
         Assert.Equal(code, $"{CallCodec.Decode(reply, default, Buy).Code}");
+    }
+
+    [Fact]
+    public void Between_current_nodes_only_the_code_decides()
+    {
+        var stopping = CallRejection.Stopping(Buy) with { Error = "Bye." };
+        Assert.Equal(FailureCode.Stopping, OfCall(stopping));
+        Assert.Equal(FailureCode.None, OfCall(CallRejection.Stopping(new("shop", "pay"))));
+        Assert.Equal(FailureCode.None, OfCall(InvocationResult.Fail(stopping.Status, Stopping)));
+
+        var fenced = PartitionFence.Rejection("shop") with { Reason = "Moved." };
+        Assert.Equal(FailureCode.Repartitioned, OfCommit(fenced));
+        Assert.Equal(FailureCode.None, OfCommit(CommitResult.Rejected(fenced.Rejection, Fenced)));
+
+        var read = PartitionCodec.Failure(new StorageException(StorageError.Unavailable, Fenced));
+        Assert.Equal(FailureCode.None, PartitionCodec.Failure(read).Code);
+
+        static FailureCode OfCall(InvocationResult result) =>
+            CallCodec
+                .Decode(
+                    CallReply.Parser.ParseFrom(CallCodec.Encode(result, Buy).ToByteArray()),
+                    default,
+                    Buy
+                )
+                .Code;
+
+        static FailureCode OfCommit(CommitResult result) =>
+            PartitionCodec
+                .Result(CommitReply.Parser.ParseFrom(PartitionCodec.Reply(result).ToByteArray()))
+                .Code;
     }
 
     [Fact]
