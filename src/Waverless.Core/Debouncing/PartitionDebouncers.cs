@@ -8,7 +8,7 @@ internal sealed class PartitionDebouncers(
     OwnedPartition partition,
     EventParts parts,
     Func<string, PendingEvent, bool> precedes
-) : IHeldEvents
+) : IPartitionHolder
 {
     private ImmutableSortedDictionary<string, Debouncer> _all = ImmutableSortedDictionary.Create<
         string,

@@ -36,7 +36,7 @@ internal sealed class FunctionQueues(EventParts parts)
         OwnedPartition partition,
         string function,
         CompletionBuffer completions,
-        IHeldEvents? held
+        IPartitionHolder? held
     )
     {
         var address = new FunctionAddress(partition.Id.App, function);

@@ -42,7 +42,7 @@ internal sealed class FunctionLane : IDisposable
     public required CompletionBuffer Completions { get; init; }
 
     /// <summary>Null if the node has no <see cref="IEventHolder"/>.</summary>
-    public required IHeldEvents? Held { get; init; }
+    public required IPartitionHolder? Held { get; init; }
 
     public FunctionAddress Address => Queue.Address;
 

@@ -19,7 +19,7 @@ internal sealed class EventQueues(
 {
     private readonly ConcurrentDictionary<PartitionId, PartitionInbox> _inboxes = new();
     private readonly ConcurrentDictionary<PartitionId, Outbox> _outboxes = new();
-    private volatile bool _hasHeldEvents;
+    private volatile bool _hasHeld;
 
     public SendOrder Order => parts.Order;
 
@@ -53,7 +53,7 @@ internal sealed class EventQueues(
         ReadOnlySpan<int> skippedOrdinals
     )
     {
-        if (_hasHeldEvents && commit.CompletionCount > 0)
+        if (_hasHeld && commit.CompletionCount > 0)
         {
             Find(p)?.Held?.OnCommitted(commit);
         }
@@ -158,10 +158,10 @@ internal sealed class EventQueues(
     public FunctionLane Lane(PartitionId partition, string function) =>
         Inbox(partition).Lane(function);
 
-    /// <inheritdoc cref="IHeldEvents.Add"/>
+    /// <inheritdoc cref="IPartitionHolder.Add"/>
     public void AddHeld(PartitionId partition, string function, EventPosition? position = null)
     {
-        _hasHeldEvents = true;
+        _hasHeld = true;
         Inbox(partition).Held?.Add(function, position);
     }
 

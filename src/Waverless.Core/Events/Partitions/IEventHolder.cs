@@ -12,14 +12,14 @@ internal interface IEventHolder : IPlugin
     /// <summary>Creates the state of a partition.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="precedes">Returns whether a function has an earlier event with the same key.</param>
-    IHeldEvents Open(OwnedPartition partition, Func<string, PendingEvent, bool> precedes);
+    IPartitionHolder Open(OwnedPartition partition, Func<string, PendingEvent, bool> precedes);
 
     /// <summary>Returns the key by which a merged message is ordered in its lane.</summary>
     KvKey OrderingKeyOf(EventRecord message, string? partitionKey);
 }
 
 /// <summary>The held events of one partition. Thread-safe.</summary>
-internal interface IHeldEvents : IDisposable
+internal interface IPartitionHolder : IDisposable
 {
     /// <summary>Reports a new held event, or with null those that a function has on disk.</summary>
     void Add(string function, EventPosition? position);

@@ -34,7 +34,7 @@ internal sealed class PartitionInbox : IDisposable
     public IEnumerable<FunctionLane> Lanes => _lanes.Values;
 
     /// <summary>Null if the node has no <see cref="IEventHolder"/>.</summary>
-    public IHeldEvents? Held { get; }
+    public IPartitionHolder? Held { get; }
 
     public FunctionLane? FindLane(string function) => _lanes.GetValueOrDefault(function);
 

@@ -6,7 +6,7 @@ using Waverless.Invocations;
 
 namespace Waverless.Events;
 
-/// <summary>Passes events through the stages of their function's plan (at most 32), runs them, and settles them.</summary>
+/// <summary>Runs events through at most 32 stages of their function's plan, and settles them.</summary>
 internal sealed class EventRunner(
     FunctionRunner functions,
     InvocationIds ids,

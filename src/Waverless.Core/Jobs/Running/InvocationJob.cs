@@ -11,7 +11,7 @@ internal sealed class InvocationJob(InvocationRun run, JobRuns jobs, JobRecords 
 {
     private JobProgress? _progress;
 
-    /// <summary>The job that the run ends. Null before the function returns, and if its event fails.</summary>
+    /// <summary>The job that the run ends. Null until the function returns, or if its event fails.</summary>
     public JobTag? Ended { get; set; }
 
     public bool NeedsCommit => Ended is not null;
