@@ -53,7 +53,7 @@ internal sealed class RemoteCalls(
             wire.Sensitive.AddRange(function.UndeclaredSensitive);
         }
 
-        var chain = caller?.Invocation?.CallChain(bootId) ?? caller?.RemoteChain ?? [];
+        var chain = caller?.Strand?.CallChain(bootId) ?? caller?.RemoteChain ?? [];
         wire.Callers.AddRange(chain.Select(LockWaitCodec.Encode));
         if (
             settings is not null

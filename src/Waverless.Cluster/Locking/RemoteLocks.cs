@@ -40,7 +40,7 @@ internal sealed class RemoteLocks(OwnerClient client, ulong bootId, ClusterDeadl
                         IsShared = holder.Mode == LockMode.Read,
                         Hold = HoldOf(holder),
                         LeaseMs = (long)(holder.Lease ?? TimeSpan.Zero).TotalMilliseconds,
-                        Function = holder.Owner?.Address.ToString() ?? "",
+                        Function = holder.Owner?.Call.Address.ToString() ?? "",
                         Callers = { holder.ChainOf(bootId).Select(LockWaitCodec.Encode) },
                     },
                     LockReply.Parser,

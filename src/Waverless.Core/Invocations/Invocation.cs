@@ -13,7 +13,7 @@ namespace Waverless.Invocations;
 /// <summary>
 /// One attempt to run a function, as passed to a runtime. Valid until the attempt has ended.
 /// </summary>
-public sealed class Invocation
+public sealed class Invocation : IStrand
 {
     private Payload _payload;
     private EventRecord? _event;
@@ -277,11 +277,20 @@ public sealed class Invocation
     internal FunctionAddress CalledBy => Parent?.Address ?? RemoteCaller?.Address ?? default;
 
     /// <summary>The calling invocation. Null if there is none on this node.</summary>
-    internal Invocation? Parent
+    internal Invocation? Parent => CallingStrand?.Call;
+
+    /// <summary>The part of <see cref="Parent"/> that has made the call.</summary>
+    internal IStrand? CallingStrand
     {
-        get => _details?.Parent;
-        init => DetailsFor(value is not null)?.Parent = value;
+        get => _details?.CallingStrand;
+        init => DetailsFor(value is not null)?.CallingStrand = value;
     }
+
+    Invocation IStrand.Call => this;
+
+    IStrand? IStrand.Outer => CallingStrand;
+
+    LimitPermit? IStrand.Permit => Permit;
 
     internal ThreadShare ThreadShare =>
         new(Address.App, Address.Function, Depth: Request?.Sender?.Depth ?? 0);
@@ -327,20 +336,6 @@ public sealed class Invocation
     {
         get => _details?.RemoteCaller;
         init => DetailsFor(value is not null)?.RemoteCaller = value;
-    }
-
-    /// <summary>Returns this invocation, followed by its direct and indirect callers.</summary>
-    /// <param name="bootId">Boot id of this node.</param>
-    internal List<InvocationRef> CallChain(ulong bootId)
-    {
-        var chain = new List<InvocationRef>();
-        for (var call = this; call is not null; call = call.Parent)
-        {
-            chain.Add(new InvocationRef(bootId, call.Id, call.Address.ToString()));
-            chain.AddRange(call.RemoteCaller?.Chain ?? []);
-        }
-
-        return chain;
     }
 
     /// <summary>Options of a manual replay. Null if the invocation is not a replay.</summary>
@@ -403,21 +398,6 @@ public sealed class Invocation
         return copy;
     }
 
-    /// <summary>
-    /// Returns whether <paramref name="other"/> is this invocation, or a direct or indirect caller of
-    /// it on this node.
-    /// </summary>
-    internal bool IsCalledBy(Invocation other)
-    {
-        var above = this;
-        while (above is not null && above != other)
-        {
-            above = above.Parent;
-        }
-
-        return above is not null;
-    }
-
     // The thread of a called function can set the wait reason.
     private Details? DetailsFor(bool hasValue) =>
         hasValue ? LazyInitializer.EnsureInitialized(ref _details, static () => new()) : _details;
@@ -445,7 +425,7 @@ public sealed class Invocation
 
         public InvocationRequest? Request { get; set; }
 
-        public Invocation? Parent { get; set; }
+        public IStrand? CallingStrand { get; set; }
 
         public IWaitReason? WaitReason { get; set; }
 

@@ -20,9 +20,9 @@ internal sealed class LockHolder(LockName name, LockMode mode, TimeSpan? lease =
     public LockMode Mode => mode;
 
     /// <summary>
-    /// Invocation that requested the lock. Null if the request came from host code or another node.
+    /// Strand that requested the lock. Null if the request came from host code or another node.
     /// </summary>
-    public Invocation? Owner { get; set; }
+    public IStrand? Owner { get; set; }
 
     /// <summary>
     /// Function on another node that requested the lock. Null if there is none.

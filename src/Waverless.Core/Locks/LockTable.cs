@@ -100,7 +100,7 @@ internal sealed class LockTable
     /// Returns the first invocation that blocks a lock request and matches
     /// <paramref name="isOfKind"/>. Returns null if there is none.
     /// </summary>
-    public Invocation? FindBlocker(LockHolder holder, Func<Invocation, bool> isOfKind)
+    public IStrand? FindBlocker(LockHolder holder, Func<IStrand, bool> isOfKind)
     {
         lock (_lock)
         {
@@ -126,7 +126,7 @@ internal sealed class LockTable
         lock (_lock)
         {
             return _queues.TryGetValue(name, out var queue) && queue.First?.Value is { } first
-                ? first.Owner?.Address.ToString() ?? first.RequestedBy
+                ? first.Owner?.Call.Address.ToString() ?? first.RequestedBy
                 : null;
         }
     }

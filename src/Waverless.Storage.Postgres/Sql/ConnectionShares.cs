@@ -76,7 +76,7 @@ internal sealed class ConnectionShares(int size, bool hasReserve, bool canOverdr
     }
 
     /// <summary>Returns a blocked holder, if a key would still wait after all others have ended.</summary>
-    public Invocation? FindBlocker(ShareKey key, Func<Invocation, bool> isBlocked)
+    public IStrand? FindBlocker(ShareKey key, Func<IStrand, bool> isBlocked)
     {
         lock (_gate)
         {

@@ -16,11 +16,14 @@ internal sealed class ConnectionSlot(ShareKey key, InvocationRun? run = null)
     /// <summary>Null if a custom runtime has replaced the host of the invocation.</summary>
     public InvocationRun? Run => run;
 
-    /// <summary>
-    /// The invocation whose waits delay the release. Null for a workflow, whose steps end independently.
-    /// </summary>
-    public Invocation? Holder =>
-        !HasEnded && run?.Call is { Function.IsWorkflow: false } call ? call : null;
+    /// <summary>The step that uses the connection. Null outside of steps.</summary>
+    public IStrand? Step { get; init; }
+
+    public IStrand? Strand => Step ?? run?.Call;
+
+    /// <summary>The strand whose waits delay the release. Null if it is unknown.</summary>
+    public IStrand? Holder =>
+        HasEnded ? null : Step ?? (run is { CommitsOnce: true } ? run.Call : null);
 
     public long RequestedAt { get; } = Stopwatch.GetTimestamp();
 
@@ -31,7 +34,7 @@ internal sealed class ConnectionSlot(ShareKey key, InvocationRun? run = null)
     public bool IsCommitting { get; set; }
 
     /// <summary>Whether the function still runs after its invocation has ended. It cannot commit.</summary>
-    public bool IsAbandoned => Holder is not null && run!.HasEnded && !IsCommitting;
+    public bool IsAbandoned => Holder is Invocation && run!.HasEnded && !IsCommitting;
 
     /// <summary>Null until the connection is open.</summary>
     public NpgsqlConnection? Connection { get; set; }

@@ -434,7 +434,10 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
     private async Task<ConnectionSlot> OpenAsync(NpgsqlConnection connection, CancellationToken ct)
     {
         var host = _context!.Host as InvocationHost;
-        var slot = new ConnectionSlot(ShareKey.Of(_context.Call, host?.Run), host?.Run);
+        var slot = new ConnectionSlot(ShareKey.Of(_context.Call, host?.Run), host?.Run)
+        {
+            Step = StepScope.Of(_context)?.Strand,
+        };
         var (threads, key) = (host?.Threads, _context.Call.FairnessKey);
         (_lastRequested, _isOpening) = (slot, true);
         var opening = Connections.OpenAsync(slot, connection, ct);

@@ -5,7 +5,7 @@ namespace Waverless.Transactions;
 
 /// <summary>An invocation that waits for a lock.</summary>
 internal sealed class BlockedByLock(
-    Invocation waiter,
+    IStrand waiter,
     WaitCancellation bound,
     LockHolder holder,
     LockLeases locks
@@ -17,7 +17,7 @@ internal sealed class BlockedByLock(
 
     private string? HeldBy => locks.HeldBy(holder.Name) ?? holder.HeldBy;
 
-    public override Invocation? FindBlocker(BlockedSet blocked) =>
+    public override IStrand? FindBlocker(BlockedSet blocked) =>
         locks.FindBlocker(holder, blocked.Contains);
 
     /// <summary>Returns the reason for which the wait has ended without the lock.</summary>

@@ -1,4 +1,6 @@
+using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Locks;
 
 namespace Waverless.Transactions;
 
@@ -10,7 +12,7 @@ namespace Waverless.Transactions;
 /// While a run holds the right, the commits of other atomic functions wait in order. To prevent
 /// deadlocks, a run must release the right before any other wait (see <see cref="CommitRight"/>).
 /// </remarks>
-internal sealed class CommitRights
+internal sealed class CommitRights(DeadlockDetector deadlocks)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<PartitionId, LinkedList<Waiter>> _queues = [];
@@ -20,11 +22,11 @@ internal sealed class CommitRights
     /// <exception cref="OperationCanceledException">
     /// The token was cancelled while waiting.
     /// </exception>
-    public async ValueTask<CommitRight> EnterAsync(PartitionId partition, CancellationToken ct)
+    public async ValueTask<CommitRight> EnterAsync(Invocation call, CancellationToken ct)
     {
-        var waiter = Join(partition, wantsRight: true);
+        var waiter = Join(call, wantsRight: true);
         await WaitAsync(waiter, ct);
-        return new CommitRight(this, waiter);
+        return waiter.Right = new CommitRight(this, waiter);
     }
 
     /// <summary>
@@ -51,21 +53,32 @@ internal sealed class CommitRights
     /// <exception cref="OperationCanceledException">
     /// The token was cancelled while waiting.
     /// </exception>
-    public async ValueTask WaitUntilFreeAsync(PartitionId partition, CancellationToken ct)
+    public async ValueTask WaitUntilFreeAsync(Invocation call, CancellationToken ct)
     {
         Waiter waiter;
         lock (_lock)
         {
-            if (!_queues.ContainsKey(partition))
+            if (!_queues.ContainsKey(call.Home))
             {
                 return;
             }
 
-            waiter = Join(partition, wantsRight: false);
+            waiter = Join(call, wantsRight: false);
         }
 
         await WaitAsync(waiter, ct);
         Leave(waiter);
+    }
+
+    /// <summary>Returns the holder for which a run waits. Null if there is none.</summary>
+    internal Waiter? FindHolder(Waiter waiter)
+    {
+        lock (_lock)
+        {
+            return waiter.Node?.List!.First!.Value is { Right: not null } first && first != waiter
+                ? first
+                : null;
+        }
     }
 
     /// <summary>Releases a right or cancels a wait.</summary>
@@ -98,6 +111,8 @@ internal sealed class CommitRights
             static (state, token) => ((Waiter)state!).TrySetCanceled(token),
             waiter
         );
+        var blocked = waiter.Task.IsCompleted ? null : new BlockedByCommitRight(waiter, this);
+        deadlocks.Begin(blocked);
         try
         {
             // The registration above handles cancellation. Task.WaitAsync is not used, because it
@@ -109,19 +124,23 @@ internal sealed class CommitRights
             Leave(waiter);
             throw;
         }
+        finally
+        {
+            deadlocks.End(blocked, waiter.Task.IsCompletedSuccessfully);
+        }
     }
 
-    private Waiter Join(PartitionId partition, bool wantsRight)
+    private Waiter Join(Invocation call, bool wantsRight)
     {
         lock (_lock)
         {
-            if (!_queues.TryGetValue(partition, out var line))
+            if (!_queues.TryGetValue(call.Home, out var line))
             {
-                _queues[partition] = line = new LinkedList<Waiter>();
+                _queues[call.Home] = line = new LinkedList<Waiter>();
                 Volatile.Write(ref _queueCount, _queues.Count);
             }
 
-            var waiter = new Waiter(partition, wantsRight);
+            var waiter = new Waiter(call, wantsRight);
             waiter.Node = line.AddLast(waiter);
             Admit(line);
             return waiter;
@@ -152,10 +171,15 @@ internal sealed class CommitRights
     }
 
     /// <summary>A run that holds a partition's commit right or waits in that partition's queue.</summary>
-    internal sealed class Waiter(PartitionId partition, bool wantsRight)
+    internal sealed class Waiter(Invocation call, bool wantsRight)
         : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
     {
-        public PartitionId Partition => partition;
+        public Invocation Call => call;
+
+        public PartitionId Partition { get; } = call.Home;
+
+        /// <summary>Null until the run holds the right.</summary>
+        public CommitRight? Right { get; set; }
 
         public bool WantsRight => wantsRight;
 

@@ -272,9 +272,7 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
         }
 
         var holder = locks.Request(name, mode);
-
-        // Parallel steps share their invocation, which would appear to wait for itself.
-        holder.Owner = run.IsNested ? null : run.Call;
+        holder.Owner = run.Strand;
         return holder.Granted.IsCompletedSuccessfully
             ? RecordAsync(holder)
             : WaitAsync(holder, run, claimEnd, ct);
@@ -292,7 +290,7 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
         run.ReleaseRevocable();
         var waiter = run.Call;
         using var bound = WaitCancellation.Of(claimEnd ?? waiter.Deadline, time, ct);
-        var blocked = new BlockedByLock(waiter, bound, holder, locks);
+        var blocked = new BlockedByLock(run.Strand, bound, holder, locks);
         locks.Deadlocks.Begin(blocked);
         var (isGranted, began) = (false, time.GetTimestamp());
         try
@@ -302,9 +300,13 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
         }
         catch (OperationCanceledException) when (blocked.RunsAgain)
         {
-            var claims = waiter.FirstClaims ??= new();
-            claims.PrecedeRows = true;
-            claims.Locks = claimEnd is null ? Requests() : claims.Locks;
+            if (blocked.EndedBy == Remedy.ClaimFirst)
+            {
+                var claims = waiter.FirstClaims ??= new();
+                claims.PrecedeRows = true;
+                claims.Locks = claimEnd is null ? Requests() : claims.Locks;
+            }
+
             throw run.EnsureTransaction().MarkConflicted();
         }
         catch (OperationCanceledException)

@@ -346,12 +346,6 @@ internal sealed class Transaction(InvocationRun run) : IDisposable
 
             if (holds.MustGiveWay)
             {
-                var claims = run.Call.FirstClaims ??= new();
-                claims.Holds =
-                [
-                    .. holds.Holds.Select(one => (one.Key.Scope.From, one.Key.Scope.To)),
-                ];
-                claims.PrecedeRows = true;
                 throw MarkConflicted();
             }
 

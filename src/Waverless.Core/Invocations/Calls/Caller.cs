@@ -32,7 +32,10 @@ internal readonly record struct Caller(
     public DeployedApp? App { get; init; }
 
     /// <summary>The calling invocation. Null if it runs on another node.</summary>
-    public Invocation? Invocation { get; init; }
+    public Invocation? Invocation => Strand?.Call;
+
+    /// <summary>The part of <see cref="Invocation"/> that makes the call.</summary>
+    public IStrand? Strand { get; init; }
 
     /// <summary>
     /// The calling invocation and the invocations that wait for it, if they run on other nodes.
@@ -44,7 +47,7 @@ internal readonly record struct Caller(
         new(call.Address, call.CallDepth, call.Deadline, call.Cascade)
         {
             App = call.App,
-            Invocation = call,
+            Strand = call,
         };
 
     /// <summary>

@@ -79,7 +79,7 @@ internal sealed class LockLeases
     public static TimeSpan Lease { get; } = TimeSpan.FromSeconds(LeaseSeconds);
 
     /// <inheritdoc cref="LockTable.FindBlocker"/>
-    public Invocation? FindBlocker(LockHolder holder, Func<Invocation, bool> isOfKind) =>
+    public IStrand? FindBlocker(LockHolder holder, Func<IStrand, bool> isOfKind) =>
         _table.FindBlocker(holder, isOfKind);
 
     /// <inheritdoc cref="LockTable.HeldBy"/>
@@ -95,7 +95,7 @@ internal sealed class LockLeases
     /// functions can run on any node. Also returns the functions of this node that wait in the database.
     /// </summary>
     public List<LockWait> Waits() =>
-        [.. _table.Waits(BootId, DeadlockDetector.ComparedMax), .. Deadlocks.DatabaseWaits()];
+        [.. _table.Waits(BootId, DeadlockDetector.ComparedMax), .. Deadlocks.PublishedWaits()];
 
     /// <summary>Returns the state of all locks in the partitions that this node owns.</summary>
     public List<LockState> States() => _table.States();

@@ -93,7 +93,7 @@ internal interface IWorkflowHost
     );
 
     /// <summary>Begins the transaction of one attempt of a step.</summary>
-    IStepTransaction BeginStep(CancellationToken ct);
+    IStepTransaction BeginStep(NestedStrand strand, CancellationToken ct);
 
     /// <summary>Makes the turn run again, without using an attempt. Throw the result.</summary>
     InvocationRefusedException MarkConflicted();
@@ -113,4 +113,6 @@ internal interface IStepTransaction : IDisposable
     bool HasWrites { get; }
 
     bool IsConflicted { get; }
+
+    void MarkConflicted();
 }

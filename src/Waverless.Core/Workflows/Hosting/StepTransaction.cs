@@ -10,7 +10,12 @@ internal sealed class StepTransaction : IStepTransaction
     private readonly InvocationHost _host;
     private bool _wasConflicted;
 
-    public StepTransaction(InvocationRun turn, InvocationHosts node, CancellationToken ct)
+    public StepTransaction(
+        InvocationRun turn,
+        InvocationHosts node,
+        NestedStrand strand,
+        CancellationToken ct
+    )
     {
         var call = new FunctionCall(turn.Call, null, null, ct);
         var run = new InvocationRun(turn.Node, turn.Function, call, turn.Activity, turn)
@@ -18,6 +23,7 @@ internal sealed class StepTransaction : IStepTransaction
             IdleTime = turn.Time.GetElapsedTime(turn.Call.StartTimestamp),
         };
         _host = new(run, node, isCold: false);
+        Run.Attach(strand);
         StoreUse.Add(turn.Call.Address.App);
     }
 
@@ -28,6 +34,8 @@ internal sealed class StepTransaction : IStepTransaction
     public bool HasWrites => Run.Transaction is { HasWrites: true };
 
     public bool IsConflicted => _wasConflicted || Run.Transaction is { IsConflicted: true };
+
+    public void MarkConflicted() => _wasConflicted = true;
 
     /// <summary>Returns the writes, with conditions for the reads.</summary>
     public ValueTask<Commit> CompleteAsync(bool hasSql)

@@ -213,7 +213,8 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node)
 
     public void MaskLines(Func<InvocationSecrets> secretsOf) => run.UsedLog?.MaskLines(secretsOf);
 
-    public IStepTransaction BeginStep(CancellationToken ct) => new StepTransaction(run, node, ct);
+    public IStepTransaction BeginStep(NestedStrand strand, CancellationToken ct) =>
+        new StepTransaction(run, node, strand, ct);
 
     public InvocationRefusedException MarkConflicted() => run.EnsureTransaction().MarkConflicted();
 }

@@ -54,7 +54,10 @@ internal sealed class StepRunner(
                 attempt.Cancel();
             }
 
-            var scope = new StepScope(turn.Function, isOfStep: true, attempt.Token);
+            var scope = new StepScope(turn.Function, isOfStep: true, attempt.Token)
+            {
+                Permit = permit,
+            };
             if (turn.Host.Middleware is { } pipeline)
             {
                 attempt.Middleware = new(pipeline, turn, step, scope, attempt.Token);
@@ -121,9 +124,10 @@ internal sealed class StepRunner(
             commits = outcome.Kind == HistoryKind.Completed && scope.HasWrites;
             attempt.Permit?.Succeeded();
         }
-        catch (Exception failure) when (scope.Store is { IsConflicted: true })
+        catch (Exception failure) when (scope.MustRunAgain)
         {
             // The turn runs again, and does not record this outcome.
+            scope.Store!.MarkConflicted();
             (outcome, thrown, commits) = (Failure(step.Number, failure.Message), failure, true);
         }
         catch (Exception failure) when (Throttle.Of(failure, turn.Host.Time) is { } later)

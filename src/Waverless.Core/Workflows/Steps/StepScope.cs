@@ -1,4 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Flow;
+using Waverless.Invocations;
 using Waverless.Kv.Logs;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
@@ -26,8 +28,27 @@ internal sealed class StepScope(
     private AsyncServiceScope? _scope;
     private ITransactionScope? _database;
     private FunctionContext? _own;
+    private NestedStrand? _strand;
     private bool _isClosed;
     private bool _isReleased;
+
+    /// <summary>Null unless the step has named limits.</summary>
+    public LimitPermit? Permit { get; init; }
+
+    /// <summary>Identifies the attempt as a holder of locks, keys and rows.</summary>
+    public NestedStrand Strand =>
+        LazyInitializer.EnsureInitialized(
+            ref _strand,
+            () =>
+                new(
+                    context.Call,
+                    ((InvocationHost)context.Host).Run.Contention.NewWaiterId(),
+                    Permit
+                )
+        );
+
+    /// <summary>Whether a failure of the step's code counts as a conflict.</summary>
+    public bool MustRunAgain => Store is { } store && (store.IsConflicted || Strand.HasGivenWay);
 
     /// <summary>The step's transaction in the store. Null if no service has joined the step.</summary>
     public IStepTransaction? Store { get; private set; }
@@ -52,7 +73,7 @@ internal sealed class StepScope(
 
                 if (_own is null)
                 {
-                    Store = ((INodeHost)context.Host).Workflows.BeginStep(ct);
+                    Store = ((INodeHost)context.Host).Workflows.BeginStep(Strand, ct);
                     _own = new(context.Resources.Environment, context.Call, Store.Host, ct);
                     _ = Services;
                     _own.Resources.Borrow(_scope!.Value);

@@ -5,13 +5,13 @@ namespace Waverless.Storage.Postgres.Sql;
 
 /// <summary>An invocation that waits for a connection.</summary>
 internal sealed class BlockedByConnection(ConnectionSlot slot, ConnectionShares shares)
-    : BlockedInvocation(slot.Run!.Call, null)
+    : BlockedInvocation(slot.Strand!, null)
 {
-    public override bool IsForTransaction => true;
+    public override bool IsExternal => true;
 
     public override bool IsGranted => slot.Connection is not null;
 
-    public override Invocation? FindBlocker(BlockedSet blocked) =>
+    public override IStrand? FindBlocker(BlockedSet blocked) =>
         slot.Task.IsCompleted || slot.HasEnded
             ? null
             : shares.FindBlocker(slot.Key, blocked.Contains);
@@ -21,9 +21,9 @@ internal sealed class BlockedByConnection(ConnectionSlot slot, ConnectionShares 
             ? $"'{Waiter.Address}' waits for the database to accept a connection"
             : $"'{Waiter.Address}' waits for one of the host's {shares.Size} database connections";
 
-    public override void End(string deadlock, bool runsAgain)
+    public override void End(string deadlock, Remedy remedy)
     {
-        base.End(deadlock, runsAgain);
+        base.End(deadlock, remedy);
         slot.TrySetException(
             new InvocationRefusedException(
                 InvocationStatus.Deadlock,

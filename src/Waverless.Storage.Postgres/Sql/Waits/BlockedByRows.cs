@@ -6,7 +6,7 @@ namespace Waverless.Storage.Postgres.Sql;
 
 /// <summary>An invocation whose statement waits for a lock in the database.</summary>
 internal sealed class BlockedByRows(ConnectionSlot slot, ServerProcess process)
-    : BlockedInvocation(slot.Run!.Call, null)
+    : BlockedInvocation(slot.Strand!, null)
 {
     // The locks of the node count upwards from 0.
     private readonly ulong _number = ~slot.Run!.Contention.NewWaiterId();
@@ -19,7 +19,7 @@ internal sealed class BlockedByRows(ConnectionSlot slot, ServerProcess process)
     /// <summary>Local transactions for which the holders on other nodes could be waiting.</summary>
     public RowHolder[] Suspects { get; set; } = [];
 
-    public override bool IsForTransaction => true;
+    public override bool IsExternal => true;
 
     public override bool IsGranted => slot.HasEnded;
 
@@ -27,22 +27,22 @@ internal sealed class BlockedByRows(ConnectionSlot slot, ServerProcess process)
 
     public override bool IsStalled => Array.Exists(Holders, holder => holder.IsStalling);
 
-    public override LockWait InDatabase =>
+    public override LockWait Published =>
         new(
             BootId,
             _number,
             "",
-            Waiter.CallChain(BootId),
+            Strand.CallChain(BootId),
             [.. Holders.Select(holder => holder.Label?.Run).OfType<InvocationRef>()]
         );
 
     private ulong BootId => slot.Run!.Contention.BootId;
 
-    public override Invocation? FindBlocker(BlockedSet blocked) =>
+    public override IStrand? FindBlocker(BlockedSet blocked) =>
         Holders
             .Concat(blocked.IncludesSuspects ? Suspects : [])
             .Select(holder => holder.Slot?.Holder)
-            .OfType<Invocation>()
+            .OfType<IStrand>()
             .FirstOrDefault(blocked.Contains);
 
     public override string Describe() =>
@@ -50,13 +50,13 @@ internal sealed class BlockedByRows(ConnectionSlot slot, ServerProcess process)
         + $"{Holders.MinBy(holder => holder.BlocksSince)} holds";
 
     /// <summary>Makes <see cref="WaitMonitor"/> cancel the statement.</summary>
-    public override void End(string deadlock, bool runsAgain)
+    public override void End(string deadlock, Remedy remedy)
     {
         slot.Cancellation = new(
-            runsAgain ? InvocationStatus.Conflict : InvocationStatus.Deadlock,
+            remedy == Remedy.Fail ? InvocationStatus.Deadlock : InvocationStatus.Conflict,
             deadlock
         );
-        base.End(deadlock, runsAgain);
+        base.End(deadlock, remedy);
     }
 }
 

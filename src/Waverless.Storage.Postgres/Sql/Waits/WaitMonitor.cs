@@ -137,7 +137,7 @@ internal sealed class WaitMonitor(
         var all = isDue ? await _server.ReadAsync(default) : [];
         var holders = AddRowWaits(all, held, found);
         Replace(found);
-        var hasResolved = await ResolveAsync(holders, held);
+        var hasResolved = await ResolveAsync();
         foreach (var process in all.Values)
         {
             // NOWAIT and SKIP LOCKED never wait, so the deadline also ends a transaction.
@@ -189,7 +189,7 @@ internal sealed class WaitMonitor(
                 _waits.GetValueOrDefault(slot!) as BlockedByRows
                 ?? new(slot!, process) { Holders = roots };
             wait.Holders = roots;
-            wait.Suspects = Array.Exists(roots, root => root.IsOfOtherNode) ? ofOthers : [];
+            wait.Suspects = Array.Exists(roots, MayBeOfOtherNode) ? ofOthers : [];
             found[slot!] = wait;
         }
 
@@ -209,6 +209,9 @@ internal sealed class WaitMonitor(
                 );
         return holders;
     }
+
+    private bool MayBeOfOtherNode(RowHolder holder) =>
+        marks.HasLabels ? holder.IsOfOtherNode : holder.Slot is null;
 
     private void ReportBlocking(RowHolder? holder) =>
         health.Report(
@@ -232,7 +235,7 @@ internal sealed class WaitMonitor(
             }
             else if (wait.Checks > 0)
             {
-                // All commits of the partition wait for this right, and the detector does not see them.
+                // Even without a cycle, a long wait must not delay all commits of the partition.
                 slot.Run!.Attempt.Rerun?.CommitRight?.Dispose();
             }
         }
@@ -244,38 +247,15 @@ internal sealed class WaitMonitor(
         slot.Run!.Contention.Deadlocks.End(wait, isGranted: true);
     }
 
-    private async Task<bool> ResolveAsync(List<RowHolder> holders, List<ConnectionSlot> held)
+    private async Task<bool> ResolveAsync()
     {
         if (_waits.Keys.FirstOrDefault()?.Run!.Contention is not { } contention)
         {
             return false;
         }
 
-        // The holder of a key can wait for a connection while the runs behind it hold all of them.
-        var queued = held.Where(slot => slot.Run?.Holds?.Awaited is not null)
-            .Select(slot => slot.Holder)
-            .OfType<Invocation>()
-            .ToList();
-        var starved = _waits
-            .Keys.Where(slot =>
-                slot is { Task.IsCompleted: false, Run.Holds: not null }
-                && shares.FindBlocker(slot.Key, queued.Contains) is not null
-            )
-            .Select(slot => slot.Run!.Call)
-            .ToList();
+        var hasResolved = contention.Deadlocks.ResolveByReruns();
         var blocked = _waits.Where(one => one.Value is BlockedByRows).ToList();
-        var hasResolved =
-            starved.Count > 0 && contention.Hot.Queues.EndWaitsOfRowHolders(starved, queued);
-        if (blocked.Count > 0)
-        {
-            hasResolved |=
-                contention.Deadlocks.ResolveByReruns()
-                | contention.ResolveWithHolds(
-                    blocked.ConvertAll(one => one.Value.Waiter),
-                    [.. holders.Select(holder => holder.Slot?.Holder).OfType<Invocation>()]
-                );
-        }
-
         foreach (var (slot, wait) in blocked.Where(one => one.Value.Deadlock is not null))
         {
             await _server.CancelAsync(((BlockedByRows)wait).Process, default);

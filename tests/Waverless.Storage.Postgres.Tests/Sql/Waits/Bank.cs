@@ -5,12 +5,13 @@ using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Workflows;
 
 namespace Waverless.Storage.Postgres.Sql;
 
 /// <summary>
 /// Functions that run a plan such as <c>row:1 lock:a key:a call:bank/row:2+key:b</c>, and record it in the
-/// table <c>done</c>.
+/// table <c>done</c>. In a plan, <c>#</c> stands for the number of the run.
 /// </summary>
 internal sealed class Bank
 {
@@ -30,10 +31,11 @@ internal sealed class Bank
         PostgresHost host,
         string plan,
         string? id = null,
-        string app = "bank"
+        string app = "bank",
+        string function = "run"
     ) =>
         Task.Run(() =>
-            host.CallAsync($"{app}/run", new Order(id ?? $"{Guid.NewGuid()}", plan)).AsTask()
+            host.CallAsync($"{app}/{function}", new Order(id ?? $"{Guid.NewGuid()}", plan)).AsTask()
         );
 
     public TaskCompletionSource Signal(string name) =>
@@ -54,10 +56,38 @@ internal sealed class Bank
             }
         );
 
+    /// <summary>Adds <c>bank/plain</c>, which has no SQL, and <c>bank/flow</c>, which has one step.</summary>
+    public void AddVariants(IWaverlessBuilder waverless) =>
+        waverless
+            .AddFunction(
+                "bank/plain",
+                (Order order, FunctionContext context) => RunAsync(order, null!, context),
+                f => f.Post().Reads("k_{}").Writes("k_{}")
+            )
+            .AddWorkflow(
+                "bank/flow",
+                (WorkflowContext flow, Order order) =>
+                    flow.Step(
+                        "plan",
+                        async () =>
+                        {
+                            await RunAsync(
+                                order,
+                                flow.Services.GetRequiredService<NpgsqlTransaction>(),
+                                JoinedService.Current!
+                            );
+                            return order.Id;
+                        }
+                    ),
+                f => f.Reads("k_{}").Writes("k_{}")
+            );
+
     private async Task RunAsync(Order order, NpgsqlTransaction sql, FunctionContext context)
     {
         _runs.Enqueue(order.Id);
-        foreach (var (index, step) in order.Plan.Split(' ').Index())
+        foreach (
+            var (index, step) in order.Plan.Replace("#", $"{RunsOf(order.Id)}").Split(' ').Index()
+        )
         {
             var (verb, name) = (step.Split(':')[0], step.Split(':', 2)[1]);
             var update = $"UPDATE accounts SET balance = balance + 1 WHERE id = {name}";
@@ -113,7 +143,13 @@ internal sealed class Bank
             }
         }
 
-        await SqlDatabase.RunAsync(sql, $"INSERT INTO done VALUES ('{order.Id}', '{order.Plan}')");
+        if (sql is not null)
+        {
+            await SqlDatabase.RunAsync(
+                sql,
+                $"INSERT INTO done VALUES ('{order.Id}', '{order.Plan}')"
+            );
+        }
     }
 
     public sealed record Order(string Id, string Plan);

@@ -45,11 +45,11 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
     }
 
     [FullRunFact]
-    public async Task In_a_cycle_of_a_turn_a_row_and_a_lock_only_the_holder_of_the_row_runs_again()
+    public async Task In_a_cycle_of_a_key_a_row_and_a_lock_only_the_holder_of_the_row_runs_again()
     {
         await StartAsync();
 
-        // A conflict makes the key hot. The run is slow, so that later turns do not time out.
+        // A conflict makes the key hot. The run is slow, so that later holds do not time out.
         var slow = Bank.CallAsync(_host, "key:a set:read wait:written");
         await Bank.CallAsync(_host, "wait:read key:a");
         await Task.Delay(TimeSpan.FromSeconds(3), Ct);
@@ -57,13 +57,13 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
         await slow;
 
         var results = await Task.WhenAll(
-            Bank.CallAsync(_host, "key:a set:turn wait:row row:1", "turn"),
+            Bank.CallAsync(_host, "key:a set:key wait:row row:1", "key"),
             Bank.CallAsync(_host, "row:1 set:row wait:lock lock:b", "row"),
-            Bank.CallAsync(_host, "lock:b set:lock wait:turn key:a", "lock")
+            Bank.CallAsync(_host, "lock:b set:lock wait:key key:a", "lock")
         );
 
         Assert.All(results, result => Assert.Null(result.Error));
-        Assert.Equal((1, 2, 1), (_bank.RunsOf("turn"), _bank.RunsOf("row"), _bank.RunsOf("lock")));
+        Assert.Equal((1, 2, 1), (_bank.RunsOf("key"), _bank.RunsOf("row"), _bank.RunsOf("lock")));
         await AssertConsistentAsync();
     }
 
@@ -139,7 +139,7 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
         Assert.InRange(_bank.Runs, Calls, Calls * runsMax);
     }
 
-    [DeepRunTheory]
+    [FullRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Random_plans_end_before_their_deadlines_with_exact_results(bool hasCalls)
@@ -147,7 +147,7 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
         await StartAsync();
         var random = new Random(TestSeed.Value);
         var plans = Enumerable
-            .Range(0, DeepRun.Choose(40, 400))
+            .Range(0, DeepRun.Choose(15, 500))
             .Select(_ => PlanOf(5, hasCalls))
             .ToList();
         var results = new InvocationResult[plans.Count];

@@ -71,7 +71,7 @@ internal sealed class AttemptFactory(InvocationIds ids, TimeProvider time)
             Cascade = caller.Cascade,
             Context = function.ContextFor(context, caller.PartitionKey),
             CallDepth = caller.CallDepth + 1,
-            Parent = caller.Invocation,
+            CallingStrand = caller.Strand,
             RemoteCaller = caller.Invocation is null
                 ? new(caller.Address, caller.RemoteChain)
                 : null,

@@ -14,7 +14,7 @@ namespace Waverless.Invocations;
 /// <param name="function">Function that is called.</param>
 /// <param name="entering">Completes when the call is admitted.</param>
 internal sealed class BlockedByGate(
-    Invocation waiter,
+    IStrand waiter,
     FunctionAddress caller,
     WaitCancellation bound,
     DeployedFunction function,
@@ -23,7 +23,7 @@ internal sealed class BlockedByGate(
 {
     public override bool IsGranted => entering.IsCompletedSuccessfully;
 
-    public override Invocation? FindBlocker(BlockedSet blocked)
+    public override IStrand? FindBlocker(BlockedSet blocked)
     {
         var places = blocked.HoldersOf(function.Gate);
         return places.Count >= function.Gate.Concurrency ? places[0] : null;

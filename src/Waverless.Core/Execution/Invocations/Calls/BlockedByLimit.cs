@@ -17,7 +17,7 @@ internal sealed class BlockedByLimit(
     // Waiting for a rate is normal. A function that waits for the rows reports its own stall.
     public override bool IsStalled => false;
 
-    public override Invocation? FindBlocker(BlockedSet blocked) =>
+    public override IStrand? FindBlocker(BlockedSet blocked) =>
         (
             from holder in blocked.PermitHolders
             from charge in holder.Permit?.Charges ?? []

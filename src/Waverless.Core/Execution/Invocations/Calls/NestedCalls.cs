@@ -309,7 +309,7 @@ internal sealed class NestedCalls(
     {
         using var bound = WaitCancellation.Of(caller.Deadline, time, ct);
         var entering = EnterAsync(function.Gate, bound.Token);
-        var blocked = (caller.Invocation ?? _remoteWaits.FindLocalCaller(caller)) is { } waiter
+        var blocked = (caller.Strand ?? _remoteWaits.FindLocalCaller(caller)) is { } waiter
             ? new BlockedByGate(waiter, caller.Address, bound, function, entering)
             : null;
         deadlocks.Begin(blocked);
@@ -354,7 +354,7 @@ internal sealed class NestedCalls(
     {
         var hasTimedOut = true;
         var wait =
-            place.Node is { } node && caller.Invocation is { } waiter
+            place.Node is { } node && caller.Strand is { } waiter
                 ? _remoteWaits.Begin(waiter, function.Address, node)
                 : null;
         try

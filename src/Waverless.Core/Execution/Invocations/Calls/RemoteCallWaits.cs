@@ -12,10 +12,10 @@ internal sealed class RemoteCallWaits(ulong bootId)
 {
     private readonly ConcurrentDictionary<RemoteCallWait, byte> _waits = new();
 
-    public RemoteCallWait Begin(Invocation waiter, FunctionAddress function, NodeId node)
+    public RemoteCallWait Begin(IStrand waiter, FunctionAddress function, NodeId node)
     {
         var wait = new RemoteCallWait(waiter, function, node);
-        for (var above = waiter; above is not null; above = above.Parent)
+        for (var above = waiter.Call; above is not null; above = above.Parent)
         {
             above.WaitReason = wait;
         }
@@ -33,7 +33,7 @@ internal sealed class RemoteCallWaits(ulong bootId)
     public void End(RemoteCallWait wait, bool hasTimedOut)
     {
         _waits.TryRemove(wait, out _);
-        var above = hasTimedOut ? null : wait.Waiter;
+        var above = hasTimedOut ? null : wait.Waiter.Call;
         for (; above is not null; above = above.Parent)
         {
             above.WaitReason = above.WaitReason == wait ? null : above.WaitReason;
@@ -44,7 +44,7 @@ internal sealed class RemoteCallWaits(ulong bootId)
     /// Traces a call from another node back to an invocation on this node. Returns the nearest
     /// local invocation in the call chain that is still waiting, or null if there is none.
     /// </summary>
-    public Invocation? FindLocalCaller(in Caller caller)
+    public IStrand? FindLocalCaller(in Caller caller)
     {
         foreach (var above in caller.RemoteChain ?? [])
         {
@@ -63,11 +63,11 @@ internal sealed class RemoteCallWaits(ulong bootId)
 }
 
 /// <summary>Describes an invocation that waits for a function on another node.</summary>
-internal sealed class RemoteCallWait(Invocation waiter, FunctionAddress function, NodeId node)
+internal sealed class RemoteCallWait(IStrand waiter, FunctionAddress function, NodeId node)
     : IWaitReason
 {
-    public Invocation Waiter => waiter;
+    public IStrand Waiter => waiter;
 
     public string Describe() =>
-        $"'{waiter.Address}' waits for '{function}', which runs on node {node}";
+        $"'{waiter.Call.Address}' waits for '{function}', which runs on node {node}";
 }

@@ -159,7 +159,7 @@ internal readonly struct FinalCommit(InvocationRun run, ICommitCoordinator? coor
         try
         {
             var began = run.Time.GetTimestamp();
-            await run.Contention.CommitRights.WaitUntilFreeAsync(run.Call.Home, bound.Token);
+            await run.Contention.CommitRights.WaitUntilFreeAsync(run.Call, bound.Token);
             run.IdleTime += run.Time.GetElapsedTime(began);
             return null;
         }

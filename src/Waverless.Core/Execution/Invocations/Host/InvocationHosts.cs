@@ -62,6 +62,7 @@ internal sealed class InvocationHosts(
             return calls.Value.CallAsync(
                 Caller.Of(run.Call) with
                 {
+                    Strand = run.Strand,
                     PartitionKey = partitionKey,
                 },
                 function,

@@ -128,6 +128,8 @@ internal sealed class InvocationRun : IDisposable
 
     public ref readonly FunctionCall Attempt => ref _call;
 
+    public IStrand Strand => IsNested ? Find<NestedStrand>()! : Call;
+
     public Invocation Call => _call.Invocation;
 
     /// <summary>Span of the run. Null if the run is not traced.</summary>
@@ -301,7 +303,14 @@ internal sealed class InvocationRun : IDisposable
     }
 
     public RunHolds EnsureHolds() =>
-        Rare.Holds ??= new(Contention.Hot.Queues, Function, Call, Time, _call.Cancellation)
+        Rare.Holds ??= new(
+            Contention.Hot.Queues,
+            Contention.Deadlocks,
+            Function,
+            Strand,
+            Time,
+            _call.Cancellation
+        )
         {
             YieldsIfLong = Node.Transactions.LongRun is not null,
         };

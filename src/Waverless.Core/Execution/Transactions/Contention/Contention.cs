@@ -25,9 +25,9 @@ internal sealed class Contention(
 
     public HotKeys Hot { get; } = new(delays);
 
-    public CommitRights CommitRights { get; } = new();
+    public CommitRights CommitRights { get; } = new(locks.Deadlocks);
 
-    /// <summary>Finds cycles among all waits, including those in the database.</summary>
+    /// <summary>Collects the waits of all kinds, and resolves their cycles.</summary>
     public DeadlockDetector Deadlocks => locks.Deadlocks;
 
     /// <summary>Identifies the waiters of this node to other nodes.</summary>
@@ -72,10 +72,7 @@ internal sealed class Contention(
         {
             if (rerun.CommitRight is not { IsHeld: true })
             {
-                rerun.CommitRight = await CommitRights.EnterAsync(
-                    call.Invocation.Home,
-                    bound.Token
-                );
+                rerun.CommitRight = await CommitRights.EnterAsync(call.Invocation, bound.Token);
                 if (LimitsCommitRight)
                 {
                     rerun.CommitRight.EndAfter(TransactionLimits.LongRun, delays);
@@ -95,35 +92,6 @@ internal sealed class Contention(
         }
 
         return !IsCancelledOrExpired(call);
-    }
-
-    /// <summary>
-    /// Breaks the cycles that consist of rows and holds, with or without a lock between them. Returns whether
-    /// there were any.
-    /// </summary>
-    /// <param name="blocked">Invocations that wait for rows.</param>
-    /// <param name="blocking">Invocations for whose rows others wait.</param>
-    public bool ResolveWithHolds(List<Invocation> blocked, List<Invocation> blocking)
-    {
-        List<Invocation> yielding = [.. blocking];
-        var waits = Deadlocks.FindWaits(blocking, Hot.Queues.FindWaiters(blocked));
-        foreach (var (wait, blocker) in waits)
-        {
-            // The holder of the rows is preferred, because the holder of the lock may have had conflicts.
-            if (
-                wait is { CanGiveWay: true, Waiter.CanRunAgain: true }
-                && blocking.Contains(wait.Waiter)
-            )
-            {
-                wait.End($"Deadlock: {wait.Describe()}.", runsAgain: true);
-            }
-            else
-            {
-                yielding.Add(blocker);
-            }
-        }
-
-        return Hot.Queues.EndWaitsOfRowHolders(blocked, yielding) || waits.Count > 0;
     }
 
     /// <summary>

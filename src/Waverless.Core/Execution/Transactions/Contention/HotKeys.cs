@@ -54,7 +54,7 @@ internal sealed class HotKeys
     /// <param name="partition">Partition of the key.</param>
     /// <param name="scope">The key or range, whose memory must not change.</param>
     /// <param name="function">Name of the function that had the conflict.</param>
-    /// <param name="mode">CommitRight that the function needs. Null if it is unknown.</param>
+    /// <param name="mode">Hold that the function needs. Null if it is unknown.</param>
     /// <param name="runTime">Duration of the run.</param>
     public void RecordConflict(
         PartitionId partition,

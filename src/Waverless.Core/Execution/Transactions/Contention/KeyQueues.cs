@@ -1,8 +1,9 @@
 using Waverless.Invocations;
+using Waverless.Locks;
 
 namespace Waverless.Transactions;
 
-/// <summary>Grants the holds of hot keys in order, and breaks deadlocks. Thread-safe.</summary>
+/// <summary>Grants the holds of hot keys in order. Thread-safe.</summary>
 /// <remarks>
 /// Holds only prevent conflicts. The conditions of a commit still decide whether it takes effect, so a
 /// hold can be revoked at any time.
@@ -63,7 +64,7 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
         lock (gate)
         {
             // After a read without the hold, waiting would keep rows locked for a commit that then fails.
-            var isLate = run.UsesDatabase && key.ModeOf(run.Function) == HoldMode.Update;
+            var isLate = run.HasExternalTransaction && key.ModeOf(run.Function) == HoldMode.Update;
             return isLate || IsExempt(run, key) || run.Find(key) is not null
                 ? null
                 : Request(new KeyHold(run, key, HoldMode.Write));
@@ -118,54 +119,38 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
         }
     }
 
-    /// <summary>Returns the invocations that wait for a holder which may be blocked.</summary>
-    /// <param name="blocked">Invocations that wait for rows.</param>
-    public List<Invocation> FindWaiters(List<Invocation> blocked)
+    /// <summary>Returns a blocked holder of the key that a run waits for. Null if there is none.</summary>
+    public IStrand? FindBlocker(KeyHold request, BlockedSet blocked)
     {
         lock (gate)
         {
-            return [.. WaitsBehind(blocked).Select(hold => hold.Run.Call)];
+            return request.Node is null
+                ? null
+                : request
+                    .Key.Holders.Find(holder => blocked.Contains(holder.Run.Strand))
+                    ?.Run.Strand;
         }
     }
 
-    /// <summary>Ends the waits of runs whose rows can block the holder. False if there are none.</summary>
-    /// <param name="blocked">Invocations that wait for rows.</param>
-    /// <param name="blocking">Invocations for whose rows others wait.</param>
-    public bool EndWaitsOfRowHolders(List<Invocation> blocked, List<Invocation> blocking)
+    /// <summary>Resumes a run without its hold, unless the hold has been granted.</summary>
+    public void EndWait(KeyHold request)
     {
         lock (gate)
         {
-            var ended = WaitsBehind(blocked)
-                .Where(hold => blocking.Exists(hold.Run.Call.IsCalledBy))
-                .ToList();
-            foreach (var hold in ended)
+            if (request.Node is not null)
             {
-                // Other runs continue without the hold, which can give the holder a conflict.
-                hold.Run.MustGiveWay =
-                    hold.Run.Call.CanRunAgain && blocking.Contains(hold.Run.Call);
-                Leave(hold);
+                Leave(request);
             }
-
-            return ended.Count > 0;
         }
     }
-
-    private IEnumerable<KeyHold> WaitsBehind(List<Invocation> blocked) =>
-        _awaited
-            .Values.Where(key =>
-                key.Holders.Exists(holder =>
-                    holder.Run.Awaited is not null
-                    || blocked.Exists(one => one.IsCalledBy(holder.Run.Call))
-                )
-            )
-            .SelectMany(key => key.Waiters);
 
     // A run gives up its own holds before it waits for a lock, but not those of its callers.
     private static bool WaitsForLock(KeyHold hold) =>
         hold.Run is { Calls: > 0, Call.WaitReason: BlockedByLock { Node: not null } };
 
     // A waiting run keeps its row locks and its connection, which the holder may need.
-    private static bool IsExempt(RunHolds run, HotKey key) => key.HasStalled && run.UsesDatabase;
+    private static bool IsExempt(RunHolds run, HotKey key) =>
+        key.HasStalled && run.HasExternalTransaction;
 
     private KeyHold? Request(KeyHold hold)
     {
@@ -178,7 +163,7 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
         }
 
         key.ContendedAt = clock.GetTimestamp();
-        while ((run.Holds.Count > 0 || run.Depth > 0) && FindCycle(run, key, []) is { } closing)
+        while ((run.Holds.Count > 0 || run.Depth > 0) && FindClosing(hold) is { } closing)
         {
             Release(closing.Run);
             if (closing.Run == run)
@@ -202,26 +187,19 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
     }
 
     /// <summary>
-    /// Follows the waits from the holders of a key. Returns a hold that is held by the run itself or by a
-    /// possible caller of the run. Null if the run can wait for the key.
+    /// Returns the hold with which a request would close a cycle of keys. Null if the run can wait.
     /// </summary>
-    private static KeyHold? FindCycle(RunHolds run, HotKey key, HashSet<HotKey> visited)
-    {
-        foreach (var holder in visited.Add(key) ? key.Holders : [])
-        {
-            if (holder.Run == run || (holder.Run.Calls > 0 && holder.Run.Depth < run.Depth))
-            {
-                return holder;
-            }
-
-            if (holder.Run.Awaited is { } next && FindCycle(run, next, visited) is { } closing)
-            {
-                return closing;
-            }
-        }
-
-        return null;
-    }
+    /// <remarks>Such cycles are too frequent to leave them to the detector's next check.</remarks>
+    private static KeyHold? FindClosing(KeyHold request) =>
+        Cycles
+            .Find<KeyHold>(
+                [request],
+                hold =>
+                    hold == request ? request.Key.Holders
+                    : hold.Run.MayWaitFor(request.Run) ? [request]
+                    : hold.Run.Awaited?.Holders ?? []
+            )
+            ?[^1];
 
     private void Grant(KeyHold hold)
     {

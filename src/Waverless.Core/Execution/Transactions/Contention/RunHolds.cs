@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Invocations;
+using Waverless.Locks;
 
 namespace Waverless.Transactions;
 
@@ -9,19 +10,22 @@ namespace Waverless.Transactions;
 /// </summary>
 internal sealed class RunHolds(
     KeyQueues queues,
+    DeadlockDetector deadlocks,
     DeployedFunction function,
-    Invocation call,
+    IStrand strand,
     TimeProvider time,
     CancellationToken cancellation
 )
 {
-    public Invocation Call => call;
+    public IStrand Strand => strand;
 
-    public string Function => call.Address.Function;
+    public Invocation Call => strand.Call;
 
-    public int Depth => call.CallDepth;
+    public string Function => Call.Address.Function;
 
-    public bool UsesDatabase => function.HasExternalTransaction;
+    public int Depth => Call.CallDepth;
+
+    public bool HasExternalTransaction => function.HasExternalTransaction;
 
     /// <summary>Whether the run loses its holds if it is long and a request waits.</summary>
     public bool YieldsIfLong { get; init; }
@@ -38,8 +42,8 @@ internal sealed class RunHolds(
     /// <summary>Whether the run has released or lost its holds.</summary>
     public bool HasYielded { get; set; }
 
-    /// <summary>Whether the run must release its rows and run again instead of reading.</summary>
-    public bool MustGiveWay { get; set; }
+    /// <summary>Whether the run must run again instead of reading, to resolve a deadlock.</summary>
+    public bool MustGiveWay { get; private set; }
 
     /// <summary>Timestamp at which the last request for a hold ended.</summary>
     public long ResumedAt { get; set; }
@@ -49,6 +53,10 @@ internal sealed class RunHolds(
 
     /// <summary>The key whose hold did not come in time. Null if there is none.</summary>
     public HotKey? Missed { get; private set; }
+
+    /// <summary>Returns whether this run is another run, or can be its caller through any node.</summary>
+    public bool MayWaitFor(RunHolds other) =>
+        other.Strand.IsWithin(strand) || (Calls > 0 && Depth < other.Depth);
 
     public KeyHold? Find(HotKey key)
     {
@@ -90,9 +98,9 @@ internal sealed class RunHolds(
     /// </summary>
     public bool MustStopWaiting(KeyHold hold)
     {
-        var total = time.GetElapsedTime(call.StartTimestamp, call.Deadline.Timestamp);
+        var total = time.GetElapsedTime(Call.StartTimestamp, Call.Deadline.Timestamp);
         var needed = hold.Mode == HoldMode.Write ? TimeSpan.Zero : hold.Key.RunTime + (total / 10);
-        var left = call.Deadline.Remaining(time);
+        var left = Call.Deadline.Remaining(time);
         return cancellation.IsCancellationRequested
             || left == TimeSpan.Zero
             || (left <= needed && left <= total / 2);
@@ -107,12 +115,23 @@ internal sealed class RunHolds(
     private async ValueTask WaitAsync(KeyHold hold)
     {
         var began = time.GetTimestamp();
+        var blocked = hold.Task.IsCompleted ? null : new BlockedByKey(hold, queues);
+        deadlocks.Begin(blocked);
         await hold.Task;
+        deadlocks.End(blocked, hold.IsHeld);
         Waited += time.GetElapsedTime(began);
+        MustGiveWay |= blocked is { RunsAgain: true };
+        if (blocked is { EndedBy: Remedy.ClaimFirst })
+        {
+            var claims = Call.FirstClaims ??= new();
+            claims.Holds = [.. Holds.Select(one => (one.Key.Scope.From, one.Key.Scope.To))];
+            claims.PrecedeRows = true;
+        }
+
         if (hold.HasExpired)
         {
             Missed = hold.Key;
-            call.CanRunAgain = false;
+            Call.CanRunAgain = false;
         }
     }
 }

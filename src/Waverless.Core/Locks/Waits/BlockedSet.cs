@@ -4,15 +4,15 @@ using Waverless.Invocations;
 namespace Waverless.Locks;
 
 /// <summary>
-/// The invocations that cannot continue, for deadlock detection: each waiting invocation and all its
+/// The strands that cannot continue, for deadlock detection: each waiting strand and all its
 /// direct and indirect callers.
 /// </summary>
 internal sealed class BlockedSet
 {
-    private readonly Dictionary<Invocation, int> _waits = [];
-    private readonly Dictionary<Gate, List<Invocation>> _slotHolders = [];
+    private readonly Dictionary<IStrand, int> _waits = [];
+    private readonly Dictionary<Gate, List<IStrand>> _slotHolders = [];
 
-    public BlockedSet(IEnumerable<Invocation> waiters)
+    public BlockedSet(IEnumerable<IStrand> waiters)
     {
         foreach (var waiter in waiters)
         {
@@ -23,21 +23,21 @@ internal sealed class BlockedSet
     /// <summary>Whether a wait also reports blockers that it cannot prove.</summary>
     public bool IncludesSuspects { get; init; }
 
-    /// <summary>The blocked invocations that hold named limits.</summary>
-    public HashSet<Invocation> PermitHolders { get; } = [];
+    /// <summary>The blocked strands that hold named limits.</summary>
+    public HashSet<IStrand> PermitHolders { get; } = [];
 
-    public bool Contains(Invocation invocation) => _waits.ContainsKey(invocation);
+    public bool Contains(IStrand strand) => _waits.ContainsKey(strand);
 
     /// <summary>
-    /// Returns the blocked invocations that hold a slot in the given concurrency limiter.
+    /// Returns the blocked strands that hold a slot in the given concurrency limiter.
     /// </summary>
-    public IReadOnlyList<Invocation> HoldersOf(Gate gate) =>
+    public IReadOnlyList<IStrand> HoldersOf(Gate gate) =>
         _slotHolders.TryGetValue(gate, out var places) ? places : [];
 
-    /// <summary>Removes a waiting invocation that is not part of a deadlock.</summary>
-    public void Remove(BlockedInvocation wait)
+    /// <summary>Removes a waiting strand that is not part of a deadlock.</summary>
+    public void Remove(IStrand waiter)
     {
-        for (var blocked = wait.Waiter; blocked is not null; blocked = blocked.Parent)
+        for (var blocked = waiter; blocked is not null; blocked = blocked.Outer)
         {
             if (--_waits[blocked] > 0)
             {
@@ -46,16 +46,16 @@ internal sealed class BlockedSet
 
             _waits.Remove(blocked);
             PermitHolders.Remove(blocked);
-            if (blocked.Gate is { } gate)
+            if (blocked is Invocation { Gate: { } gate })
             {
                 _slotHolders[gate].Remove(blocked);
             }
         }
     }
 
-    private void Add(Invocation waiter)
+    private void Add(IStrand waiter)
     {
-        for (var blocked = waiter; blocked is not null; blocked = blocked.Parent)
+        for (var blocked = waiter; blocked is not null; blocked = blocked.Outer)
         {
             _waits[blocked] = _waits.GetValueOrDefault(blocked) + 1;
             if (blocked.Permit is not null)
@@ -63,7 +63,7 @@ internal sealed class BlockedSet
                 PermitHolders.Add(blocked);
             }
 
-            if (_waits[blocked] > 1 || blocked.Gate is not { } gate)
+            if (_waits[blocked] > 1 || blocked is not Invocation { Gate: { } gate })
             {
                 continue;
             }

@@ -27,27 +27,19 @@ internal sealed record LockWait(
     /// <summary>
     /// Finds a deadlock: a cycle of lock requests that block each other. Returns null if there is none.
     /// </summary>
-    public static List<LockWait>? FindCycle(IEnumerable<LockWait> waits)
+    public static List<LockWait>? FindCycle(List<LockWait> waits)
     {
-        List<LockWait> left = [.. waits];
-        int before;
-        do
-        {
-            before = left.Count;
-            var blocked = left.SelectMany(wait => wait.Chain).ToHashSet();
-            left.RemoveAll(wait => !wait.Blockers.Any(blocked.Contains));
-        } while (left.Count < before);
-
-        var path = new List<LockWait>();
-        var next = left.FirstOrDefault();
-        while (next is not null && !path.Contains(next))
-        {
-            path.Add(next);
-            var blockers = next.Blockers;
-            next = left.First(wait => wait.Chain.Any(blockers.Contains));
-        }
-
-        return next is null ? null : path[path.IndexOf(next)..];
+        var positions = waits
+            .Index()
+            .SelectMany(wait => wait.Item.Chain, (wait, strand) => (wait.Index, Strand: strand))
+            .ToLookup(link => link.Strand, link => link.Index);
+        return Cycles.Find(
+            waits,
+            wait =>
+                wait.Blockers.SelectMany(blocker => positions[blocker])
+                    .Order()
+                    .Select(at => waits[at])
+        );
     }
 
     /// <summary>Describes a deadlock.</summary>
