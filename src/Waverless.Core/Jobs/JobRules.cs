@@ -3,6 +3,7 @@ using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
+using Waverless.Transactions;
 
 namespace Waverless.Jobs;
 
@@ -76,13 +77,7 @@ internal sealed class JobRules(AppCatalog catalog, KvLimits limits, TimeSpan ret
     public string? CallerOf(Message job) => job.Principal;
 
     public InvocationResult? Validate(FunctionAddress function, in InvocationResult result) =>
-        result.Body.Length > limits.ResultBytesMax
-            ? InvocationResult.Fail(
-                InvocationStatus.TooLarge,
-                $"The response of '{function}' has {result.Body.Length} bytes, but a job or an idempotency "
-                    + $"key stores at most {limits.ResultBytesMax}. Write a blob, and return its key."
-            )
-            : null;
+        ResultRules.Validate(function, result, limits);
 
     public JobVerdict Judge(FunctionAddress function, JobTag tag, in InvocationResult result) =>
         new(IsFailure: result.HttpStatus >= 400, Continues: true, KeepsResult: true);

@@ -18,8 +18,8 @@ internal interface ISharedTransaction : IExternalTransaction
     Action? OnStaged { get; set; }
 
     /// <summary>
-    /// Checks deferred constraints after the function has ended. Sets <see cref="IExternalTransaction.Failure"/> if the
-    /// transaction cannot be committed.
+    /// Checks deferred constraints after the function has ended. Sets
+    /// <see cref="IExternalTransaction.Failure"/> if the transaction cannot be committed.
     /// </summary>
     /// <param name="mayDefer">
     /// Whether the check can be left to the commit, which saves a round trip. The caller must then commit

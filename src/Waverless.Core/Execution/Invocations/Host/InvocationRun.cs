@@ -78,7 +78,7 @@ internal sealed class InvocationRun : IDisposable
 
     public Contention Contention => Node.Contention;
 
-    /// <summary>Whether the run is inside another run of its invocation, whose checkpoint commits it.</summary>
+    /// <summary>Whether the run is inside another run, whose checkpoint commits it.</summary>
     public bool IsNested { get; }
 
     /// <summary>Whether the run makes no checkpoints, so that all its effects can still be undone.</summary>
@@ -94,7 +94,7 @@ internal sealed class InvocationRun : IDisposable
 
     public Behaviors Behaviors => Commits.Behaviors;
 
-    /// <summary>Time before a step began, and time spent waiting for locks and commit rights.</summary>
+    /// <summary>Time before a nested run began, and waits for locks and commit rights.</summary>
     public TimeSpan IdleTime
     {
         get => _rare?.IdleTime ?? default;
@@ -386,35 +386,6 @@ internal sealed class InvocationRun : IDisposable
         Locks?.ReleaseAll(removedIn);
     }
 
-    public void ThrowIfLockLost()
-    {
-        if (Locks?.FindLost() is not null)
-        {
-            throw LockLost();
-        }
-    }
-
-    public InvocationRefusedException LockLost()
-    {
-        var key = Locks?.FindLost()?.Name.Key.ToString();
-        return new InvocationRefusedException(
-            InvocationStatus.LockLost,
-            $"'{Call.Address}' lost {(key is null ? "a lock" : $"the lock of '{key}'")} before "
-                + "its commit; nothing was written."
-        );
-    }
-
-    /// <summary>
-    /// Throws if the invocation is a dry run. Called before an operation that cannot be undone.
-    /// </summary>
-    public void ThrowIfDryRun(string what)
-    {
-        if (Call.Replay?.Preview is not null)
-        {
-            throw CommitPreview.Forbidden(Call.Address, what);
-        }
-    }
-
     /// <summary>
     /// Waits until all data that the function may have read is durable. Must be called before the
     /// function has an effect outside of its partition.
@@ -434,26 +405,6 @@ internal sealed class InvocationRun : IDisposable
         catch (StorageException failure)
         {
             throw CommitFailures.ToException(failure);
-        }
-    }
-
-    /// <summary>
-    /// Adds conditions that fail the commit if another run has already completed the events.
-    /// </summary>
-    public void AppendClaims(Commit commit)
-    {
-        if (_call is not { Lane: { } lane, Pending: { } pending })
-        {
-            _call.Claim?.AppendTo(commit);
-            return;
-        }
-
-        foreach (var item in Call.Batch?.Pending ?? [pending])
-        {
-            if (item.MayHaveDuplicate)
-            {
-                commit.RequireEvent(lane.Utf8Function, item.State, item.Position);
-            }
         }
     }
 

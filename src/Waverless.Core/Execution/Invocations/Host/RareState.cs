@@ -31,7 +31,7 @@ internal sealed class RareState
     public T? Find<T>()
         where T : class => FindIn<T>(Attached);
 
-    /// <summary>Adds state unless its type is attached, and returns the attached state. Thread-safe.</summary>
+    /// <summary>Returns the state of a type, after adding it if there is none. Thread-safe.</summary>
     /// <remarks>An <see cref="ICommitParticipant"/> then takes part in the run's commit.</remarks>
     public T Attach<T>(T state)
         where T : class

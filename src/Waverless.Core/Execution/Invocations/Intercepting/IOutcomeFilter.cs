@@ -3,7 +3,7 @@ namespace Waverless.Invocations;
 /// <summary>Receives the outcome of one run before the caller does, and can replace the result.</summary>
 internal interface IOutcomeFilter
 {
-    /// <summary>The result for the history if the outcome has <see cref="FunctionOutcome.IsReplaced"/>.</summary>
+    /// <summary>The result for the history, if the filter has replaced it.</summary>
     InvocationResult Replaced { get; }
 
     /// <summary>Waits for the commit or the rollback, and returns the outcome for the caller.</summary>
