@@ -3,7 +3,7 @@ using Waverless.Kv;
 
 namespace Waverless.Invocations.Idempotency;
 
-/// <summary>Declares the records of idempotency keys. They stay in the partitions of former layouts.</summary>
+/// <summary>Declares the records of idempotency keys, which no repartitioning moves.</summary>
 internal static class IdempotencyKinds
 {
     public static IPlugin[] Create() =>

@@ -145,7 +145,7 @@ internal sealed class Exporter : IDisposable
                 await WriteKeyAsync(snapshot, app, entry);
             }
 
-            await foreach (var entry in snapshot.RecordsAsync().Concat(snapshot.EarlierJobsAsync()))
+            await foreach (var entry in snapshot.RecordsAsync().Concat(snapshot.UnclaimedAsync()))
             {
                 await WriteRecordAsync(snapshot.Id, entry);
             }

@@ -143,10 +143,9 @@ internal sealed partial class ScopeEraser(ScopeStore store)
             CountRecord();
         }
 
-        // Only their events show the tenant of these statuses.
-        await foreach (var status in snapshot.EarlierJobsAsync())
+        await foreach (var record in snapshot.UnclaimedAsync())
         {
-            Delete(status.Key.Span);
+            Delete(record.Key.Span);
             await FlushAsync(partition, store.IsFull(_commit));
         }
 

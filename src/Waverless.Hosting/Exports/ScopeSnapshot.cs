@@ -22,7 +22,8 @@ internal sealed record ScopeEvent(PendingEvent Stored, OutboxTarget Target)
 
 /// <summary>Enumerates everything that a scope has in one snapshot of a partition.</summary>
 internal sealed class ScopeSnapshot(ScopeStore store, PartitionId id, IReadSnapshot snapshot)
-    : IDisposable
+    : IScopeReader,
+        IDisposable
 {
     private readonly Dictionary<KvKey, bool> _hasPrefix = [];
     private (KvKey Key, bool IsOwned) _decided;
@@ -110,9 +111,8 @@ internal sealed class ScopeSnapshot(ScopeStore store, PartitionId id, IReadSnaps
         }
     }
 
-    /// <summary>Returns the job statuses without a tenant whose events are the tenant's.</summary>
-    /// <remarks>A status without an event can be any tenant's, and is reported as missing work.</remarks>
-    public async IAsyncEnumerable<KvEntry> EarlierJobsAsync()
+    /// <inheritdoc cref="IEventRecords.FindUnclaimedAsync" path="/summary"/>
+    public async IAsyncEnumerable<KvEntry> UnclaimedAsync()
     {
         if (
             store.Scope.Compartment is not { } tenant
@@ -122,45 +122,21 @@ internal sealed class ScopeSnapshot(ScopeStore store, PartitionId id, IReadSnaps
             yield break;
         }
 
-        var catalog = store.Node.Catalog.Current;
-        var others = new HashSet<string?>();
-        HashSet<string?>? own = null;
-        await foreach (var entry in ScanAsync(KvRange.Prefix(new(JobRecords.Prefix.ToArray()))))
+        foreach (var records in store.Plugins.Of<IEventRecords>())
         {
-            if (JobScan.Read(id, entry) is not { Tenant: null } job)
-            {
-                continue;
-            }
-
-            own ??= await EventsAsync(other =>
-                    others.Add(
-                        other.Stored.Record.PartitionKey is null ? null : other.Stored.Job?.Key
-                    )
-                )
-                .Select(one => one.Stored.Job?.Key)
-                .ToHashSetAsync();
-            var key = entry.Key.ToString()[JobRecords.Prefix.Length..];
-            if (own.Contains(key))
-            {
-                yield return entry with
-                {
-                    Value = JobJson.Write(job with { Tenant = tenant }),
-                };
-            }
-            else if (
-                !others.Contains(key)
-                && (
-                    job.IsVisibleTo(new(tenant), catalog)
-                    || !catalog.TryFind(id.App, job.Function.Function, out _)
-                )
+            await foreach (
+                var entry in records.FindUnclaimedAsync(this, tenant, store.Node.Catalog.Current)
             )
             {
-                store.MissingWork =
-                    $"App '{id.App}' has job statuses from before UseTenants, which can belong to the "
-                    + "tenant. They stay until 'Waverless:JobRetention' has passed.";
+                yield return entry;
             }
         }
     }
+
+    void IScopeReader.ReportMissing(string reason) => store.MissingWork = reason;
+
+    IAsyncEnumerable<PendingEvent> IScopeReader.EventsAsync(Action<PendingEvent> skipped) =>
+        EventsAsync(other => skipped(other.Stored)).Select(one => one.Stored);
 
     /// <summary>Returns the events in all states.</summary>
     /// <param name="skipped">Receives the events of other scopes.</param>

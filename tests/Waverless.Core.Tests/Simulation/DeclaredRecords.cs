@@ -6,13 +6,14 @@ using Waverless.Kv.Transfer;
 namespace Waverless.Simulation;
 
 /// <summary>Fails the test if a node writes a system key that no <see cref="RecordKind"/> declares.</summary>
-internal sealed class DeclaredRecords(IStorageEngine inner, ILoggerFactory loggers)
+internal sealed class DeclaredRecords(IStorageEngine inner)
     : DelegatingStorageEngine(inner),
         IRepartitionable
 {
-    // The node would catch an exception, but an unexpected log entry fails the test.
-    private readonly ILogger _logger = loggers.CreateLogger("Waverless.Simulation");
     private Plugins _kinds = new();
+
+    // The node would catch an exception, but an unexpected log entry fails the test.
+    public Action<string> Report { get; init; } = LogTo(NodeLog.Current);
 
     public long GenerationOf(PartitionId partition) =>
         Inner.As<IRepartitionable>()!.GenerationOf(partition);
@@ -37,19 +38,20 @@ internal sealed class DeclaredRecords(IStorageEngine inner, ILoggerFactory logge
                 && _kinds.KindOf(one.Key) is null
             )
             {
-                LogUndeclared(_logger, KeyText.Format(one.Key));
+                Report(KeyText.Format(one.Key));
             }
         }
 
         return Inner.CommitAsync(p, commit, ct);
     }
 
-    private static void LogUndeclared(ILogger logger, string key) =>
-        logger.Log(
-            LogLevel.Error,
-            default,
-            $"No RecordKind declares the system key {key}.",
-            null,
-            (text, _) => text
-        );
+    private static Action<string> LogTo(LogScope log) =>
+        key =>
+            log.Add(
+                "Waverless.Simulation",
+                (int)LogLevel.Error,
+                0,
+                $"No RecordKind declares the system key {key}.",
+                null
+            );
 }

@@ -23,7 +23,7 @@ internal sealed class SimNode
         Node = new Node(
             new NodeParts
             {
-                Engine = new DeclaredRecords(engine, new CheckedLoggers()),
+                Engine = new DeclaredRecords(engine),
                 Runtimes = [runtime ?? sim.Runtime],
                 Contexts = sim.Contexts,
                 Threads = new SimThreads(_scheduler),

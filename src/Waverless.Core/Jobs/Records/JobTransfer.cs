@@ -1,4 +1,5 @@
 using System.Text;
+using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -15,6 +16,55 @@ internal sealed class JobTransfer(JobRecords jobs) : IEventMover, IEventRecords
         {
             var key = job.Caller?.AttemptKeyOf(move.Record) ?? JobRecords.StoreKeyOf(job.Key);
             await events.CopyAsync(new KvKey(key), move.Partition, commit);
+        }
+    }
+
+    /// <summary>Returns the job statuses without a tenant whose events are the tenant's.</summary>
+    /// <remarks>A status without an event can be any tenant's, and is reported as missing work.</remarks>
+    public async IAsyncEnumerable<KvEntry> FindUnclaimedAsync(
+        IScopeReader scope,
+        string compartment,
+        CatalogSnapshot catalog
+    )
+    {
+        var others = new HashSet<string?>();
+        HashSet<string?>? own = null;
+        await foreach (
+            var entry in scope.ScanAsync(KvRange.Prefix(new(JobRecords.Prefix.ToArray())))
+        )
+        {
+            if (JobScan.Read(scope.Id, entry) is not { Tenant: null } job)
+            {
+                continue;
+            }
+
+            own ??= await scope
+                .EventsAsync(other =>
+                    others.Add(other.Record.PartitionKey is null ? null : other.Job?.Key)
+                )
+                .Select(one => one.Job?.Key)
+                .ToHashSetAsync();
+            var key = entry.Key.ToString()[JobRecords.Prefix.Length..];
+            if (own.Contains(key))
+            {
+                yield return entry with
+                {
+                    Value = JobJson.Write(job with { Tenant = compartment }),
+                };
+            }
+            else if (
+                !others.Contains(key)
+                && (
+                    job.IsVisibleTo(new(compartment), catalog)
+                    || !catalog.TryFind(scope.Id.App, job.Function.Function, out _)
+                )
+            )
+            {
+                scope.ReportMissing(
+                    $"App '{scope.Id.App}' has job statuses from before UseTenants, which can belong to the "
+                        + "tenant. They stay until 'Waverless:JobRetention' has passed."
+                );
+            }
         }
     }
 

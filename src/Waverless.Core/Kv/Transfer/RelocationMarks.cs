@@ -33,7 +33,7 @@ internal static class RelocationMarks
     /// <summary>Prefix of all records that exist only during a repartitioning.</summary>
     public static ReadOnlySpan<byte> Prefix => "move/"u8;
 
-    /// <summary>Prefixes of the system records that the store marks and hides. Part of the disk format.</summary>
+    /// <summary>Prefixes of the system records that can move. Part of the disk format.</summary>
     /// <remarks>
     /// A log must have the same effect wherever it is applied, so plugins cannot extend the list. A copy
     /// stores its position in this order.

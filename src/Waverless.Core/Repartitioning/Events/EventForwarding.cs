@@ -25,7 +25,7 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
 
     public KeyPartitioner Next => to;
 
-    /// <summary>Functions whose messages are no longer merged, because they lose their partition keys.</summary>
+    /// <summary>Functions whose messages lose their partition keys, and are not merged.</summary>
     public ConcurrentDictionary<string, bool> Unmerged { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Forwards the events that must be in their partitions when the pause ends.</summary>
@@ -47,7 +47,7 @@ internal sealed class EventForwarding(LayoutStore store, DeployedApp app, int at
     public Task ForwardDelayedAsync(ulong fence) =>
         ForwardAsync(EventState.Delayed, fence, 0, EventPosition.HeldMs);
 
-    /// <summary>Forwards the events of a state and a range of due times that belong elsewhere, in order.</summary>
+    /// <summary>Forwards the misplaced events in a range of due times, in order.</summary>
     /// <remarks>Events from the revision <paramref name="fence"/> onwards stay.</remarks>
     public async Task ForwardAsync(EventState state, ulong fence, long fromMs, long beforeMs)
     {

@@ -4,7 +4,7 @@ using Waverless.Kv;
 namespace Waverless.Repartitioning;
 
 /// <summary>A <see cref="RecordKind"/> whose records a repartitioning moves.</summary>
-/// <remarks>The prefix of a new kind begins with <see cref="Kv.Transfer.RelocationMarks.PlacedPrefix"/>.</remarks>
+/// <remarks>A new prefix begins with <see cref="Kv.Transfer.RelocationMarks.PlacedPrefix"/>.</remarks>
 internal interface IMovableKind : IPlugin
 {
     KvKey Prefix { get; }

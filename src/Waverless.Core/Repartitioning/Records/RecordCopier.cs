@@ -27,19 +27,7 @@ internal sealed class RecordCopier(
     // Number of records that are placed at the same time. A record can need reads from other nodes.
     private const int ReadsMax = 32;
 
-    // A range without a kind is left out, so that earlier releases can continue the copy.
-    private readonly (KeyArea Area, KvRange Range)[] _ranges =
-    [
-        (KeyArea.Data, KvRange.Prefix(default)),
-        .. RelocationMarks
-            .Movable.Where(prefix =>
-                parts
-                    .Plugins.Of<IMovableKind>()
-                    .Any(kind => kind.Prefix.Span.StartsWith(prefix.Span))
-            )
-            .Select(prefix => (KeyArea.System, KvRange.Prefix(prefix))),
-    ];
-
+    private readonly (KeyArea Area, KvRange Range)[] _ranges = RangesOf(parts.Plugins);
     private readonly RecordPlacement _placement = new(store, app, at, plan, parts);
     private readonly byte[] _token = [.. RelocationMarks.Prefix, (byte)'t', (byte)at];
     private readonly ulong[] _tokens = new ulong[plan.Involved];
@@ -54,6 +42,17 @@ internal sealed class RecordCopier(
 
     /// <summary>Number of times that all marks of changed records have been read.</summary>
     public int Passes { get; private set; }
+
+    /// <summary>Omits the ranges without a kind, so that earlier releases can continue the copy.</summary>
+    public static (KeyArea Area, KvRange Range)[] RangesOf(Plugins plugins) =>
+        [
+            (KeyArea.Data, KvRange.Prefix(default)),
+            .. RelocationMarks
+                .Movable.Where(prefix =>
+                    plugins.Of<IMovableKind>().Any(kind => kind.Prefix.Span.StartsWith(prefix.Span))
+                )
+                .Select(prefix => (KeyArea.System, KvRange.Prefix(prefix))),
+        ];
 
     public async Task OpenAsync()
     {

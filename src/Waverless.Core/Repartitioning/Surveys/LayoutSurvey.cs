@@ -85,7 +85,7 @@ internal sealed class LayoutSurvey(LayoutStore store)
         return null;
     }
 
-    /// <summary>Returns a kind of records in a partition that another layout would not find, or null.</summary>
+    /// <summary>Returns a kind of stored records that another layout would not find, or null.</summary>
     public async Task<RecordKind?> FindPlacedAsync(Plugins plugins, int partition, bool canBeKeyed)
     {
         foreach (var kind in plugins.Of<RecordKind>())

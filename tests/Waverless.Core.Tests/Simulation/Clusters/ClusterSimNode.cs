@@ -54,7 +54,7 @@ internal sealed class ClusterSimNode
         Node = new Node(
             new NodeParts
             {
-                Engine = new DeclaredRecords(Engine, loggers),
+                Engine = new DeclaredRecords(Engine),
                 Runtimes = _functions is null ? [_runtime] : [_runtime, _functions.Runtime(time)],
                 Contexts = sim.Contexts,
                 Threads = new SimThreads(Scheduler),
