@@ -52,7 +52,7 @@ internal sealed class EpochTicker : IDisposable
     }
 
     /// <summary>
-    /// Marks a guest as running. <paramref name="activity"/> must have been registered with <see cref="Add"/>.
+    /// Marks a guest as running. <paramref name="activity"/> must be registered with <see cref="Add"/>.
     /// </summary>
     internal void Enter(GuestActivity activity)
     {

@@ -129,7 +129,7 @@ internal sealed class WaitPlans
         Runs[id] = Runs.GetValueOrDefault(id) + 1;
         run.Function.HasExternalTransaction = true;
         HasUsed = (HasUsed.Claims, HasUsed.CommitRight || !run.Contention.CommitRights.IsEmpty);
-        if (run.Call.FirstClaims is { PrecedeRows: true } claims)
+        if (run.Call.FirstClaims is { PrecedeStart: true } claims)
         {
             HasUsed = (true, HasUsed.CommitRight);
             await host.TakeAsync(claims, call.Cancellation);

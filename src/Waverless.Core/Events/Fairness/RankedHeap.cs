@@ -1,6 +1,6 @@
 namespace Waverless.Events;
 
-/// <summary>An item of a <see cref="RankedHeap"/>, ordered by priority, then used time, then ticket.</summary>
+/// <summary>An item of a <see cref="RankedHeap"/>, ordered by priority, used time and ticket.</summary>
 internal abstract class Ranked
 {
     public byte Priority { get; set; }

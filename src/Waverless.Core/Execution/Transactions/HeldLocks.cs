@@ -47,7 +47,7 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
     public async ValueTask ClaimAsync(FirstClaims claims, InvocationRun run, CancellationToken ct)
     {
         var own = Array.ConvertAll(Requests(), request => request.Key);
-        var end = claims.PrecedeRows
+        var end = claims.PrecedeStart
             ? run.Call.Deadline
             : run.Call.Deadline.Earlier(Deadline.After(time, claims.Patience));
         try
@@ -58,7 +58,7 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
                 Release((await AcquireAsync(new(run.Call.Home, key), mode, run, end, ct)).Id);
             }
         }
-        catch (InvocationRefusedException) when (!claims.PrecedeRows)
+        catch (InvocationRefusedException) when (!claims.PrecedeStart)
         {
             // The function may not need this lock again, or may wait for it only briefly.
         }
@@ -303,7 +303,7 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
             if (blocked.EndedBy == Remedy.ClaimFirst)
             {
                 var claims = waiter.FirstClaims ??= new();
-                claims.PrecedeRows = true;
+                claims.PrecedeStart = true;
                 claims.Locks = claimEnd is null ? Requests() : claims.Locks;
             }
 

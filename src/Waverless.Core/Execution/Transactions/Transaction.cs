@@ -316,7 +316,7 @@ internal sealed class Transaction(InvocationRun run) : IDisposable
     private async ValueTask ClaimAndQueueAsync(KeyScope scope, CancellationToken ct)
     {
         _hasClaims = false;
-        if (run is { IsNested: false, Call.FirstClaims: { PrecedeRows: false } claims })
+        if (run is { IsNested: false, Call.FirstClaims: { PrecedeStart: false } claims })
         {
             await run.EnsureLocks().ClaimAsync(claims, run, ct);
             run.ThrowIfEnded();

@@ -15,7 +15,7 @@ internal sealed class FirstClaims
     /// Whether the claims are taken before the function starts, because an earlier run held rows that their
     /// holder needed. Otherwise, the locks are taken before the first read, if they come in time.
     /// </summary>
-    public bool PrecedeRows { get; set; }
+    public bool PrecedeStart { get; set; }
 
     /// <summary>Time for which a run waits for the locks before its first read.</summary>
     public TimeSpan Patience { get; private set; } = TimeSpan.FromSeconds(1);

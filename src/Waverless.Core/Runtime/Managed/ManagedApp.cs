@@ -259,12 +259,12 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
     // The connection comes first, because the runs that wait for the claims can hold all others.
     private static async ValueTask PrepareSqlAsync(INodeHost host, FunctionContext context)
     {
-        if (!host.ConnectsLate || context.Call.FirstClaims is { PrecedeRows: true })
+        if (!host.ConnectsLate || context.Call.FirstClaims is { PrecedeStart: true })
         {
             await context.Resources.ConnectAsync(context);
         }
 
-        if (context.Call.FirstClaims is { PrecedeRows: true } claims)
+        if (context.Call.FirstClaims is { PrecedeStart: true } claims)
         {
             await host.TakeAsync(claims, context.Resources.InterruptToken);
         }

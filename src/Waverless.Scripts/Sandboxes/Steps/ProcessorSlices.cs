@@ -7,7 +7,7 @@ namespace Waverless.Scripts.Sandboxes;
 /// </remarks>
 internal sealed class ProcessorSlices(int processors)
 {
-    /// <summary>Slices that a script gets ahead of the others after it has not computed for a while.</summary>
+    /// <summary>Slices that a script gets ahead of others after it has not computed for a while.</summary>
     public const int HeadStart = 10;
 
     private readonly Lock _lock = new();

@@ -125,7 +125,7 @@ internal sealed class RunHolds(
         {
             var claims = Call.FirstClaims ??= new();
             claims.Holds = [.. Holds.Select(one => (one.Key.Scope.From, one.Key.Scope.To))];
-            claims.PrecedeRows = true;
+            claims.PrecedeStart = true;
         }
 
         if (hold.HasExpired)
