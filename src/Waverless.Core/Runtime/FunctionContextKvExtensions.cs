@@ -20,7 +20,9 @@ public static class FunctionContextKvExtensions
     public static async ValueTask<KvEntry?> GetAsync(this FunctionContext context, KvKey key)
     {
         ArgumentNullException.ThrowIfNull(context);
-        var into = new ArrayBufferWriter<byte>();
+
+        // Without a capacity, the writer would allocate at least 256 bytes.
+        var into = new ArrayBufferWriter<byte>(16);
         var read = await context.GetAsync(key, into);
         return read.Found ? new KvEntry(key, into.WrittenMemory, read.Number) : null;
     }

@@ -56,6 +56,7 @@ internal sealed class SandboxBudget(long bytesMax, long spareBytes = 0)
         Request(app, bytes, sharedBytes, slots: 1);
 
     /// <summary>Asks for a lease outside <see cref="CountMax"/>. A lease of 0 bytes never waits.</summary>
+    /// <remarks>The lease is reused after its release.</remarks>
     public Lease RequestMemory(string app, long bytes) =>
         Request(app, bytes, sharedBytes: 0, slots: 0);
 
@@ -134,6 +135,7 @@ internal sealed class SandboxBudget(long bytesMax, long spareBytes = 0)
             if (lease.Place is null)
             {
                 Book(lease, -1);
+                account.Released = lease is { Slots: 0, Admission: null } ? lease : null;
             }
             else
             {
@@ -182,7 +184,8 @@ internal sealed class SandboxBudget(long bytesMax, long spareBytes = 0)
         lock (_lock)
         {
             var account = AccountOf(app);
-            var lease = new Lease(account, sharedBytes, slots) { Bytes = bytes };
+            var lease = (slots == 0 ? account.Released : null) ?? new(account, sharedBytes, slots);
+            (lease.Bytes, account.Released) = (bytes, null);
             MakeRoom(account, bytes);
             if (lease is { Bytes: 0, Slots: 0 })
             {
@@ -337,6 +340,9 @@ internal sealed class SandboxBudget(long bytesMax, long spareBytes = 0)
         public int Count { get; set; }
 
         public long Bytes { get; set; }
+
+        /// <summary>A lease without a slot that the next request can use, or null.</summary>
+        public Lease? Released { get; set; }
 
         public HashSet<CancellationTokenSource>? Evictable { get; set; }
 

@@ -50,6 +50,11 @@ internal struct CommitBuffer
         set => WriteHeader(24, (ulong)value);
     }
 
+    /// <summary>Returns a part of <see cref="Encoded"/>. Valid until operations are removed.</summary>
+    /// <remarks>The part is copied if the buffer has grown since the part was read.</remarks>
+    public readonly ReadOnlyMemory<byte> MemoryOf(ReadOnlySpan<byte> part) =>
+        Encoded.Overlaps(part, out var at) ? _bytes.AsMemory(at, part.Length) : part.ToArray();
+
     public readonly void SetCatalogVersion(ulong version) => WriteHeader(32, version);
 
     /// <summary>Loads an encoded commit. Returns null, or the error in the bytes.</summary>

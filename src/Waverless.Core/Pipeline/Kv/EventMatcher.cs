@@ -155,7 +155,7 @@ internal readonly ref struct EventMatcher(
                 operation.Tag.IsPut() ? EventKind.KeySet
                 : operation.Tag == CommitTag.Expire ? EventKind.KeyExpired
                 : EventKind.KeyDelete,
-            Key = isLocal ? operation.Key.ToArray() : Qualified(operation.Key),
+            Key = isLocal ? commit.Buffer.MemoryOf(operation.Key) : Qualified(operation.Key),
             Cascade = origin.Cascade with { Depth = depth },
             Context = ContextOf(
                 pipeline.Contexts.Compartments is null
@@ -166,7 +166,7 @@ internal readonly ref struct EventMatcher(
             ),
             CreatedMs = nowMs,
             Payload =
-                CarriesValue(target, operation) ? operation.Value.ToArray()
+                CarriesValue(target, operation) ? commit.Buffer.MemoryOf(operation.Value)
                 : target.ValueAtEvent && TakesWhole(target) ? EventRecordCodec.WholeValue
                 : default,
             Flags =

@@ -8,6 +8,12 @@ namespace Waverless.Runtime;
 /// <summary>The operations of a function that pass through its <see cref="CallGate"/>.</summary>
 internal static class HostCalls
 {
+    private const int SpareBytesMax = 4_096;
+
+    // The batch of a write that has ended on this thread. Most runs write only one key.
+    [ThreadStatic]
+    private static KvBatch? t_spare;
+
     /// <summary>Calls another function. The token can cancel the call before the deadline.</summary>
     public static async ValueTask<InvocationResult> CallFunctionAsync(
         this FunctionContext context,
@@ -137,7 +143,14 @@ internal static class HostCalls
             );
         }
 
-        var batch = reused ??= new KvBatch();
+        // A buffered write can use the thread's batch, because the transaction copies the write.
+        var isBorrowed =
+            reused is null
+            && key.Span.Length + value.Length <= SpareBytesMax
+            && context.Host is InvocationHost { Run.IsAtomic: true };
+        var batch = isBorrowed
+            ? Interlocked.Exchange(ref t_spare, null) ?? new()
+            : reused ??= new();
         try
         {
             batch.Clear();
@@ -149,7 +162,13 @@ internal static class HostCalls
             throw;
         }
 
-        return context.CommitOneAsync(batch);
+        var writing = context.CommitOneAsync(batch);
+        if (isBorrowed && writing.IsCompletedSuccessfully)
+        {
+            t_spare = batch;
+        }
+
+        return writing;
     }
 
     /// <summary>

@@ -28,7 +28,8 @@ internal sealed class InvocationRun : IDisposable
     private HostTraffic _traffic;
     private HeldMemory _held;
     private RareState? _rare;
-    private KeyPermissions? _permissions;
+    private TriggerKey _ownKey;
+    private UsedKeys _usedKeys;
     private bool _areLocksReleased;
 
     public InvocationRun(
@@ -46,6 +47,7 @@ internal sealed class InvocationRun : IDisposable
         }
 
         (_function, _call, _isTraced) = (function, call, activity is not null);
+        _ownKey = new(Call.Event, Call.EventId, Call.Function.AllKeys);
         _ambientActivity = activity ?? Activity.Current;
         _began = outer?._began ?? Commits.Lockouts.Version;
         var trace = activity is null
@@ -180,13 +182,15 @@ internal sealed class InvocationRun : IDisposable
     /// <summary>Null until the function requests a lock.</summary>
     public HeldLocks? Locks => _rare?.Locks;
 
-    public KeyPermissions Permissions =>
-        _permissions ??= new(_function, Call, Commits, RecordsKeys);
+    public KeyPermissions Permissions => new(this, _function);
+
+    /// <inheritdoc cref="KeyPermissions.OwnKey"/>
+    public ref TriggerKey OwnKey => ref _ownKey;
 
     /// <summary>Whether the history records the keys that the run uses.</summary>
     public bool RecordsKeys => Listeners.Recorder is { RecordsKeys: true };
 
-    public UsedKeys UsedKeys => _permissions?.Used ?? default;
+    public ref UsedKeys UsedKeys => ref _usedKeys;
 
     /// <summary>Null until an atomic function reads or writes.</summary>
     public Transaction? Transaction { get; private set; }

@@ -7,24 +7,10 @@ using Waverless.Tenancy;
 namespace Waverless.Invocations;
 
 /// <summary>Checks the keys that an invocation uses against the manifest of its function.</summary>
-internal sealed class KeyPermissions(
-    DeployedFunction function,
-    Invocation call,
-    CommitPipeline commits,
-    bool recordsKeys
-)
+internal readonly struct KeyPermissions(InvocationRun run, DeployedFunction function)
 {
-    private TriggerKey _ownKey = new(call.Event, call.EventId, call.Function.AllKeys);
-
-    // Index of the event that _ownKey belongs to. Used if the function processes a batch of events.
-    private int _currentEvent = EventBatch.AllEvents;
-    private UsedKeys _used;
-
     /// <summary>The key that triggered the function, which needs no permission.</summary>
-    public ref TriggerKey OwnKey => ref _ownKey;
-
-    /// <summary>The keys that were checked, which are all keys that the run has used.</summary>
-    public UsedKeys Used => _used;
+    public ref TriggerKey OwnKey => ref run.OwnKey;
 
     public bool MayRead(KvKey key) => Check(key.Span, KeyOperations.Get).Allowed;
 
@@ -62,7 +48,7 @@ internal sealed class KeyPermissions(
             reachesOther = true;
             if (function.Commit == CommitMode.Atomic)
             {
-                var reason = SharedWrites.RejectionReason(commits, call, operation.Key);
+                var reason = SharedWrites.RejectionReason(run.Commits, run.Call, operation.Key);
                 Demand(CapabilityCheck.Denied(reason));
             }
         }
@@ -72,11 +58,13 @@ internal sealed class KeyPermissions(
 
     public void Demand(ReadOnlySpan<byte> key, KeyOperations operation)
     {
-        if (call.Batch is { } batch && batch.Current > _currentEvent)
+        if (run.Call.Batch is { } batch && batch.Current > OwnKey.Index)
         {
-            _currentEvent = batch.Current;
-            var begun = batch.Pending[_currentEvent];
-            _ownKey = new TriggerKey(begun.Record, begun.Id, call.Function.AllKeys);
+            var begun = batch.Pending[batch.Current];
+            OwnKey = new TriggerKey(begun.Record, begun.Id, run.Call.Function.AllKeys)
+            {
+                Index = batch.Current,
+            };
         }
 
         Demand(Check(key, operation));
@@ -93,16 +81,16 @@ internal sealed class KeyPermissions(
     private CapabilityCheck Check(ReadOnlySpan<byte> key, KeyOperations operation)
     {
         var local = ToDeclared(key);
-        if (recordsKeys)
+        if (run.RecordsKeys)
         {
-            _used.Add(
+            run.UsedKeys.Add(
                 DerivedKeys.SourceOf(local) is not { IsEmpty: false } source ? key
                 : local.Length == key.Length ? source
                 : (byte[])[.. key[..^local.Length], .. source]
             );
         }
 
-        return function.Capabilities.Check(local, operation, _ownKey.Is(key) ? local : default);
+        return function.Capabilities.Check(local, operation, OwnKey.Is(key) ? local : default);
     }
 
     /// <summary>Returns a stored key as the patterns of the function match it.</summary>
@@ -110,7 +98,9 @@ internal sealed class KeyPermissions(
         function.Plan.Find<ICompartmentRule>() is { } compartments
         && QualifiedKey.TrySplit(key, out var other, out var rest)
         && CompartmentKeys.PrefixLength(rest) is > 0 and var length
-        && compartments.Divides(other.IsEmpty ? call.Address.App : Encoding.UTF8.GetString(other))
+        && compartments.Divides(
+            other.IsEmpty ? run.Call.Address.App : Encoding.UTF8.GetString(other)
+        )
             ? other.IsEmpty
                 ? rest[length..]
                 : (byte[])[.. key[..^rest.Length], .. rest[length..]]

@@ -22,8 +22,12 @@ internal struct TriggerKey(EventRecord? cause, EventId id, KeySet? set)
     // Whether the function has already written the triggering key in its uncommitted transaction.
     private bool _isWritten;
 
-    public ReadOnlyMemory<byte> Key { get; } =
-        cause?.Kind.IsKeyChange() == true ? cause.Key : default;
+    private readonly EventRecord? _change = cause?.Kind.IsKeyChange() == true ? cause : null;
+
+    /// <summary>Index of the key's event in a batch.</summary>
+    public int Index { get; init; } = EventBatch.AllEvents;
+
+    public readonly ReadOnlyMemory<byte> Key => _change?.Key ?? default;
 
     public readonly bool Is(ReadOnlySpan<byte> key) => !Key.IsEmpty && key.SequenceEqual(Key.Span);
 
