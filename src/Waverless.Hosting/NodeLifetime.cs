@@ -46,7 +46,7 @@ internal sealed class NodeLifetime(
 
         var step = TimeSpan.FromSeconds(RunLimits.StepSeconds);
         _sampleTimer = time.CreateTimer(_ => node.Runs.Tick(), null, step, step);
-        node.Execution.Listeners.Workflows.ObserveStuck(workflows.CountStuck);
+        node.Execution.Workflows.ObserveStuck(workflows.CountStuck);
         joins.Resume();
         if (lifetime is null)
         {

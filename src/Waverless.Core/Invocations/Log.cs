@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
+using Waverless.Apps;
 
 namespace Waverless.Invocations;
 
@@ -12,5 +13,18 @@ internal static partial class Log
         LogLevel level,
         ulong invocation,
         string message
+    );
+
+    [LoggerMessage(
+        1407,
+        LogLevel.Information,
+        "Function {Function} failed in invocation {Invocation}: {Status}: {Error}"
+    )]
+    public static partial void CallFailed(
+        this ILogger log,
+        FunctionAddress function,
+        ulong invocation,
+        InvocationStatus status,
+        string? error
     );
 }

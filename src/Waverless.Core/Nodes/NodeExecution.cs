@@ -32,6 +32,7 @@ internal sealed class NodeExecution
         var (time, threads, deadlocks) = (parts.Time, parts.Threads, writes.Locks.Deadlocks);
         var metrics = new TransactionMetrics(parts.Meters, parts.Labels);
         Listeners = CreateListeners(node);
+        Workflows = new(parts.Meters, parts.Labels, parts.Loggers);
         Budget = new PayloadBudget(parts.Settings.BufferedBytesMax, parts.Meters);
         Contention = new Contention(writes.Locks, Ids, metrics, time, parts.Delays)
         {
@@ -123,6 +124,8 @@ internal sealed class NodeExecution
 
     public FunctionFinder Finder { get; }
 
+    public WorkflowReports Workflows { get; }
+
     public JobRuns Jobs { get; }
 
     public InvocationIds Ids { get; } = new();
@@ -163,7 +166,7 @@ internal sealed class NodeExecution
                         Behaviors = parts.Settings.Behaviors,
                         Middleware = parts.Middleware,
                         Retries = events.Retries,
-                        Reports = Listeners.Workflows,
+                        Reports = Workflows,
                         Rules = node.Rules,
                         StepQueues = steps,
                     }
@@ -248,7 +251,6 @@ internal sealed class NodeExecution
                     ? () => measure() with { Backlog = node.Backlog.All.Sum(app => app.Count) }
                     : null,
             },
-            Workflows = new(parts.Meters, parts.Labels, parts.Loggers),
             Recorder = recorder,
             History = history,
             ShardMeter = node.Connection?.ShardMeter,

@@ -151,7 +151,7 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
             {
                 if (_logged.Add(function))
                 {
-                    node.Execution.Listeners.Workflows.LogStuck(function, id, reason);
+                    node.Execution.Workflows.LogStuck(function, id, reason);
                 }
 
                 node.Health.GiveUp(HostWork.Replay, function, $"Workflow '{id}': {reason}");

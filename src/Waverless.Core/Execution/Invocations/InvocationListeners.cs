@@ -29,8 +29,6 @@ internal sealed class InvocationListeners(
     /// <summary>Statistics of completed invocations, by function and time.</summary>
     public required RunStatistics Runs { get; init; }
 
-    public required WorkflowReports Workflows { get; init; }
-
     /// <summary>
     /// Selects and records invocations for the history. Null if the history is disabled.
     /// </summary>

@@ -91,17 +91,4 @@ internal static partial class Log
         FunctionAddress function,
         ulong invocation
     );
-
-    [LoggerMessage(
-        1407,
-        LogLevel.Information,
-        "Function {Function} failed in invocation {Invocation}: {Status}: {Error}"
-    )]
-    public static partial void CallFailed(
-        this ILogger log,
-        FunctionAddress function,
-        ulong invocation,
-        Invocations.InvocationStatus status,
-        string? error
-    );
 }

@@ -10,6 +10,7 @@ using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Messages;
 using Waverless.Runtime.Middleware;
+using Waverless.Workflows;
 
 namespace Waverless.Runtime;
 

@@ -11,6 +11,7 @@ using Waverless.Kv.Logs;
 using Waverless.Kv.Messages;
 using Waverless.Runtime;
 using Waverless.Runtime.Middleware;
+using Waverless.Workflows;
 
 namespace Waverless.Invocations;
 

@@ -2,8 +2,9 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Diagnostics;
 
-namespace Waverless.Diagnostics;
+namespace Waverless.Workflows;
 
 /// <summary>Writes the metrics and log entries of workflows. Thread-safe.</summary>
 /// <remarks>Uses the event ids 1900 to 1949. The caller masks sensitive values in errors.</remarks>
