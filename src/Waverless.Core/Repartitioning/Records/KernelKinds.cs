@@ -18,6 +18,7 @@ internal static class KernelKinds
             new UnownedKind("call/"),
             new UnownedKind("closed/"),
             new UnownedKind("credit/"),
+            new UnownedKind("credit-clock"),
             new UnownedKind("flow/"),
             new UnownedKind("layout/"),
             new UnownedKind("limit-holds"),

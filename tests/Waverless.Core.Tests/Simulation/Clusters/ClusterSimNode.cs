@@ -54,7 +54,8 @@ internal sealed class ClusterSimNode
         Node = new Node(
             new NodeParts
             {
-                Engine = new DeclaredRecords(Engine),
+                // A node with a database needs the engine itself.
+                Engine = database is null ? new DeclaredRecords(Engine) : Engine,
                 Runtimes = _functions is null ? [_runtime] : [_runtime, _functions.Runtime(time)],
                 Contexts = sim.Contexts,
                 Threads = new SimThreads(Scheduler),
