@@ -26,7 +26,7 @@ internal static class ScopeOptions
         };
 
     /// <summary>Adds <see cref="Tenant"/> to a command, or else to its subcommands.</summary>
-    public static Command InCompartment(this Command command, params string[] except)
+    public static Command WithTenant(this Command command, params string[] except)
     {
         foreach (
             var one in command.Subcommands.DefaultIfEmpty(command).ExceptBy(except, one => one.Name)
