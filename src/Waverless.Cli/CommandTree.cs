@@ -50,9 +50,7 @@ internal static class CommandTree
             DeadLettersCommand.Create().WithTenant(),
             TimersCommand.Create().WithTenant(),
             TriggersCommand.Create(),
-            FlowCommand
-                .Create()
-                .WithTenant("limits", "set-limit", "reset-limit", "resume-limit"),
+            FlowCommand.Create().WithTenant("limits", "set-limit", "reset-limit", "resume-limit"),
             KvCommand.Create().WithTenant("list"),
             LocksCommand.Create().WithTenant(),
             NodesCommand.Create(),

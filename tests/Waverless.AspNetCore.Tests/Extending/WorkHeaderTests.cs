@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Google.Protobuf;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
 using Waverless.Cluster;
 using Waverless.Events;
@@ -38,6 +39,30 @@ public sealed class WorkHeaderTests
         Assert.True(result.IsCommitted);
 
         await Eventually.HoldsAsync(() => _seen.Contains("northimport"));
+    }
+
+    [Fact]
+    public async Task The_check_of_a_write_runs_no_hook()
+    {
+        await using var node = await WebNode.StartAsync(w =>
+        {
+            w.Services.AddSingleton<IPlugin>(new RecordingCheck(_seen));
+            w.UseWorkHeaders((_, _) => _seen.Enqueue("hook"));
+            w.AddFunction(
+                "a/write",
+                async (FunctionContext c) =>
+                {
+                    _seen.Enqueue("write");
+                    await c.SetTextAsync("k", "");
+                },
+                f => f.OnMessage().Writes("k")
+            );
+        });
+
+        await node.Services.GetRequiredKeyedService<IKvStore>("a").EnqueueTextAsync("write", "");
+
+        await Eventually.HoldsAsync(() => _seen.Contains("check"));
+        Assert.Equal(["write", "check"], _seen.SkipWhile(one => one != "write").Take(2));
     }
 
     [Fact]
@@ -174,4 +199,21 @@ public sealed class WorkHeaderTests
 
     private static MessageOptions With(string name, string value) =>
         new() { Headers = new Dictionary<string, string> { [name] = value } };
+
+    private sealed class RecordingCheck(ConcurrentQueue<string> seen) : IBatchCheck
+    {
+        public bool ReadsData => true;
+
+        public bool IsNeeded(string app, KvBatch batch, Invocation? call) => call is not null;
+
+        public ValueTask<string?> FindErrorAsync(
+            KvBatch batch,
+            BatchWriter writer,
+            CancellationToken ct
+        )
+        {
+            seen.Enqueue("check");
+            return default;
+        }
+    }
 }

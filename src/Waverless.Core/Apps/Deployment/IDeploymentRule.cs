@@ -7,6 +7,7 @@ namespace Waverless.Apps;
 internal interface IDeploymentRule : IPlugin
 {
     /// <summary>Adds the host's declarations to a version. The hash must stay the same.</summary>
+    /// <remarks>Not called for a draft.</remarks>
     AppVersion Adapt(AppVersion version) => version;
 
     /// <summary>Completes the grants of a confined app.</summary>

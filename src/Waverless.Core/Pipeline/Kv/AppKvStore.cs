@@ -471,7 +471,8 @@ internal sealed partial class AppKvStore(
         {
             if (
                 check.IsNeeded(app, batch, call: null)
-                && await check.FindErrorAsync(batch, new(app, context.Baggage), ct) is { } error
+                && await check.FindErrorAsync(batch, new(app, () => context.Baggage), ct)
+                    is { } error
             )
             {
                 return CommitResult.Rejected(CommitRejection.Malformed, error);

@@ -18,13 +18,15 @@ internal interface IBatchCheck : IPlugin
 }
 
 /// <summary>The code that commits a batch. Host code has no function and no invocation.</summary>
+/// <remarks>The baggage is read on demand, because reading a run's baggage calls the host's hooks.</remarks>
 internal readonly record struct BatchWriter(
     string App,
-    Baggage Baggage,
+    Func<Baggage> ReadBaggage,
     DeployedFunction? Function = null,
     Invocation? Call = null
 );
 
+/// <summary>Finds the batches that must wait for an <see cref="IBatchCheck"/>.</summary>
 internal static class BatchChecks
 {
     public static bool NeedCheck(this Plugins plugins, string app, KvBatch batch, Invocation? call)

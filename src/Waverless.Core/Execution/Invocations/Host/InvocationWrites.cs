@@ -55,7 +55,8 @@ internal readonly struct InvocationWrites(InvocationRun run)
 
     private async ValueTask<CommitResult> CheckAndWriteAsync(KvBatch batch, CancellationToken ct)
     {
-        var (function, app) = (run.Function, run.Function.Address.App);
+        var (sender, function, app) = (run, run.Function, run.Function.Address.App);
+        var writer = new BatchWriter(app, () => sender.Outgoing().Baggage, function, run.Call);
         foreach (var check in function.Plan.Of<IBatchCheck>())
         {
             if (!check.IsNeeded(app, batch, run.Call))
@@ -68,7 +69,6 @@ internal readonly struct InvocationWrites(InvocationRun run)
                 run.Permissions.Demand(batch.Commit);
             }
 
-            var writer = new BatchWriter(app, run.Outgoing().Baggage, function, run.Call);
             if (await check.FindErrorAsync(batch, writer, ct) is { } error)
             {
                 throw new InvocationRefusedException(InvocationStatus.PermissionDenied, error);

@@ -15,6 +15,7 @@ internal interface IMessageStage : IPlugin
     bool NeedsLookup(string app, IReadOnlyList<Message> messages) => false;
 
     /// <summary>Changes, omits or refuses messages on the basis of stored records.</summary>
+    /// <remarks>Called for every stage if any stage needs a lookup.</remarks>
     ValueTask<MessageLookup> LookUpAsync(string app, CommitOrigin origin, CancellationToken ct) =>
         new(new MessageLookup(origin.Messages!));
 
