@@ -183,10 +183,11 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
     /// <summary>Lets the commit of a run include the completions, but does not wait long for it.</summary>
     public void OnRunStarting(PendingEvent next)
     {
-        // The clock of the test host stands still.
+        // The clock of the test host stands still, and a stopping node starts no timer.
         if (
             parts.CompletionDelay > TimeSpan.Zero
             || parts.Activity is not null
+            || parts.Tasks.IsStopping
             || DelaysCaller(next)
         )
         {
