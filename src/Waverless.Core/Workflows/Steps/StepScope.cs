@@ -48,7 +48,10 @@ internal sealed class StepScope(
         );
 
     /// <summary>Whether a failure of the step's code counts as a conflict.</summary>
-    public bool MustRunAgain => Store is { } store && (store.IsConflicted || Strand.HasGivenWay);
+    /// <remarks>A step that has used only SQL gets its <see cref="Store"/> here, for the conflict.</remarks>
+    public bool MustRunAgain =>
+        Store is { IsConflicted: true }
+        || (_strand is { HasGivenWay: true } && (Store is not null || Context is not null));
 
     /// <summary>The step's transaction in the store. Null if no service has joined the step.</summary>
     public IStepTransaction? Store { get; private set; }

@@ -71,10 +71,14 @@ internal sealed class Bank
                         "plan",
                         async () =>
                         {
+                            // Requesting the context begins the step's transaction in the store.
+                            var isOnlySql = order
+                                .Plan.Split(' ')
+                                .All(step => step.Split(':')[0] is "row" or "set" or "wait");
                             await RunAsync(
                                 order,
                                 flow.Services.GetRequiredService<NpgsqlTransaction>(),
-                                JoinedService.Current!
+                                isOnlySql ? null! : JoinedService.Current!
                             );
                             return order.Id;
                         }

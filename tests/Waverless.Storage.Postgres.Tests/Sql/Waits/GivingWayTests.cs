@@ -63,6 +63,7 @@ public sealed class GivingWayTests
     [FullRunTheory]
     [InlineData("row:1 set:older wait:newer lock:a", "lock:a set:newer row:1")]
     [InlineData("lock:a set:older wait:newer row:1", "row:1 set:newer lock:a")]
+    [InlineData("row:1 set:older wait:newer row:2", "row:2 set:newer row:1")]
     public async Task The_newer_of_two_steps_runs_again_without_using_an_attempt(
         string older,
         string newer
