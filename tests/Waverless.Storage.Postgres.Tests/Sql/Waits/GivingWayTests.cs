@@ -88,7 +88,13 @@ public sealed class GivingWayTests
     private async Task<PostgresHost> StartAsync()
     {
         var (_, database) = await SharedServer.NewDatabaseAsync();
-        await SqlDatabase.RunAsync(database, Bank.Tables);
+        var name = new Npgsql.NpgsqlConnectionStringBuilder(database).Database;
+
+        // The node must find a cycle of rows before the server does.
+        await SqlDatabase.RunAsync(
+            database,
+            $"{Bank.Tables}; ALTER DATABASE {name} SET deadlock_timeout = 60000"
+        );
         return await PostgresHost.StartAsync(
             database,
             waverless =>
