@@ -261,6 +261,7 @@ internal static class CallCodec
             : ErrorTexts.OfCall(result.Status, wire.Error, called);
         return result with
         {
+            Error = result.Error is { } error ? CopiedErrors.Track(error, code) : null,
             Code = code,
             Rejected = code is FailureCode.NotDeployed or FailureCode.Stopping
                 ? called

@@ -72,7 +72,8 @@ internal sealed class OpenTransactions(
         {
             null or LogOutcome.NotOwner => CommitResult.Rejected(
                 CommitRejection.Unavailable,
-                $"Nothing was written; try again. {doubt.Reason}"
+                $"Nothing was written; try again. {doubt.Reason}",
+                doubt.Code
             ),
             LogOutcome.Written when await WaitUntilAppliedAsync(p, id) => new CommitResult(
                 CommitStatus.Committed,

@@ -179,13 +179,14 @@ internal sealed class RemotePartitions(OwnerClient client)
         {
             var result = PartitionCodec.Result(reply);
             return response.MayHaveBegun && IsOwnerFailure(result)
-                ? Unknown(result.Reason)
+                ? Unknown(result.Reason, result.Code)
                 : result;
         }
 
         if (response.MayHaveBegun)
         {
-            return Unknown(response.Reason ?? response.Failure?.Message);
+            var cause = response.Failure is null ? null : PartitionCodec.Failure(response.Failure);
+            return Unknown(response.Reason ?? cause?.Message, cause?.Code ?? FailureCode.None);
         }
 
         if (response.IsLocal)
@@ -330,12 +331,15 @@ internal sealed class RemotePartitions(OwnerClient client)
         return target;
     }
 
-    private static CommitResult Unknown(string? reason) =>
+    private static CommitResult Unknown(string? reason, FailureCode code) =>
         new(
             CommitStatus.Unknown,
             default,
             Reason: reason ?? "The connection was lost before the partition's owner responded."
-        );
+        )
+        {
+            Code = code,
+        };
 
     private static T ReplyOrThrow<T>(in OwnerResponse<T> response)
         where T : class =>

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Hosting.Health;
@@ -224,7 +225,9 @@ internal sealed class GuardedApp : ILoadedApp
         }
         catch (InvocationRefusedException refused)
         {
-            return InvocationResult.Fail(refused.Status, refused.Message, refused.Code);
+            return ErrorTexts.OfRuntime(
+                InvocationResult.Fail(refused.Status, refused.Message, refused.Code)
+            );
         }
         catch (OperationCanceledException)
             when (ct.IsCancellationRequested
@@ -269,7 +272,7 @@ internal sealed class GuardedApp : ILoadedApp
             {
                 Error = $"'{call.Address}' ended with {result.Status}.",
             },
-            _ => result,
+            _ => ErrorTexts.OfRuntime(result),
         };
     }
 

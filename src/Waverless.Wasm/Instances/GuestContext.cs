@@ -236,7 +236,10 @@ internal sealed unsafe class GuestContext : IDisposable
             return;
         }
 
-        FailureCode = (reason as InvocationRefusedException)?.Code ?? FailureCode.None;
+        FailureCode =
+            (reason as InvocationRefusedException)?.Code
+            ?? (reason as GuestFaultException)?.Code
+            ?? FailureCode.None;
         (_failureStatus, _failureMessage) = reason switch
         {
             GuestFaultException fault => (fault.Status, fault.Message),

@@ -1,4 +1,5 @@
 using Waverless.Invocations;
+using Waverless.Kv;
 
 namespace Waverless.Wasm.Instances;
 
@@ -10,4 +11,6 @@ internal sealed class GuestFaultException(InvocationStatus status, string messag
     : Exception(message)
 {
     internal InvocationStatus Status { get; } = status;
+
+    internal FailureCode Code { get; init; }
 }

@@ -260,7 +260,10 @@ internal sealed class BatchCalls
             throw new GuestFaultException(
                 StatusOf(result),
                 $"{Function}: the batch was not committed: {result.Reason ?? result.Status.ToString()}"
-            );
+            )
+            {
+                Code = result.Code,
+            };
         }
     }
 

@@ -4,7 +4,7 @@ using Waverless.Kv;
 
 namespace Waverless.Compatibility;
 
-/// <summary>Decodes errors without a code: those of nodes up to 1.2.0, and those in stored records.</summary>
+/// <summary>Decodes errors without a code: of nodes up to 1.2.0, custom runtimes and stored records.</summary>
 /// <remarks>The texts are those of the releases, and must not follow changes of the messages.</remarks>
 internal static class ErrorTexts
 {
@@ -42,6 +42,15 @@ internal static class ErrorTexts
             InvocationStatus.Unavailable => OfUnavailable(text),
             _ => FailureCode.None,
         };
+
+    /// <summary>Restores the code of an error that a custom runtime has passed through its guest.</summary>
+    public static InvocationResult OfRuntime(in InvocationResult result) =>
+        result is { Status: InvocationStatus.Unavailable, Code: FailureCode.None, Error: { } text }
+            ? result with
+            {
+                Code = OfUnavailable(text),
+            }
+            : result;
 
     /// <summary>Returns whether the stored error of an event is about the depth of its cascade.</summary>
     /// <remarks>The node writes the first word of a stored error. A function's text follows it.</remarks>

@@ -68,10 +68,15 @@ internal sealed class KeyEraser(
             ?? (isStable ? null : Incomplete(key, $"App '{app}' is being repartitioned."));
     }
 
-    private static CommitResult? Incomplete(KvKey key, string? reason) =>
+    private static CommitResult? Incomplete(
+        KvKey key,
+        string? reason,
+        FailureCode code = FailureCode.None
+    ) =>
         CommitResult.Rejected(
             CommitRejection.Unavailable,
-            $"'{key}' was deleted, but copies of its values can remain. Erase the key again. {reason}"
+            $"'{key}' was deleted, but copies of its values can remain. Erase the key again. {reason}",
+            code
         );
 
     private async ValueTask<CommitResult?> EraseChangesAsync(
@@ -112,7 +117,7 @@ internal sealed class KeyEraser(
         }
         catch (StorageException failure)
         {
-            return Incomplete(key, failure.Message);
+            return Incomplete(key, failure.Message, failure.Code);
         }
     }
 
@@ -138,7 +143,7 @@ internal sealed class KeyEraser(
         }
         catch (StorageException failure)
         {
-            return Incomplete(key, failure.Message);
+            return Incomplete(key, failure.Message, failure.Code);
         }
     }
 
@@ -166,12 +171,12 @@ internal sealed class KeyEraser(
             }
             else if (!result.IsCommitted)
             {
-                return Incomplete(key, result.Reason);
+                return Incomplete(key, result.Reason, result.Code);
             }
 
             if (await SendAsync(partition, Erasure.Purge, ct) is { IsCommitted: false } failed)
             {
-                return Incomplete(key, failed.Reason);
+                return Incomplete(key, failed.Reason, failed.Code);
             }
         }
 

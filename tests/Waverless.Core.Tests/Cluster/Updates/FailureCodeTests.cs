@@ -133,8 +133,16 @@ public sealed class FailureCodeTests
             new StorageFailure { Error = (uint)StorageError.Unavailable, Message = Fenced }
         );
 
+        var call = CallCodec.Decode(
+            new CallReply { Status = (uint)InvocationStatus.Unavailable, Error = Fenced },
+            default,
+            Buy
+        );
+
         FailureCode[] codes =
         [
+            new InvocationRefusedException(call.Status, call.Error!).Code,
+            ErrorTexts.OfRuntime(InvocationResult.Fail(call.Status, $"line 3: {Fenced}")).Code,
             (result with { Reason = "Mine." }).Code,
             CommitResult.Rejected(result.Rejection, result.Reason!).Code,
             new StorageException(read.Error, "Mine.", read).Code,
