@@ -17,6 +17,7 @@ internal sealed class GuestContextPool(EpochTicker ticker) : IDisposable
     private const int Stride = 16;
 
     private readonly GuestContext?[] _slots = new GuestContext?[ContextsMax * Stride];
+    private readonly Lock _closing = new();
 
     internal GuestContext Rent()
     {
@@ -50,10 +51,11 @@ internal sealed class GuestContextPool(EpochTicker ticker) : IDisposable
         Free(context);
     }
 
-    /// <summary>Frees the spare instances of idle contexts. Returns whether there were any.</summary>
-    internal bool CloseSpares()
+    /// <summary>Frees the spare instances of idle contexts.</summary>
+    internal void CloseSpares()
     {
-        var hasClosed = false;
+        // The caller also needs the slot of an instance that another thread has begun to free.
+        using var scope = _closing.EnterScope();
         for (var index = 0; index < ContextsMax; index++)
         {
             if (
@@ -63,11 +65,8 @@ internal sealed class GuestContextPool(EpochTicker ticker) : IDisposable
             {
                 context.Spare.Close();
                 Return(context);
-                hasClosed = true;
             }
         }
-
-        return hasClosed;
     }
 
     public void Dispose()

@@ -131,12 +131,15 @@ internal unsafe struct GuestInstance
         if (error != 0 || trap != 0)
         {
             failure = NativeFailure.Take(error, trap);
-            if (isLastAttempt || guest.Pool?.CloseSpares() != true)
+            if (isLastAttempt || guest.Pool is not { } pool)
             {
                 return false;
             }
 
-            // The spare instances may have had the last slots. A store allows only one attempt.
+            // Spare instances may have had the last slots, even if another call has freed them since.
+            pool.CloseSpares();
+
+            // A store allows only one attempt.
             var memoryBytesMax = _memoryBytesMax;
             Close();
             Open(module.Engine, guest, memoryBytesMax);

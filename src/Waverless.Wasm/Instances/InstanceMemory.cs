@@ -95,6 +95,8 @@ internal sealed class InstanceMemory
         TaskCompletionSource admission
     )
     {
+        // Other calls cannot free the spare instance of a context that is in use.
+        guest.Spare.Close();
         var time = guest.App.Time;
         await admission
             .Task.WaitAsync(guest.Call.Deadline.Remaining(time), time, guest.Cancellation)
