@@ -1,5 +1,6 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Waverless.Events;
 
@@ -52,11 +53,17 @@ internal static class TrackedEntities
             return;
         }
 
-        foreach (var entry in context.ChangeTracker.Entries().ToList())
+        // An owned entity in a JSON column has no row, and EF Core cannot query it by its key.
+        var entries = context.ChangeTracker.Entries().Where(one => !one.Metadata.IsMappedToJson());
+        var deleted = new List<EntityEntry>();
+        foreach (var entry in entries.ToList())
         {
             if (entry.State == EntityState.Unchanged)
             {
-                entry.Reload();
+                if (!TryReload(entry))
+                {
+                    deleted.Add(entry);
+                }
             }
             else if (entry.State == EntityState.Modified && entry.GetDatabaseValues() is { } row)
             {
@@ -75,6 +82,23 @@ internal static class TrackedEntities
                 }
             }
         }
+
+        // Dependents that have moved to another principal now have their new keys, and stay tracked.
+        deleted.ForEach(entry => entry.State = EntityState.Detached);
+    }
+
+    // If the row is missing, EntityEntry.Reload makes the next save delete the entity's dependents.
+    private static bool TryReload(EntityEntry entry)
+    {
+        if (entry.GetDatabaseValues() is not { } row)
+        {
+            return false;
+        }
+
+        entry.CurrentValues.SetValues(row);
+        entry.OriginalValues.SetValues(row);
+        entry.State = EntityState.Unchanged;
+        return true;
     }
 
     private static bool IsUsedBy(DbContext context, EventBatch batch)

@@ -105,8 +105,99 @@ public sealed class BatchIsolationTests
         }
     }
 
+    [FullRunTheory]
+    [InlineData(true, "1")]
+    [InlineData(false, "0")]
+    public async Task The_reload_of_a_deleted_row_deletes_no_dependents(
+        bool movesBook,
+        string books
+    )
+    {
+        var database = SharedServer.NewSchema();
+        await SqlDatabase.RunAsync(database, ShelvesDb.Tables);
+        var saved = new List<int>();
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+            waverless
+                .UseDefaults("1.3")
+                .UsePostgres(database)
+                .AddFunction("shop/other", () => "done", f => f.Rpc())
+                .AddFunction(
+                    "shop/f",
+                    LoopAsync,
+                    f => f.OnMessage().Batch(8, TimeSpan.FromSeconds(1))
+                )
+                .Services.AddWaverlessDbContext<ShelvesDb>(options => options.UseNpgsql(database))
+        );
+        var batch = new KvBatch();
+        Array.ForEach(["a", "b"], text => batch.EnqueueJson("f", text));
+
+        await host.Store("shop").CommitAsync(batch).EnsureCommittedAsync();
+        await host.AdvanceAsync(TimeSpan.FromSeconds(2));
+
+        Assert.Equal([0], saved);
+        Assert.Equal(
+            books,
+            await SqlDatabase.RunAsync(database, """SELECT count(*)::text FROM "Books" """)
+        );
+
+        async Task LoopAsync(IReadOnlyList<FunctionEvent> events, FunctionContext context)
+        {
+            await context.CallAsync(new("shop", "other"), Payload.None);
+            var db = context.Services.GetRequiredService<ShelvesDb>();
+            context.Begin(events[0]);
+            await db.Shelves.LoadAsync();
+            await db.Books.LoadAsync();
+            if (movesBook)
+            {
+                await db.Books.ExecuteUpdateAsync(all => all.SetProperty(one => one.ShelfId, 2));
+            }
+
+            await db.Shelves.Where(one => one.Id == 1).ExecuteDeleteAsync();
+            context.Begin(events[1]);
+            saved.Add(await db.SaveChangesAsync());
+        }
+    }
+
     private static Task RunAsync(string sql, FunctionContext context) =>
         sql == "none"
             ? Task.CompletedTask
             : SqlDatabase.RunAsync(context.Services.GetRequiredService<NpgsqlTransaction>(), sql);
+
+    internal sealed class ShelvesDb(DbContextOptions<ShelvesDb> options) : DbContext(options)
+    {
+        public const string Tables = """
+            CREATE TABLE "Shelves" ("Id" int PRIMARY KEY, "Labels" jsonb DEFAULT '[{"Text":"a"}]');
+            CREATE TABLE "Books" ("Id" int, "ShelfId" int REFERENCES "Shelves" ON DELETE CASCADE);
+            INSERT INTO "Shelves" VALUES (1), (2);
+            INSERT INTO "Books" VALUES (1, 1)
+            """;
+
+        public DbSet<Shelf> Shelves => Set<Shelf>();
+
+        public DbSet<Book> Books => Set<Book>();
+
+        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+            modelBuilder.Entity<Shelf>().OwnsMany(shelf => shelf.Labels).ToJson();
+    }
+
+    internal sealed class Shelf
+    {
+        public int Id { get; set; }
+
+        public List<Book> Books { get; set; } = [];
+
+        public List<Label> Labels { get; set; } = [];
+    }
+
+    internal sealed class Book
+    {
+        public int Id { get; set; }
+
+        public int ShelfId { get; set; }
+    }
+
+    internal sealed class Label
+    {
+        public string Text { get; set; } = "";
+    }
 }
