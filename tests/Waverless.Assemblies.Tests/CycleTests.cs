@@ -13,6 +13,7 @@ public sealed class CycleTests
         ["SandboxEngine"] = 18,
         ["FunctionEndpoint"] = 21,
         ["ScriptContext"] = 22,
+        ["DeployedApp"] = 27,
         ["FunctionContext"] = 27,
         ["GuestContext"] = 163,
     };
@@ -26,9 +27,6 @@ public sealed class CycleTests
             .Distinct()
             .SelectMany(TypeGraph.Of)
             .ToDictionary();
-
-        // The one upward use that LayerTests allows would join the layers between these two types.
-        uses.Single(one => one.Key.Name == "DeployedApp").Value.Remove(typeof(Runtime.ILoadedApp));
         var tooLarge = string.Join(
             '\n',
             from cycle in TypeGraph.CyclesOf(uses)

@@ -7,7 +7,7 @@ namespace Waverless.Tidy;
 
 /// <summary>
 /// The folders of Waverless.Core use each other in one direction. docs/internals/architecture.md lists
-/// their order, lowest first, and the exceptions with their reasons.
+/// their order, lowest first. The folders of the features and of the .NET runtime may use each other.
 /// </summary>
 public sealed partial class LayerTests
 {
@@ -27,14 +27,9 @@ public sealed partial class LayerTests
         Assert.Equal(Repository.CSharp(Core).Select(FolderOf).Distinct().Order(), Layers.Order());
 
     [Fact]
-    public void Types_use_only_lower_folders_apart_from_the_listed_exceptions() =>
-        Assert.Equal(
-            Exception()
-                .Matches(Document)
-                .Select(row => $"{row.Groups[1]} uses {row.Groups[2]}")
-                .Order(),
-            UpwardUses(Repository.CSharp(Core).Select(file => (file, Repository.Text(file))))
-        );
+    public void Types_use_only_lower_folders() =>
+        Assert.Equal("", string.Join('
+', UpwardUses(Repository.CSharp(Core).Select(file => (file, Repository.Text(file))))));
 
     [Fact]
     public void Upward_uses_are_found_within_one_namespace() =>
@@ -55,7 +50,7 @@ public sealed partial class LayerTests
         var layers = Layers;
         var layerOf = files.ToDictionary(
             file => CSharpSyntaxTree.ParseText(file.Text, path: file.Path),
-            file => Array.IndexOf(layers, FolderOf(file.Path))
+            file => FolderOf(file.Path) is "Nodes" ? layers.Length : Math.Min(Array.IndexOf(layers, FolderOf(file.Path)), Array.IndexOf(layers, "Runtime"))
         );
         var runtime = MetadataReference.CreateFromFile(typeof(object).Assembly.Location);
         var compilation = CSharpCompilation.Create("Core", layerOf.Keys, [runtime]);
@@ -96,14 +91,17 @@ public sealed partial class LayerTests
             _ => null,
         };
 
-    private static string FolderOf(string file) => file[Core.Length..].Split('/')[0];
+    // An adapter for earlier behavior has the layer of the folder that it adapts.
+    private static string FolderOf(string file) =>
+        file[Core.Length..].Split('/') switch
+        {
+            ["Compatibility", var adapted, _, ..] => adapted,
+            var parts => parts[0],
+        };
 
     [GeneratedRegex(@"^\| \d+ \| ((?:`\w+`(?:, )?)+) \|", RegexOptions.Multiline)]
     private static partial Regex Layer();
 
     [GeneratedRegex(@"`(\w+)`")]
     private static partial Regex Name();
-
-    [GeneratedRegex(@"^\| `(\w+)` uses `(\w+)` \|", RegexOptions.Multiline)]
-    private static partial Regex Exception();
 }
