@@ -161,6 +161,7 @@
 - name: Internals
   items:
     - { name: "Architecture", href: internals/architecture.md }
+    - { name: "Seams", href: internals/seams.md }
     - { name: "Decisions", href: internals/adr/README.md }
     - { name: "Dashboard", href: internals/dashboard.md }
     - { name: "Script protocol", href: internals/script-protocol.md }
