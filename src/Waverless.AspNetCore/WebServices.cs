@@ -8,10 +8,9 @@ using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Tenancy;
 using Waverless.AspNetCore.Users;
-using Waverless.Compatibility;
 using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
-using Waverless.Invocations;
+using Waverless.Jobs;
 using Waverless.Runtime.Managed;
 using Waverless.Telemetry;
 

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 using Waverless.Hosting;
-using Waverless.Invocations;
+using Waverless.Runtime;
 using Waverless.Storage.Postgres.Sql;
 
 namespace Waverless.EntityFrameworkCore;

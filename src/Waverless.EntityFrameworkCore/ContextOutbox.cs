@@ -3,8 +3,8 @@ using System.Transactions;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
 using Waverless.Concurrency;
-using Waverless.Invocations;
-using Waverless.Kv.Messages;
+using Waverless.Runtime;
+using Waverless.Sql;
 
 namespace Waverless.EntityFrameworkCore;
 

@@ -1,7 +1,7 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Hosting;
-using Waverless.Invocations;
+using Waverless.Runtime;
 
 namespace Waverless.EntityFrameworkCore;
 

@@ -1,5 +1,5 @@
 using Microsoft.EntityFrameworkCore;
-using Waverless.Invocations;
+using Waverless.Runtime;
 
 namespace Waverless.EntityFrameworkCore;
 

@@ -4,7 +4,7 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Hosting;
-using Waverless.Invocations;
+using Waverless.Runtime;
 
 namespace Waverless.EntityFrameworkCore;
 

@@ -1,7 +1,7 @@
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Invocations;
+using Waverless.Runtime;
 
 namespace Waverless.EntityFrameworkCore;
 

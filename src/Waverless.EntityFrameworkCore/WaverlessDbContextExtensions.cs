@@ -2,7 +2,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Waverless.EntityFrameworkCore;
 using Waverless.Hosting;
-using Waverless.Invocations;
+using Waverless.Runtime;
 
 namespace Microsoft.Extensions.DependencyInjection;
 

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using Waverless.Cluster;
 using Waverless.Concurrency;
 using Waverless.Diagnostics.Runs;
-using Waverless.Hosting.Health;
 using Waverless.Hosting.Joining;
 using Waverless.Hosting.Views;
 using Waverless.Nodes;

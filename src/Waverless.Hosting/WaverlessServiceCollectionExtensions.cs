@@ -34,6 +34,7 @@ using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 using Waverless.Scheduling;
 using Waverless.Storage;
+using Waverless.Tenancy;
 using Waverless.Wasm;
 using Waverless.Wasm.Outbound;
 using Waverless.Wasm.Settings;

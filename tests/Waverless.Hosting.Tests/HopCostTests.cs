@@ -23,8 +23,16 @@ public sealed class HopCostTests
                 w.Configure(options => options.DataFolder = folder["data"])
                     .UseDefaults("1.3")
                     .AddApps("apps/longchain")
-                    .AddFunction("managed/chain_begin", (FunctionContext c) => c.SetTextAsync("count", "1"), f => f.Rpc().Writes("count"))
-                    .AddFunction("managed/chain_loop", CountAsync, f => f.OnSet("count").Reads("count").Writes("count")),
+                    .AddFunction(
+                        "managed/chain_begin",
+                        (FunctionContext c) => c.SetTextAsync("count", "1"),
+                        f => f.Rpc().Writes("count")
+                    )
+                    .AddFunction(
+                        "managed/chain_loop",
+                        CountAsync,
+                        f => f.OnSet("count").Reads("count").Writes("count")
+                    ),
             builder => builder.Services.AddSingleton<IPlugin>(meter)
         );
         for (var chain = 0; chain < 20; chain++)
@@ -33,7 +41,10 @@ public sealed class HopCostTests
         }
 
         // The median excludes first runs, runs that the history keeps, and runs that the machine has delayed.
-        var hops = meter.Runs.Zip(meter.Runs.Skip(1)).Where(hop => hop.First.Thread == hop.Second.Thread).ToList();
+        var hops = meter
+            .Runs.Zip(meter.Runs.Skip(1))
+            .Where(hop => hop.First.Thread == hop.Second.Thread)
+            .ToList();
         Assert.Equal(1, Median(hops.Select(hop => hop.Second.Revision - hop.First.Revision)));
         Assert.InRange(Median(hops.Select(hop => hop.Second.Bytes - hop.First.Bytes)), 1, bytesMax);
     }
@@ -57,13 +68,20 @@ public sealed class HopCostTests
     {
         public List<(int Thread, long Bytes, long Revision)> Runs { get; } = [];
 
-        public bool AppliesTo(DeployedFunction function) => function.Address.Function == "chain_loop";
+        public bool AppliesTo(DeployedFunction function) =>
+            function.Address.Function == "chain_loop";
 
         // The events of one key run one after the other.
         public ValueTask<InvocationResult> InvokeAsync(RunChain rest, CancellationToken ct)
         {
             var revision = (long)rest.Run.Call.EventId.Revision;
-            Runs.Add((Environment.CurrentManagedThreadId, GC.GetAllocatedBytesForCurrentThread(), revision));
+            Runs.Add(
+                (
+                    Environment.CurrentManagedThreadId,
+                    GC.GetAllocatedBytesForCurrentThread(),
+                    revision
+                )
+            );
             return rest.InvokeAsync(ct);
         }
     }

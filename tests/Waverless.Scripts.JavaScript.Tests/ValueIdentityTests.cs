@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Entities;
+using Waverless.Entities.Keys;
 using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;

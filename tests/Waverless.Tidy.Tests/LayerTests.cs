@@ -28,8 +28,13 @@ public sealed partial class LayerTests
 
     [Fact]
     public void Types_use_only_lower_folders() =>
-        Assert.Equal("", string.Join('
-', UpwardUses(Repository.CSharp(Core).Select(file => (file, Repository.Text(file))))));
+        Assert.Equal(
+            "",
+            string.Join(
+                '\n',
+                UpwardUses(Repository.CSharp(Core).Select(file => (file, Repository.Text(file))))
+            )
+        );
 
     [Fact]
     public void Upward_uses_are_found_within_one_namespace() =>
@@ -50,7 +55,13 @@ public sealed partial class LayerTests
         var layers = Layers;
         var layerOf = files.ToDictionary(
             file => CSharpSyntaxTree.ParseText(file.Text, path: file.Path),
-            file => FolderOf(file.Path) is "Nodes" ? layers.Length : Math.Min(Array.IndexOf(layers, FolderOf(file.Path)), Array.IndexOf(layers, "Runtime"))
+            file =>
+                FolderOf(file.Path) is "Nodes"
+                    ? layers.Length
+                    : Math.Min(
+                        Array.IndexOf(layers, FolderOf(file.Path)),
+                        Array.IndexOf(layers, "Runtime")
+                    )
         );
         var runtime = MetadataReference.CreateFromFile(typeof(object).Assembly.Location);
         var compilation = CSharpCompilation.Create("Core", layerOf.Keys, [runtime]);

@@ -25,11 +25,17 @@ public sealed partial class NamespaceTests
     [
         "AppTraits",
         "AppVersion",
+        "CallsAttribute",
         "EventQuery",
         "FunctionCaller",
         "FunctionEvent",
+        "FunctionPermissionExtensions",
         "FunctionResponse",
+        "FunctionToolExtensions",
         "ICommitListener",
+        "IFunctionRuntime",
+        "ILoadedApp",
+        "ToolAttribute",
     ];
 
     /// <summary>
@@ -42,6 +48,8 @@ public sealed partial class NamespaceTests
             let found = Declaration().Match(Repository.Text(file)).Groups[1].Value
             where found.Length > 0 && !WellKnown.Contains(found)
             where !Released.Contains(Path.GetFileNameWithoutExtension(file))
+            // A file such as KvBatch.Jobs.cs is a feature's part of a type from another folder.
+            where !Path.HasExtension(Path.GetFileNameWithoutExtension(file))
             let expected = Expected(file)
             where found != expected && !expected.StartsWith(found + '.', StringComparison.Ordinal)
             select $"{file}: namespace {found}, expected {expected}"
@@ -60,6 +68,8 @@ public sealed partial class NamespaceTests
         var parts = file.Split('/')[1..^1];
         var root = parts[0] switch
         {
+            // A using directive of a released program can name this namespace.
+            "Waverless.Core" when parts is [_, "Idempotency", ..] => "Waverless.Invocations",
             "Waverless.Core" => "Waverless",
             "Waverless.Scripts.Guest" => "Waverless.Scripts",
             var project => project,

@@ -6,7 +6,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features.Authentication;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using Waverless.Apps;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
 using Waverless.Events;

@@ -3,12 +3,12 @@ using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Apps;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
 using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.AspNetCore.Endpoints;
 

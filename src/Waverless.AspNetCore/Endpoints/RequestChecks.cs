@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Management;
 using Waverless.AspNetCore.Problems;
+using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
 

@@ -3,7 +3,7 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Waverless.AspNetCore.Problems;
 using Waverless.Compatibility;
-using Waverless.Invocations;
+using Waverless.Jobs;
 
 namespace Waverless.AspNetCore.Functions;
 

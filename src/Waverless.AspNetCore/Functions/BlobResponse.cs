@@ -4,8 +4,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Net.Http.Headers;
 using Waverless.AspNetCore.Problems;
 using Waverless.Invocations;
+using Waverless.Kv;
 using Waverless.Nodes;
-using Waverless.Tenancy;
 
 namespace Waverless.AspNetCore.Functions;
 

@@ -6,7 +6,6 @@ using Waverless.AspNetCore.Problems;
 using Waverless.AspNetCore.Tenancy;
 using Waverless.Flow;
 using Waverless.Invocations;
-using Waverless.Kv.Messages;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 using Waverless.Tenancy;

@@ -6,7 +6,6 @@ using Waverless.AspNetCore.Problems;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations;
-using Waverless.Kv.Messages;
 using Waverless.Tenancy;
 
 namespace Waverless.AspNetCore.Tenancy;

@@ -1,10 +1,10 @@
 using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Apps;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Nodes;
+using Waverless.Tenancy;
 
 namespace Waverless.AspNetCore.Users;
 

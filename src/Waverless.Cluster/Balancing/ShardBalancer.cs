@@ -2,7 +2,6 @@ using Waverless.Cluster.Leases;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Placement;
 using Waverless.Cluster.Updates;
-using Waverless.Concurrency;
 using Waverless.Kv.Transfer;
 
 namespace Waverless.Cluster.Balancing;

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Waverless.Apps;
 using Waverless.Cluster.Exchanges;
 using Waverless.Cluster.Routing;
-using Waverless.Cluster.Updates;
 using Waverless.Invocations;
 using Waverless.Kv;
 

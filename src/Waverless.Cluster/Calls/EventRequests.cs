@@ -9,7 +9,6 @@ using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 using Waverless.Messaging;
 using Waverless.Nodes;
 using Waverless.Runtime.Managed;

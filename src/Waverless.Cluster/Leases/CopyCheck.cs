@@ -1,5 +1,4 @@
 using Waverless.Cluster.Placement;
-using Waverless.Concurrency;
 using Waverless.Kv.Logs;
 
 namespace Waverless.Cluster.Leases;

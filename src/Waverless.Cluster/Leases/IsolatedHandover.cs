@@ -1,5 +1,4 @@
 using Waverless.Cluster.Updates;
-using Waverless.Compatibility;
 
 namespace Waverless.Cluster.Leases;
 

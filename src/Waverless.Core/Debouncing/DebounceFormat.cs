@@ -1,6 +1,7 @@
+using Waverless.Events;
 using Waverless.Invocations;
 
-namespace Waverless.Events;
+namespace Waverless.Debouncing;
 
 /// <summary>Keeps debounced events from nodes that would never release them.</summary>
 internal sealed class DebounceFormat : IFormatRule

@@ -1,6 +1,7 @@
+using Waverless.Events;
 using Waverless.Kv;
 
-namespace Waverless.Events;
+namespace Waverless.Debouncing;
 
 /// <summary>Holds debounced events until their keys are due.</summary>
 internal sealed class DebounceHolder(EventParts parts) : IEventHolder

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 
-namespace Waverless.Events;
+namespace Waverless.Debouncing;
 
 /// <summary>Log messages about debounced events.</summary>
 internal static partial class DebounceLog

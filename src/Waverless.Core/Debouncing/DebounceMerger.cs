@@ -1,7 +1,8 @@
 using System.Text;
+using Waverless.Events;
 using Waverless.Kv;
 
-namespace Waverless.Events;
+namespace Waverless.Debouncing;
 
 /// <summary>Finds the commits whose debounced events all have a waiting event.</summary>
 internal sealed class DebounceMerger(IStorageEngine engine) : IEventMerger

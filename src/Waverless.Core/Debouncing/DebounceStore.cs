@@ -3,9 +3,10 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Kv;
 
-namespace Waverless.Events;
+namespace Waverless.Debouncing;
 
 /// <summary>Reads the debounced events of one function in one partition, and builds their commits.</summary>
 /// <remarks>

@@ -1,8 +1,9 @@
 using Microsoft.Extensions.Logging;
+using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Repartitioning;
 
-namespace Waverless.Events;
+namespace Waverless.Debouncing;
 
 /// <summary>Moves, imports and erases debounced events. Each arrives anew, and gets a new slot.</summary>
 internal sealed class DebounceTransfer(IStorageEngine engine, ILogger logger)

@@ -1,8 +1,9 @@
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 
-namespace Waverless.Events;
+namespace Waverless.Debouncing;
 
 /// <summary>Stores debounced messages and key events where the debouncer finds them.</summary>
 internal sealed class DebouncedSends : IMessageStage, ITriggerHold

@@ -1,9 +1,10 @@
 using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Events;
 using Waverless.Kv;
 
-namespace Waverless.Events;
+namespace Waverless.Debouncing;
 
 /// <summary>
 /// Merges the debounced events of one function in one partition, and moves them to the lane when they are

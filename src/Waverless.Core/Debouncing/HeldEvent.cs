@@ -1,8 +1,9 @@
 using System.Text;
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Flow;
 
-namespace Waverless.Events;
+namespace Waverless.Debouncing;
 
 /// <summary>A debounced event that is stored outside of its lane.</summary>
 /// <remarks>

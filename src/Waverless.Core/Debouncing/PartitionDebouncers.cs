@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using Waverless.Events;
 using Waverless.Kv;
 
-namespace Waverless.Events;
+namespace Waverless.Debouncing;
 
 /// <summary>The debouncers of one partition, which are created on first use. Thread-safe.</summary>
 internal sealed class PartitionDebouncers(

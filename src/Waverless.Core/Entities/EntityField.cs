@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Waverless.Entities.Keys;
 using Waverless.Entities.Queries;
+using Waverless.Kv;
 
 namespace Waverless.Entities;
 

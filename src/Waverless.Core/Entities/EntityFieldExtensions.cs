@@ -1,5 +1,6 @@
 using Waverless.Entities.Keys;
 using Waverless.Entities.Queries;
+using Waverless.Kv;
 
 namespace Waverless.Entities;
 

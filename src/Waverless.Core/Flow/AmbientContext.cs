@@ -1,5 +1,4 @@
 using System.Security.Claims;
-using Waverless.Apps;
 using Waverless.Events;
 
 namespace Waverless.Flow;

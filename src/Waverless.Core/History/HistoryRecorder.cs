@@ -1,7 +1,6 @@
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 

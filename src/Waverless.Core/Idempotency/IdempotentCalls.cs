@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using Waverless.Apps;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 using Waverless.Tenancy;
 using Waverless.Transactions;
 

@@ -4,7 +4,6 @@ using System.Text;
 using System.Text.Json;
 using Waverless.Apps;
 using Waverless.Events;
-using Waverless.Jobs;
 using Waverless.Runtime;
 
 namespace Waverless.Invocations;

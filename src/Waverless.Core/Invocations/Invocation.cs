@@ -3,8 +3,6 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Flow;
-using Waverless.Invocations.Idempotency;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
 

@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Kv.Messages;
+using Waverless.Tenancy;
 
 namespace Waverless.Jobs;
 

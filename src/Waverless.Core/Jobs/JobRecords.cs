@@ -5,6 +5,7 @@ using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
+using Waverless.Workflows;
 
 namespace Waverless.Jobs;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using Waverless.Events;
 using Waverless.Kv;
+using Waverless.Workflows;
 
 namespace Waverless.Jobs;
 

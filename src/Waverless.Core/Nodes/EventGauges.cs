@@ -1,9 +1,10 @@
 using System.Diagnostics.Metrics;
 using Waverless.Apps;
 using Waverless.Diagnostics;
+using Waverless.Events;
 using Waverless.Kv;
 
-namespace Waverless.Events;
+namespace Waverless.Nodes;
 
 /// <summary>Gauges for the waiting events, dead letters and timers of a node.</summary>
 internal sealed class EventGauges(IMeterFactory meters, MetricLabels labels)

@@ -1,7 +1,8 @@
 using Waverless.Compatibility;
+using Waverless.Debouncing;
 using Waverless.Events;
-using Waverless.Flow;
 using Waverless.Jobs;
+using Waverless.Workflows;
 
 namespace Waverless.Nodes;
 

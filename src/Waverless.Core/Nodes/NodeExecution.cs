@@ -1,11 +1,9 @@
 using Waverless.Compatibility;
 using Waverless.Events;
-using Waverless.Flow;
 using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
-using Waverless.Runtime.Managed;
 using Waverless.Tenancy;
 using Waverless.Transactions;
 using Waverless.Workflows;

@@ -8,11 +8,11 @@ using Waverless.Entities.Maintenance;
 using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 using Waverless.Runtime;
 using Waverless.Runtime.Middleware;
 using Waverless.Scheduling;
 using Waverless.Scheduling.Loads;
+using Waverless.Sql;
 
 namespace Waverless.Nodes;
 

@@ -1,7 +1,6 @@
-using Microsoft.Extensions.Logging;
 using Waverless.Compatibility;
+using Waverless.Debouncing;
 using Waverless.Entities.Maintenance;
-using Waverless.Events;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv;

@@ -1,5 +1,4 @@
 using Waverless.Concurrency;
-using Waverless.History;
 using Waverless.Timers;
 
 namespace Waverless.Nodes;

@@ -7,7 +7,6 @@ using Waverless.Kv.Transfer;
 using Waverless.Locks;
 using Waverless.Repartitioning;
 using Waverless.Tenancy;
-using Waverless.Timers;
 using Waverless.Workflows;
 
 namespace Waverless.Nodes;

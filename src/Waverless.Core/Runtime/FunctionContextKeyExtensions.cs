@@ -2,7 +2,6 @@ using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text;
-using Waverless.Entities.Keys;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime.Managed;

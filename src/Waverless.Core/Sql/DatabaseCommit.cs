@@ -1,8 +1,9 @@
+using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Runtime;
 
-namespace Waverless.Invocations;
+namespace Waverless.Sql;
 
 /// <summary>Ends an invocation that has a database transaction.</summary>
 /// <param name="run">The run that has ended.</param>

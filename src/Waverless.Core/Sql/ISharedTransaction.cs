@@ -1,6 +1,6 @@
-using Waverless.Invocations;
+using Waverless.Kv.Logs;
 
-namespace Waverless.Kv.Logs;
+namespace Waverless.Sql;
 
 /// <summary>
 /// A database transaction of a function. The function's commit and the transaction take effect

@@ -1,8 +1,9 @@
 using System.Data.Common;
 using Waverless.Apps;
-using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Kv.Messages;
 
-namespace Waverless.Kv.Messages;
+namespace Waverless.Sql;
 
 /// <summary>
 /// Stores messages in the database transactions of host code, and moves them to their partitions after

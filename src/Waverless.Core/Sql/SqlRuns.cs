@@ -1,8 +1,8 @@
 using Waverless.Apps;
-using Waverless.Kv.Logs;
+using Waverless.Invocations;
 using Waverless.Runtime;
 
-namespace Waverless.Invocations;
+namespace Waverless.Sql;
 
 /// <summary>Joins the database transaction of a function to its run.</summary>
 internal static class SqlRuns

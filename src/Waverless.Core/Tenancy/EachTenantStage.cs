@@ -4,7 +4,6 @@ using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
-using Waverless.Tenancy;
 using Waverless.Timers;
 
 namespace Waverless.Tenancy;

@@ -1,4 +1,3 @@
-using Waverless.Apps;
 using Waverless.Flow;
 
 namespace Waverless.Tenancy;

@@ -1,6 +1,7 @@
 using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Entities.Keys;
 using Waverless.Kv;
 
 namespace Waverless.Tenancy;

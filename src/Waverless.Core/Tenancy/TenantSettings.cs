@@ -1,9 +1,9 @@
 using System.Security.Claims;
+using Waverless.Apps;
 using Waverless.Kv;
 using Waverless.Runtime;
-using Waverless.Tenancy;
 
-namespace Waverless.Apps;
+namespace Waverless.Tenancy;
 
 /// <summary>The declarations of <c>UseTenants</c>. Unchanged after the host has been built.</summary>
 internal sealed class TenantSettings : ICompartmentRule

@@ -1,13 +1,14 @@
-using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Flow;
+using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 using Waverless.Runtime;
+using Waverless.Sql;
 using Waverless.Tenancy;
-using Waverless.Timers;
+using Waverless.Transactions;
 
-namespace Waverless.Invocations;
+namespace Waverless.Timers;
 
 /// <summary>The injected <see cref="ITimers"/>. In a run, it has the run's partition key.</summary>
 internal sealed class JoinedTimers(

@@ -1,6 +1,3 @@
-using Waverless.Events;
-using Waverless.Tenancy;
-
 namespace Waverless.Timers;
 
 /// <summary>Converts between the name that a tenant gives a timer and the stored name.</summary>

@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Runtime;

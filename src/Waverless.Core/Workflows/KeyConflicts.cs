@@ -1,6 +1,4 @@
 using Waverless.Apps;
-using Waverless.Compatibility;
-using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Workflows;

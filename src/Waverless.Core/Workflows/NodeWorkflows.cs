@@ -8,6 +8,7 @@ using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
+using Waverless.Sql;
 using Waverless.Tenancy;
 using static Waverless.Workflows.WorkflowMessage;
 

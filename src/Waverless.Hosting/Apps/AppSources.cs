@@ -2,6 +2,7 @@ using Microsoft.Extensions.Configuration;
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Runtime.Managed;
+using Waverless.Tenancy;
 
 namespace Waverless.Hosting;
 

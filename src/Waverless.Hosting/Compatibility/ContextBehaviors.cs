@@ -1,7 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Compatibility;
 using Waverless.Invocations;
-using Waverless.Kv.Messages;
+using Waverless.Jobs;
+using Waverless.Sql;
 
 namespace Waverless.Hosting;
 

@@ -5,7 +5,6 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Waverless.Apps;
 using Waverless.Apps.Reading;
-using Waverless.Compatibility;
 using Waverless.Hosting.Logs;
 using Waverless.Processes;
 using Waverless.Tools;

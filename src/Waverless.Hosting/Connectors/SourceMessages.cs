@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Messages;

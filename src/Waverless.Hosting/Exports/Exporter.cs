@@ -4,13 +4,11 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
 using Waverless.Apps;
+using Waverless.Entities.Keys;
 using Waverless.Entities.Storing;
 using Waverless.Events;
 using Waverless.Exports;
 using Waverless.Kv;
-using Waverless.Repartitioning;
-using Waverless.Tenancy;
-using Waverless.Workflows;
 
 namespace Waverless.Hosting.Exports;
 

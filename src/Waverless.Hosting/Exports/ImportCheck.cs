@@ -1,16 +1,15 @@
 using System.Text;
 using Waverless.Apps;
+using Waverless.Entities.Keys;
 using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
 using Waverless.Events;
 using Waverless.Exports;
 using Waverless.Flow;
 using Waverless.Invocations.Idempotency;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Repartitioning;
-using Waverless.Timers;
 
 namespace Waverless.Hosting.Exports;
 

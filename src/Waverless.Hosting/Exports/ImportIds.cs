@@ -1,9 +1,7 @@
 using System.Buffers;
-using System.Globalization;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Kv;
-using Waverless.Workflows;
 
 namespace Waverless.Hosting.Exports;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Waverless.Apps;
+using Waverless.Entities.Keys;
 using Waverless.Events;
 using Waverless.Kv;
 

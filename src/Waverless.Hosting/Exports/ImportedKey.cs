@@ -3,7 +3,6 @@ using Waverless.Entities.Keys;
 using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
-using Waverless.Repartitioning;
 using Waverless.Tenancy;
 
 namespace Waverless.Hosting.Exports;

@@ -1,15 +1,13 @@
 using System.Text;
 using Waverless.Apps;
+using Waverless.Entities.Keys;
 using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
 using Waverless.Events;
 using Waverless.Exports;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Repartitioning;
-using Waverless.Tenancy;
-using Waverless.Timers;
 
 namespace Waverless.Hosting.Exports;
 

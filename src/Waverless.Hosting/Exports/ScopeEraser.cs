@@ -6,7 +6,6 @@ using Waverless.Flow;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Tenancy;
-using Waverless.Timers;
 
 namespace Waverless.Hosting.Exports;
 

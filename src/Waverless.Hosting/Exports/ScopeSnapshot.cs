@@ -1,7 +1,5 @@
 using System.Buffers;
 using Waverless.Events;
-using Waverless.Invocations.Idempotency;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Repartitioning;
 using Waverless.Storage.Apply;

@@ -102,7 +102,7 @@ internal sealed class ScopeStore(
     public async ValueTask<RecordOwner> OwnerInAsync(string app) =>
         new(Scope.Compartment, (await FindAppAsync(app)).Rules, Plugins);
 
-    public bool Owns(Kv.Messages.OutboxEntry entry)
+    public bool Owns(Sql.OutboxEntry entry)
     {
         var (catalog, (app, tenant)) = (Node.Catalog.Current, Scope);
         return (app is null || entry.Message.Target.App == app)

@@ -3,7 +3,6 @@ using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Events;
 using Waverless.Kv;
-using Waverless.Repartitioning;
 
 namespace Waverless.Hosting.Exports;
 

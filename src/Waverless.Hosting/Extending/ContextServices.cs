@@ -1,14 +1,13 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Hosting.Tenancy;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
+using Waverless.Runtime;
+using Waverless.Sql;
 using Waverless.Timers;
 using Waverless.Workflows;
 

@@ -1,5 +1,4 @@
 using Waverless.Apps;
-using Waverless.Concurrency;
 using Waverless.Hosting.Health;
 using Waverless.Invocations;
 using Waverless.Runtime;

@@ -1,5 +1,4 @@
 using Waverless.Cluster;
-using Waverless.Concurrency;
 using Waverless.Hosting.Health;
 using Waverless.Scheduling;
 

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps.Packaging;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Hosting.Logs;
 using Waverless.Hosting.Threads;

@@ -3,7 +3,6 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Nodes;
 using Waverless.Workflows;

@@ -4,7 +4,6 @@ using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 using Waverless.Nodes;
 using Waverless.Tenancy;
 

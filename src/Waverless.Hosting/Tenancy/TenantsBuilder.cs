@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Entities;
+using Waverless.Tenancy;
 
 namespace Waverless.Hosting.Tenancy;
 

@@ -3,7 +3,6 @@ using Waverless.Hosting.Api;
 using Waverless.Kv;
 using Waverless.Locks;
 using Waverless.Nodes;
-using Waverless.Tenancy;
 
 namespace Waverless.Hosting.Views;
 

@@ -2,7 +2,7 @@ using System.Text;
 using Waverless.Apps;
 using Waverless.Flow;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
+using Waverless.Tenancy;
 using Waverless.Workflows;
 
 namespace Waverless.Hosting.Views;

@@ -4,7 +4,6 @@ using Waverless.Apps;
 using Waverless.Apps.Reading;
 using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 using Waverless.Nodes;
 using Waverless.Runtime;
 using Waverless.Tenancy;

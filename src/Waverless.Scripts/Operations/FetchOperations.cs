@@ -1,5 +1,5 @@
 using System.Net;
-using Waverless.Runtime;
+using Waverless.Invocations;
 using Waverless.Scripts.Languages;
 using Waverless.Wasm.Outbound;
 using Waverless.Wasm.Platform;

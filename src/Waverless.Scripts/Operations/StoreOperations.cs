@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Buffers.Text;
 using Waverless.Apps;
+using Waverless.Entities.Keys;
 using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Runtime;
 using Waverless.Scripts.Languages;
 using Waverless.Wasm.Platform;
 

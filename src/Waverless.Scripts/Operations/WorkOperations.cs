@@ -3,7 +3,6 @@ using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Runtime;
 using Waverless.Scripts.Languages;
 using Waverless.Timers;
 using Waverless.Wasm.Platform;

@@ -3,7 +3,6 @@ using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Apps.Packaging;
 using Waverless.Binary;
-using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Jobs;

@@ -1,7 +1,7 @@
 using Waverless.Compatibility;
 using Waverless.Storage.Postgres.Connections;
 
-namespace Waverless.Storage.Postgres.Database;
+namespace Waverless.Storage.Postgres.Compatibility;
 
 /// <summary>
 /// Another cluster name, or a missing schema, with which hosts of 1.0.0 reached a cluster. The alias is

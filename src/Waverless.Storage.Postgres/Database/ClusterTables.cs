@@ -1,6 +1,7 @@
 using Npgsql;
 using Waverless.Compatibility;
 using Waverless.Hosting.Cluster;
+using Waverless.Storage.Postgres.Compatibility;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Transport.Identity;
 

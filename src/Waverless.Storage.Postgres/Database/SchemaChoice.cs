@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Waverless.Compatibility;
 using Waverless.Hosting.Cluster;
+using Waverless.Storage.Postgres.Compatibility;
 using Waverless.Storage.Postgres.Connections;
 
 namespace Waverless.Storage.Postgres.Database;

@@ -3,6 +3,7 @@ using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
+using Waverless.Sql;
 
 namespace Waverless.Storage.Postgres.Sending;
 

@@ -1,11 +1,11 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Data;
-using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 using Waverless.Nodes;
+using Waverless.Sql;
 using Waverless.Storage.Postgres.Sql;
+using Waverless.Workflows;
 
 namespace Waverless.Storage.Postgres.Sending;
 

@@ -83,7 +83,7 @@ internal sealed class OutboxRelay(
         }
     }
 
-    /// <inheritdoc cref="Kv.Messages.IWorkOutbox.FlushAsync"/>
+    /// <inheritdoc cref="Waverless.Sql.IWorkOutbox.FlushAsync"/>
     public async Task FlushAsync(bool retries, CancellationToken ct)
     {
         Task<string?> flushed;

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Npgsql;
 using Waverless.Jobs;
-using Waverless.Kv.Messages;
+using Waverless.Sql;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Database;
 using Waverless.Storage.Postgres.Sql;

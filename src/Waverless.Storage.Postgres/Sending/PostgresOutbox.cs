@@ -5,7 +5,7 @@ using Npgsql;
 using Waverless.Hosting;
 using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
+using Waverless.Sql;
 
 namespace Waverless.Storage.Postgres.Sending;
 

@@ -1,13 +1,13 @@
 using System.Data;
 using System.Diagnostics.CodeAnalysis;
 using Npgsql;
-using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Hosting.Threads;
 using Waverless.Invocations;
 using Waverless.Kv.Logs;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Sql;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Workflows;
 

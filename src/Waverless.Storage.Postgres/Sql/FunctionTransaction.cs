@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
+using Waverless.Sql;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Log;
 

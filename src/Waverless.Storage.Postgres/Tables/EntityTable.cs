@@ -6,7 +6,6 @@ using Waverless.Entities;
 using Waverless.Entities.Maintenance;
 using Waverless.Kv;
 using Waverless.Runtime.Managed;
-using Waverless.Tenancy;
 
 namespace Waverless.Storage.Postgres.Tables;
 

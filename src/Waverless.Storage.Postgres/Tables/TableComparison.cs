@@ -1,6 +1,6 @@
 using System.Text;
+using Waverless.Kv;
 using Waverless.Storage.Apply;
-using Waverless.Tenancy;
 
 namespace Waverless.Storage.Postgres.Tables;
 

@@ -5,7 +5,6 @@ using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Nodes;
-using Waverless.Tenancy;
 
 namespace Waverless.Storage.Postgres.Tables;
 

@@ -4,7 +4,6 @@ using System.Text;
 using Waverless.Apps;
 using Waverless.Kv;
 using Waverless.Storage.Apply;
-using Waverless.Tenancy;
 
 namespace Waverless.Storage.Postgres.Tables;
 

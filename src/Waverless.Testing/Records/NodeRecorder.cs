@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using Waverless.Apps;
+using Waverless.Debouncing;
 using Waverless.Events;
 using Waverless.Invocations;
 

@@ -1,4 +1,4 @@
-using Waverless.Runtime;
+using Waverless.Invocations;
 
 namespace Waverless.Wasm.Instances;
 

@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Runtime;
 using Waverless.Wasm.Engine;
 using Waverless.Wasm.Loading;
 using Waverless.Wasm.Native;

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Invocations;
-using Waverless.Kv;
 using Waverless.Wasm.Binary;
 using Waverless.Wasm.Engine;
 using Waverless.Wasm.Http;

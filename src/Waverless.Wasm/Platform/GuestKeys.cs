@@ -1,6 +1,6 @@
 using System.Buffers;
+using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Runtime;
 using Waverless.Wasm.Instances;
 
 namespace Waverless.Wasm.Platform;

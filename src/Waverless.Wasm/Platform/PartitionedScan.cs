@@ -1,7 +1,7 @@
 using System.Text;
 using Waverless.Apps;
+using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Runtime;
 using Waverless.Wasm.Instances;
 
 namespace Waverless.Wasm.Platform;

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
+using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using CsCheck;
 using Waverless.Entities.Keys;
+using Waverless.Kv;
 
 namespace Waverless.Entities;
 

@@ -1,5 +1,4 @@
 using Waverless.Events;
-using Waverless.Kv.Messages;
 using Waverless.Simulation;
 
 namespace Waverless.Tenancy;

@@ -3,7 +3,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
-using Waverless.Concurrency;
 using Waverless.Hosting.Support;
 using Waverless.Kv;
 

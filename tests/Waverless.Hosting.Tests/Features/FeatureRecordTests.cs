@@ -5,7 +5,6 @@ using Waverless.Hosting.Support;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
-using Waverless.Runtime.Managed;
 using Waverless.Tenancy;
 
 namespace Waverless.Hosting.Features;

@@ -10,7 +10,6 @@ using Waverless.Cluster.Messages;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Moves;
 using Waverless.Cluster.Peers;
-using Waverless.Concurrency;
 using Waverless.Hosting.Cluster;
 using Waverless.Hosting.Health;
 using Waverless.Hosting.Support;

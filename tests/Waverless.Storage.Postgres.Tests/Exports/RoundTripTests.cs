@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
+using Waverless.Debouncing;
 using Waverless.Entities;
 using Waverless.Events;
 using Waverless.Exports;

@@ -1,6 +1,5 @@
 using Npgsql;
 using Waverless.Cluster;
-using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Storage.Logs;
 

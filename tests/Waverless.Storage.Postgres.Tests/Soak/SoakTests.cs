@@ -3,7 +3,6 @@ using System.Globalization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
-using Waverless.Concurrency;
 using Waverless.Hosting;
 using Waverless.Hosting.Logs;
 using Waverless.Kv;

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Data;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
-using Waverless.Concurrency;
 using Waverless.Hosting;
 using Waverless.Jobs;
 using Waverless.Kv;

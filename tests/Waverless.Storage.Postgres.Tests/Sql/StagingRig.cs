@@ -6,6 +6,7 @@ using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Transfer;
+using Waverless.Sql;
 using Waverless.Storage.Postgres.Log;
 using Waverless.Testing.Contracts.Storage;
 

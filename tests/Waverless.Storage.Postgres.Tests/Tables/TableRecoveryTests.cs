@@ -1,7 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 using Waverless.Apps;
-using Waverless.Concurrency;
 using Waverless.Entities;
 using Waverless.Hosting;
 using Waverless.Hosting.Cluster;

@@ -7,7 +7,6 @@ using Waverless.AspNetCore.Management.Live;
 using Waverless.Hosting.Api;
 using Waverless.Hosting.Views;
 using Waverless.Kv;
-using Waverless.Tenancy;
 
 namespace Waverless.AspNetCore.Management.Keys;
 

@@ -8,8 +8,8 @@ using Waverless.AspNetCore.Problems;
 using Waverless.Hosting.Api;
 using Waverless.Hosting.Views;
 using Waverless.Invocations;
-using Waverless.Kv.Messages;
 using Waverless.Runtime;
+using Waverless.Tenancy;
 
 namespace Waverless.AspNetCore.Management;
 

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Waverless.Tenancy;
+using Waverless.Kv;
 
 namespace Waverless.Apps;
 

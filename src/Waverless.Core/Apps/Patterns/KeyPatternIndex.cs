@@ -1,4 +1,4 @@
-using Waverless.Tenancy;
+using Waverless.Kv;
 
 namespace Waverless.Apps;
 

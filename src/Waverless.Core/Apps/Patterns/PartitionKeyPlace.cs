@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Waverless.Binary;
-using Waverless.Entities.Keys;
 using Waverless.Invocations;
 using Waverless.Kv;
 

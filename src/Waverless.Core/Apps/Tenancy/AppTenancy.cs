@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Waverless.Tenancy;
 
 namespace Waverless.Apps;
 

@@ -2,7 +2,6 @@ using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Globalization;
 using Waverless.Kv;
-using Waverless.Tenancy;
 
 namespace Waverless.Apps;
 

@@ -1,4 +1,6 @@
-namespace Waverless.Events;
+using Waverless.Events;
+
+namespace Waverless.Compatibility;
 
 /// <summary>Records which events of its batch a .NET function has read. Unused from level 1.3 on.</summary>
 internal sealed class BatchReads(int count)

@@ -1,7 +1,6 @@
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
-using Waverless.Invocations;
 
 namespace Waverless.Compatibility;
 

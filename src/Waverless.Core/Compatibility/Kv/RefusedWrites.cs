@@ -1,6 +1,6 @@
-using Waverless.Compatibility;
+using Waverless.Kv;
 
-namespace Waverless.Kv;
+namespace Waverless.Compatibility;
 
 /// <summary>Returns the refusal of a single write as a result at earlier levels.</summary>
 internal static class RefusedWrites

@@ -1,6 +1,6 @@
 using Waverless.Apps;
+using Waverless.Debouncing;
 using Waverless.Entities.Maintenance;
-using Waverless.Events;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv;

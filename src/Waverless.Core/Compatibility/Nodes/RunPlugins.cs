@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Entities.Storing;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 using Waverless.Transactions;
 

@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Invocations;
+using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 using Waverless.Transactions;
 

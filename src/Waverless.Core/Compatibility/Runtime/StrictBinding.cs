@@ -1,7 +1,8 @@
 using Waverless.Apps;
-using Waverless.Compatibility;
+using Waverless.Runtime;
+using Waverless.Runtime.Managed;
 
-namespace Waverless.Runtime.Managed;
+namespace Waverless.Compatibility;
 
 /// <summary>Decides the cases in which strict and lenient binding differ.</summary>
 internal static class StrictBinding

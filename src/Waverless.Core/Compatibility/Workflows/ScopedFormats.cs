@@ -1,6 +1,6 @@
 using Waverless.Events;
 using Waverless.Invocations;
-using Waverless.Jobs;
+using Waverless.Workflows;
 
 namespace Waverless.Compatibility;
 

@@ -7,7 +7,7 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 using Waverless.Compatibility;
-using Waverless.Entities.Keys;
+using Waverless.Kv;
 
 namespace Waverless.Entities.Json;
 

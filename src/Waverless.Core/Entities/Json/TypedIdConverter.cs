@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Waverless.Binary;
-using Waverless.Entities.Keys;
+using Waverless.Kv;
 
 namespace Waverless.Entities.Json;
 

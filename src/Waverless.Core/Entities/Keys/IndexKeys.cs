@@ -1,4 +1,6 @@
-namespace Waverless.Apps;
+using Waverless.Apps;
+
+namespace Waverless.Entities.Keys;
 
 /// <summary>Names the <see cref="DerivedKeys"/> that contain the indexes of entities.</summary>
 internal static class IndexKeys

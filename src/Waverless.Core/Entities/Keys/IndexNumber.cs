@@ -1,4 +1,5 @@
 using System.Globalization;
+using Waverless.Kv;
 
 namespace Waverless.Entities.Keys;
 

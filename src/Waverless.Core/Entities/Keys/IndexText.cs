@@ -1,4 +1,5 @@
 using System.Text;
+using Waverless.Kv;
 
 namespace Waverless.Entities.Keys;
 

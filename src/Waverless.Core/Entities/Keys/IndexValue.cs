@@ -1,3 +1,5 @@
+using Waverless.Kv;
+
 namespace Waverless.Entities.Keys;
 
 /// <summary>

@@ -1,3 +1,4 @@
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Entities.Keys;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
 

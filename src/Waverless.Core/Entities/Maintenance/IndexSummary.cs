@@ -1,5 +1,6 @@
 using System.Text;
 using Waverless.Apps;
+using Waverless.Entities.Keys;
 using Waverless.Entities.Storing;
 using Waverless.Kv;
 using Waverless.Repartitioning;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using Waverless.Apps;
 using Waverless.Entities.Storing;
+using Waverless.Tenancy;
 
 namespace Waverless.Entities.Queries;
 

@@ -1,4 +1,3 @@
-using Waverless.Entities.Keys;
 using Waverless.Kv;
 
 namespace Waverless.Entities.Storing;

@@ -7,10 +7,12 @@ using Waverless.Concurrency;
 using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
 using Waverless.Events;
+using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Runtime;
 using Waverless.Tenancy;
 
-namespace Waverless.Runtime;
+namespace Waverless.Entities;
 
 /// <summary>Access to entities from a function.</summary>
 internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySource

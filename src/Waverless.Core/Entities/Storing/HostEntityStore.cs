@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
+using Waverless.Entities.Keys;
 using Waverless.Entities.Maintenance;
 using Waverless.Kv;
 using Waverless.Tenancy;

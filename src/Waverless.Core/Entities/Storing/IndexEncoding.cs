@@ -1,5 +1,5 @@
 using System.Globalization;
-using Waverless.Entities.Keys;
+using Waverless.Kv;
 
 namespace Waverless.Entities.Storing;
 

@@ -1,6 +1,5 @@
 using Waverless.Apps;
 using Waverless.Compatibility;
-using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Events;

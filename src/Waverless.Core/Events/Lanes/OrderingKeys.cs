@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Events;

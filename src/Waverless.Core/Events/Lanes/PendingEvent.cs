@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Flow;
-using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Events;

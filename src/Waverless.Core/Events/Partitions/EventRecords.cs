@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Kv;
-using Waverless.Kv.Transfer;
 
 namespace Waverless.Events;
 

@@ -1,6 +1,5 @@
 using Waverless.Concurrency;
 using Waverless.Diagnostics;
-using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Events;

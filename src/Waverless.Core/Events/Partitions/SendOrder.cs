@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Concurrency;
-using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Events;

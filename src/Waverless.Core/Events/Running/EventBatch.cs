@@ -1,3 +1,4 @@
+using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Runtime;
 

@@ -2,9 +2,7 @@ using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Flow;
-using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 using Waverless.Kv.Transfer;
 
 namespace Waverless.Events;

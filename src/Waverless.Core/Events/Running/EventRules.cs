@@ -1,6 +1,5 @@
 using Waverless.Apps;
 using Waverless.Concurrency;
-using Waverless.Invocations;
 
 namespace Waverless.Events;
 

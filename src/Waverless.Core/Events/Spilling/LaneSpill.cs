@@ -1,5 +1,4 @@
 using Waverless.Apps;
-using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Events;

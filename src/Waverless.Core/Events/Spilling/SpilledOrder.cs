@@ -1,5 +1,4 @@
 using Waverless.Binary;
-using Waverless.Jobs;
 
 namespace Waverless.Events;
 

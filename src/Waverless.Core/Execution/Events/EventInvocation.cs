@@ -1,6 +1,5 @@
 using Waverless.Apps;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 

@@ -1,8 +1,6 @@
 using Waverless.Apps;
-using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Events;

@@ -1,8 +1,6 @@
 using Waverless.Apps;
 using Waverless.Binary;
-using Waverless.Concurrency;
 using Waverless.Kv;
-using Waverless.Kv.Transfer;
 
 namespace Waverless.Events;
 

@@ -2,10 +2,8 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
-using Waverless.Diagnostics;
 using Waverless.History;
 using Waverless.Kv.Transfer;
-using Waverless.Runtime.Managed;
 using Waverless.Scheduling.Warming;
 
 namespace Waverless.Invocations;

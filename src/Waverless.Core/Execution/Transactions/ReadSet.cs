@@ -3,7 +3,6 @@ using System.Runtime.InteropServices;
 using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Tenancy;
 
 namespace Waverless.Transactions;
 

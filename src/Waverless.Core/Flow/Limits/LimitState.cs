@@ -1,5 +1,3 @@
-using Waverless.Concurrency;
-
 namespace Waverless.Flow;
 
 /// <summary>The buckets of one limit on a node. The caller holds the limiter's lock.</summary>

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Text;
 using Waverless.Apps;
-using Waverless.Entities.Keys;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 

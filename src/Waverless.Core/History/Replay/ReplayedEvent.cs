@@ -2,7 +2,6 @@ using System.Buffers;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Tenancy;
 
 namespace Waverless.History;
 

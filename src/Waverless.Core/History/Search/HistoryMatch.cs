@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Waverless.Binary;
 using Waverless.Invocations;
-using Waverless.Tenancy;
+using Waverless.Kv;
 
 namespace Waverless.History;
 

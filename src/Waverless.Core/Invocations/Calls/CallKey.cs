@@ -86,7 +86,7 @@ internal readonly record struct CallKey(
     public static string? TextOf(Invocation call) =>
         call.PartitionKey is not { } key
             ? null
-            : Entities.Keys.KeyPart.Read(Encoding.UTF8.GetBytes(key))
+            : Kv.KeyPart.Read(Encoding.UTF8.GetBytes(key))
                 ?? FindLongText(call)
                 ?? throw new InvocationRefusedException(
                     InvocationStatus.BadPayload,

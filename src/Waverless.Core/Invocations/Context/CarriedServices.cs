@@ -1,5 +1,3 @@
-using Waverless.Events;
-
 namespace Waverless.Invocations;
 
 /// <summary>Copies values from the scoped services of a caller to those of a function. Thread-safe.</summary>

@@ -2,11 +2,9 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Flow;
-using Waverless.Kv.Messages;
 
 namespace Waverless.Invocations;
 

@@ -2,9 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Events;
-using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Timers;
 
 namespace Waverless.Invocations;
 

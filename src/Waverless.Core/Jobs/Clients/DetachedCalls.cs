@@ -5,14 +5,14 @@ using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Events;
+using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Runtime.Managed;
 using Waverless.Tenancy;
 
-namespace Waverless.Invocations;
+namespace Waverless.Jobs;
 
 /// <summary>
 /// Enqueues calls whose callers do not wait for the response. Each call becomes a message to the

@@ -1,10 +1,10 @@
 using Waverless.Binary;
+using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 
-namespace Waverless.Invocations;
+namespace Waverless.Jobs;
 
 /// <summary>Enqueues the jobs of a run that have idempotency keys.</summary>
 internal sealed class IdempotentJobs(InvocationRun run, JobQueue queue)

@@ -1,6 +1,4 @@
 using Waverless.Jobs;
-using Waverless.Kv;
-using Waverless.Kv.Messages;
 
 namespace Waverless.Invocations;
 

@@ -2,8 +2,9 @@ using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Events;
 using Waverless.Flow;
+using Waverless.Invocations;
 
-namespace Waverless.Invocations;
+namespace Waverless.Jobs;
 
 /// <summary>Returns the owner of the jobs of a user without a request. Null if there is none.</summary>
 internal sealed record JobOwners(Func<ClaimsPrincipal, string?> Of);

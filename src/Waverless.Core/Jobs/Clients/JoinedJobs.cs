@@ -1,13 +1,14 @@
 using System.Data.Common;
 using Waverless.Concurrency;
 using Waverless.Flow;
-using Waverless.Jobs;
+using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Runtime;
+using Waverless.Sql;
 using Waverless.Tenancy;
 
-namespace Waverless.Invocations;
+namespace Waverless.Jobs;
 
 /// <summary>The injected <see cref="IJobs"/>.</summary>
 internal sealed class JoinedJobs(

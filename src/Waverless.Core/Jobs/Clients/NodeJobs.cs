@@ -5,8 +5,7 @@ using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
-using Waverless.Kv.Transfer;
+using Waverless.Sql;
 using Waverless.Tenancy;
 
 namespace Waverless.Jobs;

@@ -1,10 +1,10 @@
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
-using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Repartitioning;
 
-namespace Waverless.Repartitioning;
+namespace Waverless.Jobs;
 
 /// <summary>Gives the statuses of jobs from before <c>UseTenants</c> the tenant of their events.</summary>
 internal sealed class JobAdoption : ILeftoverSearch

@@ -1,7 +1,6 @@
 using System.Text;
 using Waverless.Apps;
 using Waverless.Events;
-using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Repartitioning;
 

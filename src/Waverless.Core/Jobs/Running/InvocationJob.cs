@@ -1,9 +1,9 @@
 using System.Text;
 using Waverless.Apps;
-using Waverless.Jobs;
+using Waverless.Invocations;
 using Waverless.Kv;
 
-namespace Waverless.Invocations;
+namespace Waverless.Jobs;
 
 /// <summary>Stores the progress and the result of the job that an invocation runs.</summary>
 internal sealed class InvocationJob(InvocationRun run, JobRuns jobs, JobRecords records)

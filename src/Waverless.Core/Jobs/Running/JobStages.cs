@@ -1,9 +1,7 @@
 using Waverless.Apps;
-using Waverless.Invocations;
-using Waverless.Jobs;
-using Waverless.Kv.Messages;
+using Waverless.Events;
 
-namespace Waverless.Events;
+namespace Waverless.Jobs;
 
 /// <summary>Lets the erasure of a tenant cancel its jobs, its workflows and their calls.</summary>
 internal sealed class ErasureStage(JobRuns jobs, EventParts parts) : CommonStage

@@ -1,5 +1,3 @@
-using System.Text;
-using Waverless.Apps;
 using Waverless.Binary;
 
 namespace Waverless.Kv;

@@ -1,6 +1,5 @@
 using Waverless.Apps;
 using Waverless.Events;
-using Waverless.Jobs;
 
 namespace Waverless.Kv.Messages;
 

@@ -1,10 +1,8 @@
 using System.Runtime.CompilerServices;
-using System.Text;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations;
-using Waverless.Jobs;
 
 namespace Waverless.Kv.Messages;
 

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Waverless.Apps;
 using Waverless.Events;
 

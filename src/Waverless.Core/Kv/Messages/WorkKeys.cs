@@ -1,7 +1,6 @@
 using System.Text;
 using Waverless.Apps;
 using Waverless.Events;
-using Waverless.Jobs;
 
 namespace Waverless.Kv.Messages;
 

@@ -2,16 +2,12 @@ using System.Buffers;
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
-using Waverless.Entities.Maintenance;
-using Waverless.Entities.Storing;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.History;
 using Waverless.Invocations;
-using Waverless.Invocations.Idempotency;
 using Waverless.Kv.Transfer;
 using Waverless.Locks;
-using Waverless.Tenancy;
 
 namespace Waverless.Kv;
 

@@ -1,7 +1,5 @@
 using Waverless.Apps;
-using Waverless.Kv.Messages;
 using Waverless.Kv.Transfer;
-using Waverless.Timers;
 
 namespace Waverless.Kv;
 

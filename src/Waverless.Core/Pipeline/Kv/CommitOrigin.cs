@@ -2,7 +2,6 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv.Messages;
-using Waverless.Timers;
 
 namespace Waverless.Kv;
 

@@ -1,14 +1,9 @@
 using Waverless.Apps;
 using Waverless.Compatibility;
-using Waverless.Entities.Maintenance;
 using Waverless.Events;
 using Waverless.Invocations;
-using Waverless.Invocations.Idempotency;
-using Waverless.Jobs;
 using Waverless.Kv.Messages;
 using Waverless.Kv.Transfer;
-using Waverless.Tenancy;
-using Waverless.Timers;
 
 namespace Waverless.Kv;
 

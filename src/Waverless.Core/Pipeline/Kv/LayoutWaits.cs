@@ -1,7 +1,6 @@
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Flow;
-using Waverless.Kv.Transfer;
 
 namespace Waverless.Kv;
 

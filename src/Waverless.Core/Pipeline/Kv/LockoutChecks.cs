@@ -1,11 +1,10 @@
 using System.Text;
 using Waverless.Apps;
 using Waverless.Events;
-using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Kv.Transfer;
 
-namespace Waverless.Tenancy;
+namespace Waverless.Kv;
 
 /// <summary>Refuses access to a closed compartment from another compartment, or from none.</summary>
 internal static class LockoutChecks

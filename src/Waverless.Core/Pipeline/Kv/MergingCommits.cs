@@ -1,6 +1,4 @@
-using System.Text;
 using Waverless.Apps;
-using Waverless.Events;
 
 namespace Waverless.Kv;
 

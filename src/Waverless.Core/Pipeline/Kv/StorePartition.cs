@@ -1,6 +1,5 @@
 using System.Buffers;
 using Waverless.Apps;
-using Waverless.Tenancy;
 
 namespace Waverless.Kv;
 

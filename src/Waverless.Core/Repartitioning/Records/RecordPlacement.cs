@@ -1,9 +1,6 @@
 using System.Collections.Concurrent;
 using Waverless.Apps;
-using Waverless.Events;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
-using Waverless.Kv.Transfer;
 
 namespace Waverless.Repartitioning;
 

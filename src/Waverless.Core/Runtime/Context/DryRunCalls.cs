@@ -1,5 +1,4 @@
 using Waverless.Invocations;
-using Waverless.Runtime.Managed;
 
 namespace Waverless.Runtime;
 

@@ -5,6 +5,7 @@ using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime.Managed;
+using Waverless.Sql;
 
 namespace Waverless.Runtime;
 

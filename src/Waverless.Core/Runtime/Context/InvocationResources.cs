@@ -3,6 +3,7 @@ using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Kv.Logs;
 using Waverless.Runtime.Managed;
+using Waverless.Sql;
 using Waverless.Tenancy;
 
 namespace Waverless.Runtime;

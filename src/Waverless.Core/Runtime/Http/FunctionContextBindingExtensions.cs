@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Primitives;
+using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
 

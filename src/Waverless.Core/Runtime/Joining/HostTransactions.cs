@@ -1,9 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Flow;
-using Waverless.Kv.Messages;
-using Waverless.Runtime;
+using Waverless.Sql;
 
-namespace Waverless.Invocations;
+namespace Waverless.Runtime;
 
 /// <summary>The database contexts of a service scope, and those of the calling code. Thread-safe.</summary>
 internal sealed class HostTransactions

@@ -1,7 +1,7 @@
 using Waverless.Apps;
-using Waverless.Runtime;
+using Waverless.Invocations;
 
-namespace Waverless.Invocations;
+namespace Waverless.Runtime;
 
 /// <summary>Decides whether injected services use the transaction of the calling function.</summary>
 internal interface IJoinRule : IPlugin

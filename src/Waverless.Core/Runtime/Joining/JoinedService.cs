@@ -2,12 +2,14 @@ using System.Data.Common;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
+using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
-using Waverless.Runtime;
+using Waverless.Sql;
+using Waverless.Transactions;
 using Waverless.Workflows;
 
-namespace Waverless.Invocations;
+namespace Waverless.Runtime;
 
 /// <summary>An injected service that finds, at each use, the transaction of the calling code.</summary>
 /// <remarks>

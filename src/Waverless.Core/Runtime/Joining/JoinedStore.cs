@@ -3,14 +3,15 @@ using System.Data.Common;
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
+using Waverless.Entities;
 using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
+using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
-using Waverless.Runtime;
+using Waverless.Sql;
 using Waverless.Tenancy;
 
-namespace Waverless.Invocations;
+namespace Waverless.Runtime;
 
 /// <summary>The injected <see cref="IKvStore"/>.</summary>
 internal sealed class JoinedStore(

@@ -4,9 +4,9 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Entities;
-using Waverless.Entities.Keys;
 using Waverless.Functions;
 using Waverless.Invocations;
+using Waverless.Kv;
 
 namespace Waverless.Runtime.Managed;
 

@@ -1,4 +1,5 @@
 using Waverless.Kv.Logs;
+using Waverless.Sql;
 
 namespace Waverless.Runtime.Managed;
 

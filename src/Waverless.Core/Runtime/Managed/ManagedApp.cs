@@ -7,6 +7,7 @@ using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Runtime.Middleware;
+using Waverless.Sql;
 
 namespace Waverless.Runtime.Managed;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
+using Waverless.Tenancy;
 
 namespace Waverless.Runtime.Managed;
 

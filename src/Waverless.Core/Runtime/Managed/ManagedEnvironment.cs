@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Compatibility;
-using Waverless.Entities.Keys;
 using Waverless.Entities.Storing;
 using Waverless.Invocations;
 using Waverless.Kv;

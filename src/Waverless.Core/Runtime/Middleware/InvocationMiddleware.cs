@@ -3,6 +3,7 @@ using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
+using Waverless.Sql;
 using Waverless.Tenancy;
 
 namespace Waverless.Runtime.Middleware;

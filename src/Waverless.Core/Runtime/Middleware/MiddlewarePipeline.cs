@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
 using Waverless.Apps;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Runtime.Managed;
+using Waverless.Workflows;
 
 namespace Waverless.Runtime.Middleware;
 

@@ -3,9 +3,7 @@ using System.Runtime.InteropServices;
 using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Flow;
-using Waverless.Jobs;
 using Waverless.Kv.Messages;
-using Waverless.Timers;
 
 namespace Waverless.Kv;
 

@@ -1,5 +1,3 @@
-using Waverless.Apps;
-using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;

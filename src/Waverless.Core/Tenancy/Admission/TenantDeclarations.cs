@@ -1,4 +1,6 @@
-namespace Waverless.Apps;
+using Waverless.Apps;
+
+namespace Waverless.Tenancy;
 
 /// <summary>Rejects the settings of functions that contradict the tenants of their app.</summary>
 internal static class TenantDeclarations

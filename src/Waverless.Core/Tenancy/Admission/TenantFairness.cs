@@ -1,6 +1,5 @@
 using Waverless.Apps;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 
 namespace Waverless.Tenancy;
 

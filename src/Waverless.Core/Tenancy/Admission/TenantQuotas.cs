@@ -1,8 +1,8 @@
 using System.Text;
 using Waverless.Apps;
-using Waverless.Tenancy;
+using Waverless.Kv;
 
-namespace Waverless.Kv;
+namespace Waverless.Tenancy;
 
 /// <summary>Adds the storage quotas of tenants to commits. The store checks the quotas.</summary>
 /// <param name="settings">The declared quotas.</param>

@@ -2,9 +2,9 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations;
-using Waverless.Tenancy;
+using Waverless.Kv;
 
-namespace Waverless.Kv.Messages;
+namespace Waverless.Tenancy;
 
 /// <summary>Decides the tenant of every call, message, job and timer in an app with tenants.</summary>
 /// <remarks>Work has its sender's tenant. A key in the input only has to agree.</remarks>

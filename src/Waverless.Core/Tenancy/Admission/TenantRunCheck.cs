@@ -1,7 +1,6 @@
 using Waverless.Apps;
 using Waverless.History;
 using Waverless.Invocations;
-using Waverless.Kv.Messages;
 
 namespace Waverless.Tenancy;
 

@@ -1,7 +1,5 @@
-using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Invocations;
-using Waverless.Kv.Messages;
 
 namespace Waverless.Tenancy;
 

@@ -1,4 +1,3 @@
-using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations;

@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
-using Waverless.Tenancy;
+using Waverless.Apps;
+using Waverless.Entities.Keys;
+using Waverless.Kv;
 
-namespace Waverless.Apps;
+namespace Waverless.Tenancy;
 
 /// <summary>The owner of a key in an app with tenants.</summary>
 internal enum KeyClass

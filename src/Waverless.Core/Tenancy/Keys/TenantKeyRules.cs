@@ -1,6 +1,8 @@
-using Waverless.Tenancy;
+using Waverless.Apps;
+using Waverless.Entities.Keys;
+using Waverless.Kv;
 
-namespace Waverless.Apps;
+namespace Waverless.Tenancy;
 
 /// <summary>Checks the key patterns of an app with tenants.</summary>
 internal static class TenantKeyRules

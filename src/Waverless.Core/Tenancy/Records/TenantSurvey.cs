@@ -1,9 +1,9 @@
 using System.Text;
 using Waverless.Apps;
 using Waverless.Kv;
-using Waverless.Tenancy;
+using Waverless.Repartitioning;
 
-namespace Waverless.Repartitioning;
+namespace Waverless.Tenancy;
 
 /// <summary>Refuses a version whose tenants would not find some of the stored keys.</summary>
 /// <remarks>The keys are read only if the version's patterns differ from the recorded ones.</remarks>

@@ -1,14 +1,12 @@
 using Waverless.Apps;
 using Waverless.Events;
-using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 using Waverless.Kv.Transfer;
-using Waverless.Tenancy;
+using Waverless.Repartitioning;
 using Waverless.Timers;
 using Waverless.Workflows;
 
-namespace Waverless.Repartitioning;
+namespace Waverless.Tenancy;
 
 /// <summary>Finds work in a partition that would lose its tenant when tenants are added or removed.</summary>
 internal sealed class TenantWorkSurvey(LayoutStore store, AppManifest version, int partition)

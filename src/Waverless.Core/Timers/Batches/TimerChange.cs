@@ -1,6 +1,5 @@
 using System.Text;
 using Waverless.Apps;
-using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Tenancy;

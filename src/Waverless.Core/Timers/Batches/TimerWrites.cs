@@ -1,4 +1,3 @@
-using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
 

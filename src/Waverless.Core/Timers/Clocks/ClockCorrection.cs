@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Debouncing;
 using Waverless.Events;
 using Waverless.Kv;
 

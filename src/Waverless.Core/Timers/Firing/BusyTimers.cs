@@ -1,9 +1,7 @@
 using System.Text;
-using Waverless.Concurrency;
 using Waverless.Events;
-using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
+using Waverless.Workflows;
 
 namespace Waverless.Timers;
 

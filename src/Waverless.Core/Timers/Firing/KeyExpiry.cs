@@ -1,7 +1,6 @@
 using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Kv;
-using Waverless.Kv.Transfer;
 
 namespace Waverless.Timers;
 

@@ -1,9 +1,9 @@
 using Waverless.Apps;
+using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Timers;
 
-namespace Waverless.History;
+namespace Waverless.Timers;
 
 /// <summary>
 /// Finds the latest invocation of each timer in this node's history. Each search reads only the entries

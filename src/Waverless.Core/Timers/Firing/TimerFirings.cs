@@ -1,10 +1,8 @@
 using System.Collections.Concurrent;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Kv;
-using Waverless.Kv.Transfer;
 
 namespace Waverless.Timers;
 

@@ -3,7 +3,6 @@ using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Kv;
-using Waverless.Kv.Transfer;
 
 namespace Waverless.Timers;
 

@@ -1,4 +1,3 @@
-using Waverless.Concurrency;
 using Waverless.Kv;
 
 namespace Waverless.Timers;

@@ -4,9 +4,8 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
-using Waverless.Timers;
 
-namespace Waverless.Repartitioning;
+namespace Waverless.Timers;
 
 /// <summary>Recognizes a timer that the code which has set it can no longer change or delete.</summary>
 internal static class LeftoverTimer

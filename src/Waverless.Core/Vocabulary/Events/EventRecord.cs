@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Waverless.Flow;
-using Waverless.Tenancy;
+using Waverless.Kv;
 
 namespace Waverless.Events;
 

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Waverless.Tenancy;
+namespace Waverless.Kv;
 
 /// <summary>The prefix under which a compartment's keys are stored. Part of the disk format.</summary>
 /// <remarks>

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text;
-using Waverless.Entities.Keys;
 
 namespace Waverless.Kv;
 

@@ -1,10 +1,10 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
-using Waverless.Jobs;
+using Waverless.Events;
 using Waverless.Kv;
 
-namespace Waverless.Events;
+namespace Waverless.Workflows;
 
 /// <summary>
 /// Makes a queued start visible by the id of its workflow. The commit that queues the start in the id's

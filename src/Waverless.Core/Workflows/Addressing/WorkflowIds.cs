@@ -2,7 +2,7 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Kv;
 
-namespace Waverless.Jobs;
+namespace Waverless.Workflows;
 
 /// <summary>Adds the tenant to the id of a workflow. Part of the disk format.</summary>
 /// <remarks>

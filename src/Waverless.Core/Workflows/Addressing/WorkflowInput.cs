@@ -1,9 +1,10 @@
 using System.Globalization;
 using System.Text;
 using Waverless.Events;
+using Waverless.Jobs;
 using Waverless.Kv;
 
-namespace Waverless.Jobs;
+namespace Waverless.Workflows;
 
 /// <summary>Purpose of a message to a workflow. The names are part of the disk format.</summary>
 internal enum WorkflowInputKind

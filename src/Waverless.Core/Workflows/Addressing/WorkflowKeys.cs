@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Waverless.Jobs;
+namespace Waverless.Workflows;
 
 /// <summary>The system keys by which an id finds its workflow. Part of the disk format.</summary>
 internal static class WorkflowKeys

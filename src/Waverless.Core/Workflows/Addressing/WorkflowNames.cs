@@ -1,10 +1,8 @@
 using System.Buffers;
 using Waverless.Apps;
-using Waverless.Events;
-using Waverless.Jobs;
-using Waverless.Workflows;
+using Waverless.Kv;
 
-namespace Waverless.Kv.Messages;
+namespace Waverless.Workflows;
 
 /// <summary>Finds the name under which a workflow of a renamed function is stored.</summary>
 /// <remarks>

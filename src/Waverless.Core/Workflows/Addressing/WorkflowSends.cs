@@ -1,5 +1,3 @@
-using Waverless.Events;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 

@@ -1,7 +1,7 @@
 using Waverless.Apps;
 using Waverless.Flow;
-using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.Workflows;
 

@@ -6,6 +6,7 @@ using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
+using Waverless.Tenancy;
 
 namespace Waverless.Workflows;
 

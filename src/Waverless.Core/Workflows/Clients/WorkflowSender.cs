@@ -1,10 +1,8 @@
 using Waverless.Apps;
 using Waverless.Flow;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
-using Waverless.Runtime;
 
 namespace Waverless.Workflows;
 

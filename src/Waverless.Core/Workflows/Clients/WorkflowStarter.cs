@@ -3,8 +3,8 @@ using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Kv.Logs;
 using Waverless.Kv.Messages;
+using Waverless.Sql;
 
 namespace Waverless.Workflows;
 

@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Workflows;

@@ -2,7 +2,6 @@ using System.Text;
 using Waverless.Apps;
 using Waverless.Flow;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Workflows;

@@ -1,6 +1,5 @@
 using System.Text;
 using Waverless.Invocations;
-using Waverless.Jobs;
 
 namespace Waverless.Workflows;
 

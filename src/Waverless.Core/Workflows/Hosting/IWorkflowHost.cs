@@ -1,18 +1,16 @@
 using Waverless.Apps;
 using Waverless.Compatibility;
-using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Kv.Logs;
 using Waverless.Kv.Messages;
 using Waverless.Runtime.Middleware;
-using Waverless.Workflows;
+using Waverless.Sql;
 
-namespace Waverless.Runtime;
+namespace Waverless.Workflows;
 
 /// <summary>Services of a node that workflows use.</summary>
 internal interface IWorkflowHost

@@ -2,13 +2,12 @@ using System.Data.Common;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Runtime;
-using Waverless.Workflows;
+using Waverless.Sql;
 
-namespace Waverless.Invocations;
+namespace Waverless.Workflows;
 
 /// <summary>The injected <see cref="IWorkflows"/>.</summary>
 internal sealed class JoinedWorkflows(

@@ -1,8 +1,8 @@
 using Waverless.History;
+using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Runtime;
 
-namespace Waverless.Invocations;
+namespace Waverless.Workflows;
 
 /// <summary>A run inside the turn of a workflow, whose commit also records the step's result.</summary>
 internal sealed class StepTransaction : IStepTransaction

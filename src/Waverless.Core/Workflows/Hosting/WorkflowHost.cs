@@ -1,19 +1,17 @@
 using System.Text;
 using Waverless.Apps;
 using Waverless.Compatibility;
-using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.History;
+using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Kv.Logs;
 using Waverless.Kv.Messages;
-using Waverless.Runtime;
 using Waverless.Runtime.Middleware;
-using Waverless.Workflows;
+using Waverless.Sql;
 
-namespace Waverless.Invocations;
+namespace Waverless.Workflows;
 
 /// <summary>Gives a turn of a workflow access to the node.</summary>
 internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node)

@@ -1,6 +1,5 @@
 using Waverless.Apps;
 using Waverless.Invocations;
-using Waverless.Runtime;
 
 namespace Waverless.Workflows;
 

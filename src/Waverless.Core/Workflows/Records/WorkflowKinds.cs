@@ -1,7 +1,6 @@
 using System.Globalization;
 using Waverless.Apps;
 using Waverless.Events;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Repartitioning;

@@ -1,10 +1,9 @@
 using System.Text;
 using Waverless.Apps;
-using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
-using Waverless.Timers;
+using Waverless.Tenancy;
 
 namespace Waverless.Workflows;
 

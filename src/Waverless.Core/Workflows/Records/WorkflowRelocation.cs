@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 using Waverless.Repartitioning;
+using Waverless.Tenancy;
 
 namespace Waverless.Workflows;
 

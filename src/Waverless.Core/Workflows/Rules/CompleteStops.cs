@@ -1,6 +1,5 @@
 using System.Text;
 using Waverless.Events;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 

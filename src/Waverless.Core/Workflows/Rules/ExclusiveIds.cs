@@ -1,9 +1,7 @@
 using Waverless.Apps;
 using Waverless.Events;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
-using Waverless.Runtime;
 
 namespace Waverless.Workflows;
 

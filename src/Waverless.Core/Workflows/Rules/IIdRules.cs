@@ -1,7 +1,6 @@
 using Waverless.Apps;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
-using Waverless.Runtime;
 
 namespace Waverless.Workflows;
 

@@ -1,5 +1,4 @@
 using Waverless.Flow;
-using Waverless.Jobs;
 
 namespace Waverless.Workflows;
 

@@ -1,9 +1,7 @@
 using System.Globalization;
-using Waverless.Compatibility;
 using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.Invocations;
-using Waverless.Jobs;
 
 namespace Waverless.Workflows;
 

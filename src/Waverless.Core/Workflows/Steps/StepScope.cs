@@ -1,9 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Flow;
 using Waverless.Invocations;
-using Waverless.Kv.Logs;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Sql;
 
 namespace Waverless.Workflows;
 

@@ -1,5 +1,4 @@
 using Waverless.Concurrency;
-using Waverless.Jobs;
 
 namespace Waverless.Workflows;
 

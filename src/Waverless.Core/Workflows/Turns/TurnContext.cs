@@ -5,7 +5,6 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Kv.Messages;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;

@@ -1,8 +1,6 @@
 using System.Text;
-using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Jobs;
-using Waverless.Kv;
 
 namespace Waverless.Workflows;
 

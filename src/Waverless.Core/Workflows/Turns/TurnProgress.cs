@@ -1,6 +1,5 @@
 using Waverless.Diagnostics;
 using Waverless.Events;
-using Waverless.Jobs;
 
 namespace Waverless.Workflows;
 

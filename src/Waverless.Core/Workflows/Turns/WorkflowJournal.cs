@@ -3,7 +3,6 @@ using Waverless.Diagnostics;
 using Waverless.Events;
 using Waverless.History;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
 

@@ -1,8 +1,6 @@
 using System.Text;
-using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Invocations;
-using Waverless.Jobs;
 
 namespace Waverless.Workflows;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations;

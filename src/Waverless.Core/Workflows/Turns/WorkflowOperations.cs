@@ -5,7 +5,6 @@ using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Runtime;

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using Waverless.Events;
-using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Workflows;

@@ -1,6 +1,5 @@
 using System.Text;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime.Managed;
 

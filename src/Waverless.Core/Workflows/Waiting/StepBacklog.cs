@@ -1,7 +1,8 @@
 using Waverless.Apps;
 using Waverless.Events;
+using Waverless.Flow;
 
-namespace Waverless.Flow;
+namespace Waverless.Workflows;
 
 /// <summary>Counts the workflows that wait for limits, by function and fairness key. Thread-safe.</summary>
 /// <remarks>A workflow with a running turn or a permit has an event, which its lane counts.</remarks>

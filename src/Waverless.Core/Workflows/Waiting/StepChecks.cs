@@ -1,10 +1,10 @@
 using System.Text;
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Flow;
-using Waverless.Jobs;
 using Waverless.Kv;
 
-namespace Waverless.Events;
+namespace Waverless.Workflows;
 
 /// <summary>Finds the workflows that wait for limits by their checks, which are delayed messages.</summary>
 internal sealed class StepChecks(StepBacklog steps, EventParts parts, bool hasHostLimits)
@@ -72,7 +72,7 @@ internal sealed class StepChecks(StepBacklog steps, EventParts parts, bool hasHo
             }
             catch (StorageException failure)
             {
-                Log.ReadFailed(parts.Logger, failure, partition.Id);
+                Events.Log.ReadFailed(parts.Logger, failure, partition.Id);
                 return;
             }
 

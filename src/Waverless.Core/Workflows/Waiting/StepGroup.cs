@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
+using Waverless.Flow;
 
-namespace Waverless.Flow;
+namespace Waverless.Workflows;
 
 /// <summary>
 /// The waiting steps of a function that have the same limits and costs. Their fairness keys get permits in

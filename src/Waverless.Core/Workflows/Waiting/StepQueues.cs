@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
 using Waverless.Concurrency;
+using Waverless.Flow;
 
-namespace Waverless.Flow;
+namespace Waverless.Workflows;
 
 /// <summary>The workflows of a node whose steps wait for named limits. Thread-safe.</summary>
 /// <remarks>

@@ -1,6 +1,7 @@
 using Waverless.Apps;
+using Waverless.Flow;
 
-namespace Waverless.Flow;
+namespace Waverless.Workflows;
 
 /// <summary>A workflow that has tickets or a running turn.</summary>
 internal sealed class WaitingWorkflow(FunctionAddress function, string id, long sinceMs)

@@ -2,6 +2,7 @@ using System.Text;
 using Waverless.Apps;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Tenancy;
 using Waverless.Workflows;
 
 namespace Waverless.Hosting.Views;

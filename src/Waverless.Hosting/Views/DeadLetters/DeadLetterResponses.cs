@@ -6,7 +6,6 @@ using Waverless.Events;
 using Waverless.Hosting.Api;
 using Waverless.Hosting.Tenancy;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 using Waverless.Nodes;
 using Waverless.Tenancy;
 

@@ -2,12 +2,12 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using Waverless.Apps;
 using Waverless.Cluster.Views;
+using Waverless.Debouncing;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Hosting.Api;
 using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 using Waverless.Nodes;
 using Waverless.Tenancy;
 

@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Text.Unicode;
-using Waverless.Apps;
 using Waverless.History;
 using Waverless.Hosting.Api;
 using Waverless.Invocations;
+using Waverless.Tenancy;
 using Waverless.Timers;
 
 namespace Waverless.Hosting.Views;

@@ -1,8 +1,8 @@
-using Waverless.Apps;
 using Waverless.Cluster.Views;
 using Waverless.History;
 using Waverless.Hosting.Api;
 using Waverless.Kv;
+using Waverless.Tenancy;
 
 namespace Waverless.Hosting.Views;
 

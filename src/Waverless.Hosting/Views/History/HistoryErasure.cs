@@ -1,7 +1,4 @@
-using Microsoft.Extensions.DependencyInjection;
-using Waverless.Cluster;
 using Waverless.Cluster.Views;
-using Waverless.Compatibility;
 using Waverless.History;
 using Waverless.Kv;
 using Waverless.Nodes;

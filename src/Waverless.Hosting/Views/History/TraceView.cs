@@ -1,7 +1,7 @@
-using Waverless.Apps;
 using Waverless.Cluster.Views;
 using Waverless.History;
 using Waverless.Hosting.Api;
+using Waverless.Tenancy;
 
 namespace Waverless.Hosting.Views;
 

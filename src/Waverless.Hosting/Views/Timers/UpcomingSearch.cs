@@ -1,9 +1,9 @@
 using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
+using Waverless.Debouncing;
 using Waverless.Events;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 using Waverless.Nodes;
 using Waverless.Tenancy;
 using Waverless.Timers;

@@ -2,7 +2,6 @@ using System.Data;
 using System.Diagnostics;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
-using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Locks;
 using Waverless.Storage.Postgres.Connections;

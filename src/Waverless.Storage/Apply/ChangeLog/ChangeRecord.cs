@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Kv;
-using Waverless.Tenancy;
 
 namespace Waverless.Storage.Apply;
 

@@ -1,6 +1,5 @@
 using Waverless.Cluster.Following;
 using Waverless.Cluster.Placement;
-using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;

@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Compatibility;
+using Waverless.Debouncing;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Timers;

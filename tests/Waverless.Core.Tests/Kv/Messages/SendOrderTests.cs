@@ -1,6 +1,5 @@
 using System.Text;
 using Waverless.Apps;
-using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;

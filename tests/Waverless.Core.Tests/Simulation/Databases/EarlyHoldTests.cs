@@ -3,7 +3,6 @@ using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
-using Waverless.Runtime;
 using Waverless.Simulation.Clusters;
 
 namespace Waverless.Simulation.Databases;

@@ -1,5 +1,4 @@
 using Waverless.Cluster;
-using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Simulation.Clusters;

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Invocations;
-using Waverless.Kv;
 using Waverless.Workflows;
 
 namespace Waverless.Storage.Postgres.Sql;

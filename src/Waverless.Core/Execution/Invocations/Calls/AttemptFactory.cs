@@ -3,7 +3,6 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.History;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 
 namespace Waverless.Invocations;
 

@@ -1,8 +1,5 @@
 using Waverless.Diagnostics;
 using Waverless.Kv;
-using Waverless.Kv.Logs;
-using Waverless.Kv.Transfer;
-using Waverless.Timers;
 using Waverless.Transactions;
 
 namespace Waverless.Invocations;

@@ -2,14 +2,9 @@ using System.Buffers;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.History;
-using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Kv.Logs;
-using Waverless.Kv.Messages;
-using Waverless.Runtime.Middleware;
-using Waverless.Tenancy;
 
-namespace Waverless.Runtime;
+namespace Waverless.Invocations;
 
 /// <summary>Services of a node that only the built-in runtimes use.</summary>
 internal interface INodeHost : IInvocationHost

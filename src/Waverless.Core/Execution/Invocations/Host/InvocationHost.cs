@@ -3,17 +3,10 @@ using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Concurrency;
-using Waverless.Flow;
 using Waverless.History;
-using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Kv.Logs;
-using Waverless.Kv.Messages;
 using Waverless.Locks;
 using Waverless.Permissions;
-using Waverless.Runtime;
-using Waverless.Runtime.Middleware;
-using Waverless.Tenancy;
 
 namespace Waverless.Invocations;
 

@@ -1,13 +1,7 @@
 using System.Diagnostics;
 using Waverless.Apps;
 using Waverless.Concurrency;
-using Waverless.History;
-using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
-using Waverless.Runtime;
-using Waverless.Runtime.Managed;
-using Waverless.Runtime.Middleware;
 using Waverless.Transactions;
 
 namespace Waverless.Invocations;

@@ -2,7 +2,6 @@ using System.Buffers;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Kv;
-using Waverless.Tenancy;
 
 namespace Waverless.Invocations;
 

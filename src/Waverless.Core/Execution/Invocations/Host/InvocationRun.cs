@@ -6,9 +6,7 @@ using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.History;
-using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Kv.Messages;
 using Waverless.Runtime;
 using Waverless.Transactions;
 

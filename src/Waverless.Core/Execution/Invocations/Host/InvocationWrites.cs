@@ -1,5 +1,4 @@
 using Waverless.Apps;
-using Waverless.Entities.Maintenance;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Messages;

@@ -1,8 +1,6 @@
 using System.Text;
 using Waverless.Apps;
-using Waverless.Events;
 using Waverless.Kv;
-using Waverless.Tenancy;
 
 namespace Waverless.Invocations;
 

@@ -1,9 +1,6 @@
 using System.Text;
 using Waverless.Apps;
-using Waverless.Events;
-using Waverless.Flow;
 using Waverless.Kv;
-using Waverless.Tenancy;
 
 namespace Waverless.Invocations;
 

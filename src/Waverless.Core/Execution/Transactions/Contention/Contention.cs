@@ -2,7 +2,6 @@ using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Locks;
-using Waverless.Tenancy;
 
 namespace Waverless.Transactions;
 

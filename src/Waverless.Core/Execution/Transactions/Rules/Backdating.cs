@@ -1,8 +1,5 @@
 using Waverless.Apps;
-using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Tenancy;
-using Waverless.Timers;
 
 namespace Waverless.Transactions;
 

@@ -1,11 +1,11 @@
 using System.Buffers;
 using Waverless.Apps;
 using Waverless.Events;
+using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
-using Waverless.Transactions;
 
-namespace Waverless.Invocations;
+namespace Waverless.Transactions;
 
 /// <summary>
 /// Buffers the writes of an atomic function. The function can read its own writes. They are

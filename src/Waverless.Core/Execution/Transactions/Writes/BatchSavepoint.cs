@@ -2,7 +2,7 @@ using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 
-namespace Waverless.Invocations;
+namespace Waverless.Transactions;
 
 /// <summary>
 /// A savepoint in the buffered writes of an atomic function that processes a batch of events. If

@@ -1,11 +1,7 @@
-using System.Security.Cryptography;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Events;
-using Waverless.Invocations;
-using Waverless.Invocations.Idempotency;
-using Waverless.Jobs;
 using Waverless.Scheduling.Characters;
 using Waverless.Scheduling.Warming;
 

@@ -1,9 +1,5 @@
 using System.Globalization;
 using Waverless.Apps;
-using Waverless.Compatibility;
-using Waverless.Events;
-using Waverless.Invocations;
-using Waverless.Tenancy;
 
 namespace Waverless.Kv.Messages;
 

@@ -1,10 +1,9 @@
-using Waverless.Compatibility;
 using Waverless.Events;
-using Waverless.Runtime;
-using Waverless.Runtime.Managed;
+using Waverless.Invocations;
 using Waverless.Runtime.Middleware;
+using Waverless.Sql;
 
-namespace Waverless.Invocations;
+namespace Waverless.Runtime;
 
 /// <summary>Calls a .NET function for a whole batch, or for each event in a shared transaction.</summary>
 /// <param name="rest">Runs the middleware and the function, with a new context, scope and save.</param>

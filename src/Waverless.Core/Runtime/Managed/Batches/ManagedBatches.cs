@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Invocations;
+using Waverless.Sql;
 
 namespace Waverless.Runtime.Managed;
 

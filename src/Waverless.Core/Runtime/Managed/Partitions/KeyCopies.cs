@@ -4,8 +4,8 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Binary;
-using Waverless.Entities.Keys;
 using Waverless.Invocations;
+using Waverless.Kv;
 
 namespace Waverless.Runtime.Managed;
 

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Waverless.Apps;
-using Waverless.Entities.Keys;
 using Waverless.Invocations;
 using Waverless.Kv;
 

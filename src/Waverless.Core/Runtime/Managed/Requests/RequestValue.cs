@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Waverless.Compatibility;
 using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;

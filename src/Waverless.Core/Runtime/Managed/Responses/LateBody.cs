@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 using Waverless.Invocations;
-using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Runtime.Managed;

@@ -4,6 +4,7 @@ using System.Net.ServerSentEvents;
 using System.Reflection;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
+using Waverless.Compatibility;
 using Waverless.Functions;
 using Waverless.Invocations;
 using static Waverless.Runtime.Managed.GenericTypes;

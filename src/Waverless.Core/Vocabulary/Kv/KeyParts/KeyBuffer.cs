@@ -1,7 +1,6 @@
 using System.Text;
-using Waverless.Kv;
 
-namespace Waverless.Entities.Keys;
+namespace Waverless.Kv;
 
 /// <summary>A growing buffer for the bytes of a key.</summary>
 internal sealed class KeyBuffer

@@ -4,8 +4,9 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Waverless.Entities;
 
-namespace Waverless.Entities.Keys;
+namespace Waverless.Kv;
 
 /// <summary>Converts between a strongly typed id and the value that keys and indexes contain.</summary>
 /// <remarks>

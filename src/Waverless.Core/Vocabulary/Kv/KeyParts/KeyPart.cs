@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Waverless.Entities.Keys;
+namespace Waverless.Kv;
 
 /// <summary>Encodes a value as a part of an entity's key.</summary>
 /// <remarks>
