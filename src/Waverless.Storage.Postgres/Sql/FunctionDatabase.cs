@@ -67,6 +67,8 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
 
     public bool NeedsSharedSource => Context.Behaviors.RefuseOtherDataSources;
 
+    public bool RefusesStaleEntities => Context.Behaviors.StrictBatches;
+
     public EventBatch? Batch => Context.Call.Batch;
 
     public DataSources Sources => Connections.Node.Sources;

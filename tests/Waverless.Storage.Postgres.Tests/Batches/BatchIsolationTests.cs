@@ -46,12 +46,11 @@ public sealed class BatchIsolationTests
     }
 
     [FullRunTheory]
-    [InlineData("1.3", false)]
-    [InlineData("1.2", true)]
-    public async Task After_a_call_an_event_sees_the_rows_that_earlier_events_have_updated(
-        string level,
-        bool hasUnsavedChange
-    )
+    [InlineData("1.3", true, 1, new[] { 0, 10, 20 })]
+    [InlineData("1.3", false, 4, new[] { 0, 0, 10, 20 })]
+    [InlineData("1.2", false, 1, new[] { 0, 0, 0 })]
+    [ExpectsLog(Faults.Functions, LogId.BatchFailed)]
+    public async Task After_a_call_outdated_entities_fail_the_batch_from_level_1_3(string level, bool clears, int runs, int[] values)
     {
         var database = SharedServer.NewSchema();
         await SqlDatabase.RunAsync(
@@ -77,10 +76,10 @@ public sealed class BatchIsolationTests
         await host.Store("shop").CommitAsync(batch).EnsureCommittedAsync();
         await host.AdvanceAsync(TimeSpan.FromSeconds(2));
 
-        Assert.Equal([0, 10, 20], seen);
-        Assert.Equal(1, calls);
+        Assert.Equal(values, seen);
+        Assert.Equal(runs, calls);
         Assert.Equal(
-            hasUnsavedChange ? "new 30" : "old 30",
+            "old 30",
             await SqlDatabase.RunAsync(database, """SELECT "Run" || ' ' || "Value" FROM "Notes" """)
         );
 
@@ -93,68 +92,13 @@ public sealed class BatchIsolationTests
                 context.Begin(item);
                 var note = await db.Notes.SingleAsync();
                 seen.Add(note.Value);
-                if (hasUnsavedChange)
+await db.Notes.ExecuteUpdateAsync(all => all.SetProperty(one => one.Value, one => one.Value + 10));
+if (clears)
                 {
-                    db.Entry(note).Property(one => one.Run).CurrentValue = "new";
+                    db.ChangeTracker.Clear();
                 }
 
-                await db.Notes.ExecuteUpdateAsync(all =>
-                    all.SetProperty(one => one.Value, one => one.Value + 10)
-                );
             }
-        }
-    }
-
-    [FullRunTheory]
-    [InlineData(true, "1")]
-    [InlineData(false, "0")]
-    public async Task The_reload_of_a_deleted_row_deletes_no_dependents(
-        bool movesBook,
-        string books
-    )
-    {
-        var database = SharedServer.NewSchema();
-        await SqlDatabase.RunAsync(database, ShelvesDb.Tables);
-        var saved = new List<int>();
-        await using var host = await WaverlessTestHost.StartAsync(waverless =>
-            waverless
-                .UseDefaults("1.3")
-                .UsePostgres(database)
-                .AddFunction("shop/other", () => "done", f => f.Rpc())
-                .AddFunction(
-                    "shop/f",
-                    LoopAsync,
-                    f => f.OnMessage().Batch(8, TimeSpan.FromSeconds(1))
-                )
-                .Services.AddWaverlessDbContext<ShelvesDb>(options => options.UseNpgsql(database))
-        );
-        var batch = new KvBatch();
-        Array.ForEach(["a", "b"], text => batch.EnqueueJson("f", text));
-
-        await host.Store("shop").CommitAsync(batch).EnsureCommittedAsync();
-        await host.AdvanceAsync(TimeSpan.FromSeconds(2));
-
-        Assert.Equal([0], saved);
-        Assert.Equal(
-            books,
-            await SqlDatabase.RunAsync(database, """SELECT count(*)::text FROM "Books" """)
-        );
-
-        async Task LoopAsync(IReadOnlyList<FunctionEvent> events, FunctionContext context)
-        {
-            await context.CallAsync(new("shop", "other"), Payload.None);
-            var db = context.Services.GetRequiredService<ShelvesDb>();
-            context.Begin(events[0]);
-            await db.Shelves.LoadAsync();
-            await db.Books.LoadAsync();
-            if (movesBook)
-            {
-                await db.Books.ExecuteUpdateAsync(all => all.SetProperty(one => one.ShelfId, 2));
-            }
-
-            await db.Shelves.Where(one => one.Id == 1).ExecuteDeleteAsync();
-            context.Begin(events[1]);
-            saved.Add(await db.SaveChangesAsync());
         }
     }
 
@@ -162,42 +106,4 @@ public sealed class BatchIsolationTests
         sql == "none"
             ? Task.CompletedTask
             : SqlDatabase.RunAsync(context.Services.GetRequiredService<NpgsqlTransaction>(), sql);
-
-    internal sealed class ShelvesDb(DbContextOptions<ShelvesDb> options) : DbContext(options)
-    {
-        public const string Tables = """
-            CREATE TABLE "Shelves" ("Id" int PRIMARY KEY, "Labels" jsonb DEFAULT '[{"Text":"a"}]');
-            CREATE TABLE "Books" ("Id" int, "ShelfId" int REFERENCES "Shelves" ON DELETE CASCADE);
-            INSERT INTO "Shelves" VALUES (1), (2);
-            INSERT INTO "Books" VALUES (1, 1)
-            """;
-
-        public DbSet<Shelf> Shelves => Set<Shelf>();
-
-        public DbSet<Book> Books => Set<Book>();
-
-        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
-            modelBuilder.Entity<Shelf>().OwnsMany(shelf => shelf.Labels).ToJson();
-    }
-
-    internal sealed class Shelf
-    {
-        public int Id { get; set; }
-
-        public List<Book> Books { get; set; } = [];
-
-        public List<Label> Labels { get; set; } = [];
-    }
-
-    internal sealed class Book
-    {
-        public int Id { get; set; }
-
-        public int ShelfId { get; set; }
-    }
-
-    internal sealed class Label
-    {
-        public string Text { get; set; } = "";
-    }
 }
