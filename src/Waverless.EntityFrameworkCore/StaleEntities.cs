@@ -18,9 +18,11 @@ internal sealed class StaleEntities : IDbCommandInterceptor
     )
     {
         if (
-            ContextTransactions.Of(eventData.Context)?.Database is { Batch: { Only: null, Visited: not null } batch } database
+            ContextTransactions.Of(eventData.Context)?.Database
+                is { Batch: { Only: null, Visited: not null } batch } database
             && eventData.Context!.ChangeTracker.Entries().Any()
-            && !batch.TrySplit() && database.RefusesStaleEntities
+            && !batch.TrySplit()
+            && database.RefusesStaleEntities
         )
         {
             // The function has made a call. Several statements need only one check.

@@ -1,7 +1,6 @@
 using System.Buffers;
 using Waverless.Apps;
 using Waverless.Compatibility;
-using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Hosting.Health;
 using Waverless.Invocations;

@@ -50,7 +50,12 @@ public sealed class BatchIsolationTests
     [InlineData("1.3", false, 4, new[] { 0, 0, 10, 20 })]
     [InlineData("1.2", false, 1, new[] { 0, 0, 0 })]
     [ExpectsLog(Faults.Functions, LogId.BatchFailed)]
-    public async Task After_a_call_outdated_entities_fail_the_batch_from_level_1_3(string level, bool clears, int runs, int[] values)
+    public async Task After_a_call_outdated_entities_fail_the_batch_from_level_1_3(
+        string level,
+        bool clears,
+        int runs,
+        int[] values
+    )
     {
         var database = SharedServer.NewSchema();
         await SqlDatabase.RunAsync(
@@ -92,12 +97,13 @@ public sealed class BatchIsolationTests
                 context.Begin(item);
                 var note = await db.Notes.SingleAsync();
                 seen.Add(note.Value);
-await db.Notes.ExecuteUpdateAsync(all => all.SetProperty(one => one.Value, one => one.Value + 10));
-if (clears)
+                await db.Notes.ExecuteUpdateAsync(all =>
+                    all.SetProperty(one => one.Value, one => one.Value + 10)
+                );
+                if (clears)
                 {
                     db.ChangeTracker.Clear();
                 }
-
             }
         }
     }

@@ -4,7 +4,7 @@ using Waverless.Kv;
 
 namespace Waverless.Compatibility;
 
-/// <summary>Decodes errors without a code: of nodes up to 1.2.0, custom runtimes and stored records.</summary>
+/// <summary>Decodes errors without a code: of nodes up to 1.2.0, extensions and stored records.</summary>
 /// <remarks>The texts are those of the releases, and must not follow changes of the messages.</remarks>
 internal static class ErrorTexts
 {
@@ -42,6 +42,10 @@ internal static class ErrorTexts
             InvocationStatus.Unavailable => OfUnavailable(text),
             _ => FailureCode.None,
         };
+
+    /// <summary>Restores the code of an error that a decorator of the engine has reworded.</summary>
+    public static FailureCode OfEngine(FailureCode own, string? text) =>
+        own == FailureCode.None && text is not null ? OfUnavailable(text) : own;
 
     /// <summary>Restores the code of an error that a custom runtime has passed through its guest.</summary>
     public static InvocationResult OfRuntime(in InvocationResult result) =>

@@ -121,7 +121,10 @@ public readonly record struct CommitResult(
 
     internal FailureCode Code
     {
-        get => CopiedErrors.CodeOf(field, Reason);
+        get =>
+            Rejection == CommitRejection.Unavailable
+                ? ErrorTexts.OfEngine(field, Reason)
+                : CopiedErrors.CodeOf(field, Reason);
         init;
     }
 

@@ -83,7 +83,10 @@ public sealed class StorageException(StorageError error, string message, Excepti
 
     internal FailureCode Code
     {
-        get => CopiedErrors.CodeOf(field, Message);
+        get =>
+            Error == StorageError.Unavailable
+                ? ErrorTexts.OfEngine(field, Message)
+                : CopiedErrors.CodeOf(field, Message);
         init;
     } = inner is StorageException cause && cause.Error == error ? cause.Code : FailureCode.None;
 }

@@ -157,9 +157,23 @@ public sealed class FailureCodeTests
     }
 
     [Fact]
+    public void An_error_that_a_decorator_of_the_engine_has_prefixed_keeps_its_code()
+    {
+        const string Text = "audit: " + Fenced;
+        Assert.Equal(
+            FailureCode.Repartitioned,
+            new StorageException(StorageError.Unavailable, Text).Code
+        );
+        Assert.Equal(
+            FailureCode.Repartitioned,
+            CommitResult.Rejected(CommitRejection.Unavailable, Text).Code
+        );
+    }
+
+    [Fact]
     public void An_equal_text_of_a_user_decides_nothing()
     {
-        Assert.Equal(FailureCode.None, new StorageException(StorageError.Unavailable, Fenced).Code);
+        Assert.Equal(FailureCode.None, new StorageException(StorageError.Failed, Fenced).Code);
         Assert.Equal(
             FailureCode.None,
             InvocationResult.Fail(InvocationStatus.Unavailable, Fenced).Code
