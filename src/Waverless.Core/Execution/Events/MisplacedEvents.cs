@@ -89,7 +89,16 @@ internal static class MisplacedEvents
         }
 
         var reason = PartitionFence.ReasonFor(at.App);
-        return new(new(InvocationResult.Fail(InvocationStatus.Unavailable, reason), false));
+        return new(
+            new(
+                InvocationResult.Fail(
+                    InvocationStatus.Unavailable,
+                    reason,
+                    FailureCode.Repartitioned
+                ),
+                false
+            )
+        );
     }
 
     /// <summary>Returns whether the events of a batch must run singly, so that each is checked.</summary>

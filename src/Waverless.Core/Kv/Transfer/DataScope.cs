@@ -17,7 +17,7 @@ internal readonly record struct DataScope(string? App, string? Compartment)
     /// <summary>The scope that is closed for this one. A compartment is closed in all apps.</summary>
     public DataScope Closed => Compartment is null ? this : new(null, Compartment);
 
-    /// <summary>Key of the record with the version of the last closure, and whether it lasts.</summary>
+    /// <summary>Key of the record with the version of the last lockout, and whether it lasts.</summary>
     public byte[] FenceKey => [.. AppFenceKey, .. Compartment is null ? [] : HashOf(Compartment)];
 
     /// <summary>Identifies a compartment in the records that outlast its erasure.</summary>

@@ -10,6 +10,7 @@ internal interface IPartitionSummary : IPlugin
     static IPartitionSummary? Of(Plugins plugins, string key) =>
         Array.Find(plugins.Of<IPartitionSummary>(), summary => summary.Has(key));
 
+    /// <summary>Returns whether a key is a summary of this plugin.</summary>
     bool Has(string key);
 
     /// <summary>Returns the keys that a summary describes. Null if they are unknown.</summary>

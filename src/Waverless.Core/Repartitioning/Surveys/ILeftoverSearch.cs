@@ -14,6 +14,6 @@ internal interface ILeftoverSearch : IPlugin
     /// <summary>Describes a record that the operator must repair. Null if there is none.</summary>
     ValueTask<string?> FindAsync(LeftoverSurvey survey, DeployedApp app) => default;
 
-    /// <summary>Called after all findings were reported.</summary>
+    /// <summary>Repairs the records that need no operator, after all findings were reported.</summary>
     Task RepairAsync(LeftoverSurvey survey, DeployedApp app, bool isFound);
 }

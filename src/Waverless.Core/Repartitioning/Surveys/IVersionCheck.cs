@@ -7,6 +7,7 @@ internal interface IVersionCheck : IPlugin
 {
     bool IsNeeded(AppManifest version, PartitionLayout? stored);
 
+    /// <summary>Compares a version with the stored data.</summary>
     /// <param name="store">The app's data.</param>
     /// <param name="version">The version to check.</param>
     /// <param name="known">Layout of the data, for a store without a plan. Null if it is unknown.</param>
