@@ -85,10 +85,15 @@ public sealed class FailureCodeTests
 
         var fenced = PartitionFence.Rejection("shop") with { Reason = "Moved." };
         Assert.Equal(FailureCode.Repartitioned, OfCommit(fenced));
-        Assert.Equal(FailureCode.None, OfCommit(CommitResult.Rejected(fenced.Rejection, Fenced)));
+        Assert.Equal(
+            FailureCode.None,
+            OfCommit(CommitResult.Rejected(CommitRejection.Overloaded, OverQuota))
+        );
 
-        var read = PartitionCodec.Failure(new StorageException(StorageError.Unavailable, Fenced));
-        Assert.Equal(FailureCode.None, PartitionCodec.Failure(read).Code);
+        var read = PartitionCodec.Failure(
+            new StorageException(StorageError.Unavailable, "Moved.") { Code = fenced.Code }
+        );
+        Assert.Equal(FailureCode.Repartitioned, PartitionCodec.Failure(read).Code);
 
         static FailureCode OfCall(InvocationResult result) =>
             CallCodec
