@@ -15,7 +15,7 @@ public sealed class CycleTests
         ["ScriptContext"] = 22,
         ["DeployedApp"] = 27,
         ["FunctionContext"] = 27,
-        ["GuestContext"] = 163,
+        ["GuestContext"] = 164,
     };
 
     [FullRunFact]

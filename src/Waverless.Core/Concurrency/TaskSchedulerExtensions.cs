@@ -35,6 +35,5 @@ internal static class TaskSchedulerExtensions
                 CancellationToken.None,
                 TaskCreationOptions.DenyChildAttach | options,
                 scheduler
-            )
-            .Unwrap();
+            );
 }

@@ -81,7 +81,10 @@ public static class FunctionContextKvExtensions
     public static ValueTask SetTextAsync(this FunctionContext context, KvKey key, string value)
     {
         ArgumentNullException.ThrowIfNull(context);
-        return context.SetAsync(key, Encoding.UTF8.GetBytes(value).AsSpan());
+        Span<byte> small = stackalloc byte[256];
+        return value is not null && Encoding.UTF8.TryGetBytes(value, small, out var length)
+            ? context.SetAsync(key, small[..length])
+            : context.SetAsync(key, Encoding.UTF8.GetBytes(value!).AsSpan());
     }
 
     /// <summary>Writes the value of a key. The value expires after a time span.</summary>

@@ -1,8 +1,12 @@
+using System.Numerics;
+using System.Runtime.InteropServices;
+
 namespace Waverless.Wasm.Instances;
 
 /// <summary>The memory of a new instance. Immutable.</summary>
 internal sealed class InitialMemory
 {
+    // A multiple of eight vectors.
     private const int BlockBytes = 2_048;
 
     // Null stands for zeros.
@@ -14,7 +18,7 @@ internal sealed class InitialMemory
         for (var index = 0; index < _blocks.Length; index++)
         {
             var block = memory.Slice(index * BlockBytes, BlockBytes);
-            _blocks[index] = block.ContainsAnyExcept((byte)0) ? block.ToArray() : null;
+            _blocks[index] = HasContent(block) ? block.ToArray() : null;
         }
     }
 
@@ -30,10 +34,22 @@ internal sealed class InitialMemory
             {
                 content.CopyTo(block);
             }
-            else if (block.ContainsAnyExcept((byte)0))
+            else if (HasContent(block))
             {
                 block.Clear();
             }
         }
+    }
+
+    // ContainsAnyExcept branches after each vector, which is slower for blocks that are mostly empty.
+    private static bool HasContent(ReadOnlySpan<byte> block)
+    {
+        var any = Vector<byte>.Zero;
+        for (var rest = MemoryMarshal.Cast<byte, Vector<byte>>(block); rest.Length >= 8; rest = rest[8..])
+        {
+            any |= rest[0] | rest[1] | rest[2] | rest[3] | rest[4] | rest[5] | rest[6] | rest[7];
+        }
+
+        return any != Vector<byte>.Zero;
     }
 }

@@ -19,7 +19,7 @@ internal sealed class SpareInstance
 
     internal bool IsPresent => _instance.Store != 0;
 
-    /// <summary>Moves the spare instance to the caller if it equals the one that a call would create.</summary>
+    /// <summary>Moves the spare instance to the caller if it equals the one that the call needs.</summary>
     internal bool TryTake(
         PrelinkedModule module,
         long memoryBytesMax,
@@ -49,7 +49,7 @@ internal sealed class SpareInstance
         }
     }
 
-    /// <summary>Restores and takes over the instance of a completed call, unless its memory has grown.</summary>
+    /// <summary>Restores and keeps the instance of a completed call, unless its memory has grown.</summary>
     internal void Keep(ref GuestInstance instance)
     {
         if (

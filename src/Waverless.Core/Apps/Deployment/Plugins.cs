@@ -1,6 +1,6 @@
 namespace Waverless.Apps;
 
-/// <summary>A part of a feature. It implements seams: interfaces that the kernel declares and calls.</summary>
+/// <summary>A part of a feature. It implements seams, the interfaces that the kernel calls.</summary>
 internal interface IPlugin
 {
     /// <summary>Returns whether the plugin is in the plan of a function. Called at deployment.</summary>

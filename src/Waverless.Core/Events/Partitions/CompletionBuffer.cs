@@ -27,8 +27,8 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
     private readonly HashSet<FunctionLane> _cursors = [];
     private List<(FunctionLane Lane, PendingEvent Pending)> _waiting = [];
 
-    // The emptied list of an earlier commit.
-    private List<(FunctionLane Lane, PendingEvent Pending)>? _spare;
+    // The emptied completions of an earlier commit.
+    private TakenCompletions? _spare;
     private int _cursorCount;
     private bool _isAwaited;
     private long _since;
@@ -91,6 +91,7 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
 
         List<(FunctionLane Lane, PendingEvent Pending)> taken;
         FunctionLane[] cursors;
+        var result = Interlocked.Exchange(ref _spare, null) ?? new(this);
         lock (_lock)
         {
             cursors = _cursors.Count == 0 ? [] : [.. _cursors];
@@ -99,7 +100,7 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
             if (_waiting.Count <= PerCommitMax)
             {
                 taken = _waiting;
-                _waiting = Interlocked.Exchange(ref _spare, null) ?? [];
+                _waiting = result.Events;
                 _isAwaited = false;
             }
             else
@@ -123,9 +124,8 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
             lane.Queue.AddCursors(lane, commit);
         }
 
-        return taken.Count + cursors.Length == 0
-            ? null
-            : new TakenCompletions(this, taken, cursors);
+        (result.Events, result.Cursors) = (taken, cursors);
+        return taken.Count + cursors.Length == 0 ? null : result;
     }
 
     public void Dispose() => Volatile.Read(ref _timer)?.Dispose();
@@ -310,22 +310,23 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
         }
     }
 
-    private sealed class TakenCompletions(
-        CompletionBuffer buffer,
-        List<(FunctionLane Lane, PendingEvent Pending)> events,
-        FunctionLane[] cursors
-    ) : ICompletions
+    /// <summary>Settled once. A later commit then reuses the object.</summary>
+    private sealed class TakenCompletions(CompletionBuffer buffer) : ICompletions
     {
+        public List<(FunctionLane Lane, PendingEvent Pending)> Events { get; set; } = [];
+
+        public FunctionLane[] Cursors { get; set; } = [];
+
         public void Settle(bool committed)
         {
             if (committed)
             {
                 Failpoints.Hit(Failpoint.CompletionsWritten);
                 End();
-                if (events.Capacity <= FlushThreshold)
+                if (Events.Capacity <= FlushThreshold)
                 {
-                    events.Clear();
-                    Volatile.Write(ref buffer._spare, events);
+                    Events.Clear();
+                    Volatile.Write(ref buffer._spare, this);
                 }
 
                 return;
@@ -333,9 +334,9 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
 
             lock (buffer._lock)
             {
-                buffer._isAwaited |= events.Exists(item => buffer.HasWaiter(item.Pending));
-                buffer._waiting.InsertRange(0, events);
-                buffer._cursors.UnionWith(cursors);
+                buffer._isAwaited |= Events.Exists(item => buffer.HasWaiter(item.Pending));
+                buffer._waiting.InsertRange(0, Events);
+                buffer._cursors.UnionWith(Cursors);
                 buffer._cursorCount = buffer._cursors.Count;
             }
 
@@ -348,25 +349,25 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
         /// </summary>
         private void End()
         {
-            for (int first = 0, end; first < events.Count; first = end)
+            for (int first = 0, end; first < Events.Count; first = end)
             {
-                var lane = events[first].Lane;
+                var lane = Events[first].Lane;
                 end = first + 1;
-                while (end < events.Count && events[end].Lane == lane)
+                while (end < Events.Count && Events[end].Lane == lane)
                 {
                     end++;
                 }
 
                 if (end == first + 1)
                 {
-                    lane.Ended([events[first].Pending]);
+                    lane.Ended([Events[first].Pending]);
                     continue;
                 }
 
                 var run = new PendingEvent[end - first];
                 for (var index = first; index < end; index++)
                 {
-                    run[index - first] = events[index].Pending;
+                    run[index - first] = Events[index].Pending;
                 }
 
                 lane.Ended(run);

@@ -376,9 +376,7 @@ public sealed partial class KvBatch
         return copy;
     }
 
-    /// <summary>
-    /// Removes all operations, messages and timers, so that the batch can be reused.
-    /// </summary>
+    /// <summary>Removes all operations, messages and timers, so that the batch can be reused.</summary>
     public void Clear()
     {
         Commit.Clear();

@@ -13,7 +13,7 @@ internal static class TimerEvents
             queues.Find(partition)?.FindLane(function) is { } lane
             && lane.Queue.Use(lane, state => state.Spill.HasKey(key));
 
-        /// <summary>Returns false if a timer has no event in a partition, also for another function.</summary>
+        /// <summary>Returns false if a timer has no event in a partition, for any function.</summary>
         public bool MayHaveTimer(PartitionId partition, string function, KvKey key) =>
             !queues.IsLocal(partition)
             || queues
