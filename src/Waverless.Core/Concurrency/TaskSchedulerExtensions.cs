@@ -29,11 +29,10 @@ internal static class TaskSchedulerExtensions
         Func<Task> work,
         TaskCreationOptions options
     ) =>
-        _ = Task
-            .Factory.StartNew(
-                work,
-                CancellationToken.None,
-                TaskCreationOptions.DenyChildAttach | options,
-                scheduler
-            );
+        _ = Task.Factory.StartNew(
+            work,
+            CancellationToken.None,
+            TaskCreationOptions.DenyChildAttach | options,
+            scheduler
+        );
 }

@@ -45,7 +45,11 @@ internal sealed class InitialMemory
     private static bool HasContent(ReadOnlySpan<byte> block)
     {
         var any = Vector<byte>.Zero;
-        for (var rest = MemoryMarshal.Cast<byte, Vector<byte>>(block); rest.Length >= 8; rest = rest[8..])
+        for (
+            var rest = MemoryMarshal.Cast<byte, Vector<byte>>(block);
+            rest.Length >= 8;
+            rest = rest[8..]
+        )
         {
             any |= rest[0] | rest[1] | rest[2] | rest[3] | rest[4] | rest[5] | rest[6] | rest[7];
         }

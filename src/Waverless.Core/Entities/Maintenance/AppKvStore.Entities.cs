@@ -1,11 +1,10 @@
 using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Entities.Maintenance;
-using Waverless.Entities.Storing;
 
 namespace Waverless.Kv;
 
-internal sealed partial class AppKvStore : IIndexingStore
+internal sealed partial class AppKvStore : Entities.Storing.IIndexingStore
 {
     /// <summary>The entity types of the app. Null for a store that contains no entities.</summary>
     public AppEntities? Entities { get; init; }

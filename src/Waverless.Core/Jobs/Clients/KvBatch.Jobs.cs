@@ -25,39 +25,5 @@ public sealed partial class KvBatch
         string function,
         ReadOnlySpan<byte> payload,
         JobOptions? options = null
-    ) => AddJob(id, function, payload, options, isNewId: false);
-
-    internal KvBatch AddJob(
-        string id,
-        string function,
-        ReadOnlySpan<byte> payload,
-        JobOptions? options,
-        bool isNewId
-    )
-    {
-        if (!JobId.TryParse(id, out var parsed))
-        {
-            throw new ArgumentException(
-                $"'{id}' is not a valid job id. Use IJobs.NewId to create an id.",
-                nameof(id)
-            );
-        }
-
-        if (options?.IdempotencyKey is not null)
-        {
-            throw new ArgumentException(
-                "A job in a batch cannot have an idempotency key. Use IJobs.EnqueueAsync.",
-                nameof(options)
-            );
-        }
-
-        var chosen = options ?? JobOptions.Default;
-        Add(
-            JobMessage.Create(parsed, function, payload.ToArray(), chosen) with
-            {
-                HasGivenId = !isNewId,
-            }
-        );
-        return this;
-    }
+    ) => this.AddJob(id, function, payload, options, isNewId: false);
 }
