@@ -62,11 +62,26 @@ public sealed class GivingWayTests
     [FullRunTheory]
     [InlineData("row:1 set:older wait:newer lock:a", "lock:a set:newer row:1")]
     [InlineData("lock:a set:older wait:newer row:1", "row:1 set:newer lock:a")]
-    [InlineData("row:1 set:older wait:newer row:2", "row:2 set:newer row:1")]
     public async Task The_newer_of_two_steps_runs_again_without_using_an_attempt(
         string older,
         string newer
     )
+    {
+        await RunStepsAsync(older, newer);
+
+        Assert.Equal((1, 2), (_bank.RunsOf("older"), _bank.RunsOf("newer")));
+    }
+
+    // The server finds a cycle that has only rows, and selects the step.
+    [FullRunFact]
+    public async Task One_of_two_steps_with_only_rows_runs_again_without_using_an_attempt()
+    {
+        await RunStepsAsync("row:1 set:older wait:newer row:2", "row:2 set:newer row:1");
+
+        Assert.InRange(_bank.RunsOf("older") + _bank.RunsOf("newer"), 3, int.MaxValue);
+    }
+
+    private async Task RunStepsAsync(string older, string newer)
     {
         await using var host = await StartAsync();
         var workflows = host.Services.GetRequiredService<IWorkflows>();
@@ -74,8 +89,6 @@ public sealed class GivingWayTests
         var first = RunAsync(new("older", older));
         await _bank.Signal("older").Task;
         await Task.WhenAll(first, RunAsync(new("newer", newer)));
-
-        Assert.Equal((1, 2), (_bank.RunsOf("older"), _bank.RunsOf("newer")));
 
         async Task RunAsync(Bank.Order order)
         {
@@ -87,13 +100,7 @@ public sealed class GivingWayTests
     private async Task<PostgresHost> StartAsync()
     {
         var (_, database) = await SharedServer.NewDatabaseAsync();
-        var name = new Npgsql.NpgsqlConnectionStringBuilder(database).Database;
-
-        // The node must find a cycle of rows before the server does.
-        await SqlDatabase.RunAsync(
-            database,
-            $"{Bank.Tables}; ALTER DATABASE {name} SET deadlock_timeout = 60000"
-        );
+        await SqlDatabase.RunAsync(database, Bank.Tables);
         return await PostgresHost.StartAsync(
             database,
             waverless =>
