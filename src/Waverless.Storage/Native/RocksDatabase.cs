@@ -13,6 +13,11 @@ namespace Waverless.Storage.Native;
 /// </summary>
 internal sealed unsafe class RocksDatabase : SafeHandle
 {
+    private const int NoPerfCounters = 1;
+
+    [ThreadStatic]
+    private static bool t_hasWritten;
+
     private readonly nint _read = RocksDbNative.rocksdb_readoptions_create();
     private readonly nint _readSkipping = RocksDbNative.rocksdb_readoptions_create();
     private readonly nint _write = RocksDbNative.rocksdb_writeoptions_create();
@@ -262,6 +267,13 @@ internal sealed unsafe class RocksDatabase : SafeHandle
     /// </summary>
     public RocksDbException? Write(ReadOnlySpan<byte> batch, bool sync)
     {
+        if (!t_hasWritten)
+        {
+            // By default, RocksDB counts each comparison of keys in a variable of the thread.
+            RocksDbNative.rocksdb_set_perf_level(NoPerfCounters);
+            t_hasWritten = true;
+        }
+
         var referenced = false;
         try
         {

@@ -5,6 +5,9 @@ namespace Waverless.Storage.Native;
 internal static partial class RocksDbNative
 {
     [LibraryImport(Library)]
+    public static partial void rocksdb_set_perf_level(int level);
+
+    [LibraryImport(Library)]
     public static partial nint rocksdb_options_create();
 
     [LibraryImport(Library)]

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Waverless.Apps;
 
 /// <summary>A part of a feature. It implements seams, the interfaces that the kernel calls.</summary>
@@ -20,14 +22,18 @@ internal sealed class Plugins
         (_all, _bySeam) = ([.. _all, .. plugins], []);
 
     /// <summary>Returns the plugins that implement a seam. The array must not be modified.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public T[] Of<T>()
         where T : class, IPlugin
     {
         var (known, index) = (_bySeam, Seam<T>.Index);
-        return index < known.Length && known[index] is T[] found ? found : Select<T>();
+        return index < known.Length && known[index] is { } found
+            ? Unsafe.As<T[]>(found)
+            : Select<T>();
     }
 
     /// <summary>Returns the first plugin that implements a seam, or null.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public T? Find<T>()
         where T : class, IPlugin => Of<T>() is [var first, ..] ? first : null;
 
@@ -35,6 +41,7 @@ internal sealed class Plugins
         new() { _all = Array.FindAll(_all, plugin => plugin.AppliesTo(function)) };
 
     // If two threads race, one entry is lost, and is selected again at its next use.
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private T[] Select<T>()
     {
         var (known, index, found) = (_bySeam, Seam<T>.Index, _all.OfType<T>().ToArray());

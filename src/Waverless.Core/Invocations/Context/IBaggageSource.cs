@@ -1,13 +1,12 @@
 using System.Globalization;
 using System.Security.Claims;
-using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Flow;
 
 namespace Waverless.Invocations;
 
 /// <summary>Adds one value to the baggage of the work that host code starts.</summary>
-internal interface IBaggageSource : IPlugin
+internal interface IBaggageSource
 {
     BaggageTag Tag { get; }
 

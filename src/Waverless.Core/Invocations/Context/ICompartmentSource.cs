@@ -1,10 +1,9 @@
-using Waverless.Apps;
 using Waverless.Events;
 
 namespace Waverless.Invocations;
 
 /// <summary>Decides the compartment of the code that starts work.</summary>
-internal interface ICompartmentSource : IPlugin
+internal interface ICompartmentSource
 {
     /// <summary>Returns the standard spelling of a compartment that code has selected. Keeps null.</summary>
     /// <exception cref="ArgumentException">The compartment is not valid.</exception>

@@ -111,7 +111,7 @@ internal sealed class SystemCommits(
 }
 
 /// <summary>Replaces the storage quota of an app with quotas for parts of its data.</summary>
-internal interface IQuotaRule : IPlugin
+internal interface IQuotaRule
 {
     bool Covers(DeployedApp app);
 
