@@ -47,11 +47,21 @@ public sealed class WaitGraphTests
     }
 
     [Fact]
-    public void A_workflow_loses_the_commit_right_if_the_callee_of_its_step_must_commit()
+    public void A_workflow_releases_the_commit_right_when_its_step_calls()
     {
-        var plans = new WaitPlans(new Sim());
+        var sim = new Sim();
+        var plans = new WaitPlans(sim);
 
-        plans.Tell(async () => Assert.Null(await plans.FlowAsync("1 conflicts:5 run:key:b")));
+        plans.Tell(async () =>
+        {
+            var began = sim.Time.Elapsed;
+            Assert.Null(await plans.FlowAsync("1 conflicts:5 run:key:b"));
+            Assert.InRange(
+                sim.Time.Elapsed - began,
+                TimeSpan.Zero,
+                DeadlockDetector.CheckInterval / 2
+            );
+        });
 
         Assert.Equal((6, true), (plans.Runs["1"], plans.HasUsed.CommitRight));
     }

@@ -68,7 +68,7 @@ internal sealed class CallRecorder(
 
         // Let other atomic functions commit to the partition during the call. Otherwise a called
         // function that is atomic could not commit.
-        run.Attempt.Rerun?.CommitRight?.Dispose();
+        run.ReleaseCommitRight();
         run.Locks?.ReleaseClaims();
         await (run.Transaction?.ConfirmAsync() ?? default);
         var slot = log.IsDurable ? SlotOf(ordinal, hash, run.Time) : null;

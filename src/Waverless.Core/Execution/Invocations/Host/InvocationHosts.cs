@@ -53,6 +53,7 @@ internal sealed class InvocationHosts(
         run.ThrowIfDeleted();
         if (!run.IsAtomic || run.IsNested)
         {
+            run.ReleaseCommitRight();
             return calls.Value.CallAsync(
                 Caller.Of(run.Call) with
                 {

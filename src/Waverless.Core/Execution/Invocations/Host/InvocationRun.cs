@@ -42,6 +42,10 @@ internal sealed class InvocationRun : IDisposable
         if (outer is not null)
         {
             Rare.Log = outer.Log;
+            if (outer.Attempt.Rerun?.CommitRight is { } right)
+            {
+                Attach(right);
+            }
         }
 
         (_function, _call, _isTraced) = (function, call, activity is not null);
@@ -317,10 +321,14 @@ internal sealed class InvocationRun : IDisposable
             YieldsIfLong = Node.Transactions.LongRun is not null,
         };
 
+    /// <summary>Releases the commit right of the run, or of the run around a nested one.</summary>
+    public void ReleaseCommitRight() =>
+        (_call.Rerun?.CommitRight ?? Find<CommitRight>())?.Dispose();
+
     /// <summary>Releases the commit right, key holds and claims before a wait for another run.</summary>
     public void ReleaseRevocable()
     {
-        _call.Rerun?.CommitRight?.Dispose();
+        ReleaseCommitRight();
         Holds?.Release();
         Locks?.ReleaseClaims();
     }

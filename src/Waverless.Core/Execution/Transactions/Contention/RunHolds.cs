@@ -55,8 +55,11 @@ internal sealed class RunHolds(
     public HotKey? Missed { get; private set; }
 
     /// <summary>Returns whether this run is another run, or can be its caller through any node.</summary>
-    public bool MayWaitFor(RunHolds other) =>
-        other.Strand.IsWithin(strand) || (Calls > 0 && Depth < other.Depth);
+    /// <remarks>
+    /// The calls of a nested run are left to the detector. They are not recorded, so a callee that keeps
+    /// causing a conflict would otherwise be repeated without a pause.
+    /// </remarks>
+    public bool MayWaitFor(RunHolds other) => other == this || (Calls > 0 && Depth < other.Depth);
 
     public KeyHold? Find(HotKey key)
     {
