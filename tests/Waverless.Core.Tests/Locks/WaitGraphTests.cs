@@ -49,21 +49,12 @@ public sealed class WaitGraphTests
     [Fact]
     public void A_workflow_releases_the_commit_right_when_its_step_calls()
     {
-        var sim = new Sim();
-        var plans = new WaitPlans(sim);
+        var plans = new WaitPlans(new Sim());
 
-        plans.Tell(async () =>
-        {
-            var began = sim.Time.Elapsed;
-            Assert.Null(await plans.FlowAsync("1 conflicts:5 run:key:b"));
-            Assert.InRange(
-                sim.Time.Elapsed - began,
-                TimeSpan.Zero,
-                DeadlockDetector.CheckInterval / 2
-            );
-        });
+        plans.Tell(async () => Assert.Null(await plans.FlowAsync("1 conflicts:5 run:key:b")));
 
         Assert.Equal((6, true), (plans.Runs["1"], plans.HasUsed.CommitRight));
+        Assert.False(plans.HasBlockedCallee);
     }
 
     [Fact]

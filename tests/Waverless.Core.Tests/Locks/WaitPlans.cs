@@ -46,6 +46,9 @@ internal sealed class WaitPlans
     /// <summary>Whether a run has started with claims, and whether one has had the commit right.</summary>
     public (bool Claims, bool CommitRight) HasUsed { get; private set; }
 
+    /// <summary>Whether a called function has started while a run had the commit right.</summary>
+    public bool HasBlockedCallee { get; private set; }
+
     /// <summary>Runs a story, and then compares the keys with the plans that have committed.</summary>
     public void Tell(Func<Task> story) =>
         _sim.Run(async () =>
@@ -129,6 +132,7 @@ internal sealed class WaitPlans
         Runs[id] = Runs.GetValueOrDefault(id) + 1;
         run.Function.HasExternalTransaction = true;
         HasUsed = (HasUsed.Claims, HasUsed.CommitRight || !run.Contention.CommitRights.IsEmpty);
+        HasBlockedCallee |= run.Call.CallDepth > 0 && !run.Contention.CommitRights.IsEmpty;
         if (run.Call.FirstClaims is { PrecedeStart: true } claims)
         {
             HasUsed = (true, HasUsed.CommitRight);
