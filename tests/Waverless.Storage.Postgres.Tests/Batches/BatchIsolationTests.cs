@@ -71,7 +71,7 @@ public sealed class BatchIsolationTests
                 .AddFunction(
                     "shop/f",
                     LoopAsync,
-                    f => f.OnMessage().Batch(8, TimeSpan.FromSeconds(1))
+                    f => f.OnMessage().Concurrency(1).Batch(8, TimeSpan.FromSeconds(1))
                 )
                 .Services.AddWaverlessDbContext<NotesDb>(options => options.UseNpgsql(database))
         );

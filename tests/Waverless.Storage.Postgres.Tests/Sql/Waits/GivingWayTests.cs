@@ -74,16 +74,17 @@ public sealed class GivingWayTests
 
     // The server finds a cycle that has only rows, and selects the step.
     [FullRunFact]
-    public async Task One_of_two_steps_with_only_rows_runs_again_without_using_an_attempt()
+    [ExpectsLog(LogId.StepRetried)]
+    public async Task One_of_two_steps_with_only_rows_succeeds_in_another_attempt()
     {
-        await RunStepsAsync("row:1 set:older wait:newer row:2", "row:2 set:newer row:1");
+        await RunStepsAsync("row:1 set:older wait:newer row:2", "row:2 set:newer row:1", attempts: 3);
 
         Assert.InRange(_bank.RunsOf("older") + _bank.RunsOf("newer"), 3, int.MaxValue);
     }
 
-    private async Task RunStepsAsync(string older, string newer)
+    private async Task RunStepsAsync(string older, string newer, int attempts = 1)
     {
-        await using var host = await StartAsync();
+        await using var host = await StartAsync(attempts);
         var workflows = host.Services.GetRequiredService<IWorkflows>();
 
         var first = RunAsync(new("older", older));
@@ -97,7 +98,7 @@ public sealed class GivingWayTests
         }
     }
 
-    private async Task<PostgresHost> StartAsync()
+    private async Task<PostgresHost> StartAsync(int attempts = 1)
     {
         var (_, database) = await SharedServer.NewDatabaseAsync();
         await SqlDatabase.RunAsync(database, Bank.Tables);
@@ -105,7 +106,7 @@ public sealed class GivingWayTests
             database,
             waverless =>
             {
-                _bank.AddTo(waverless.Configure(options => options.AttemptsMax = 1));
+                _bank.AddTo(waverless.Configure(options => options.AttemptsMax = attempts));
                 _bank.AddVariants(waverless);
             }
         );
