@@ -84,18 +84,15 @@ internal sealed class EventRunner(
             }
 
             first.Run?.End();
-            function.App.Leave();
+            if (outcome is null || end == EarlyEnd.Singly)
+            {
+                function.App.Leave();
+            }
         }
 
         if (end != EarlyEnd.Singly)
         {
-            var target = EventTarget.Of(function);
-            await waiter.On(
-                end == EarlyEnd.Settled ? default
-                : work.Batch is { } batch
-                    ? settlement.SettleBatchAsync(lane, batch, target, outcome)
-                : settlement.SettleAsync(lane, first, target, outcome)
-            );
+            await waiter.On(SettleAsync(work, end, outcome));
             for (; passed != 0; passed &= passed - 1)
             {
                 stages[BitOperations.TrailingZeroCount(passed)].Settled(lane, first);
@@ -108,6 +105,26 @@ internal sealed class EventRunner(
         else
         {
             await RunAsync(lane, first, events: null, waiter);
+        }
+    }
+
+    // A run with an outcome leaves its app only here. A stop then finds the completion in the buffer.
+    private ValueTask SettleAsync(in EventWork work, EarlyEnd? end, in FunctionOutcome? outcome)
+    {
+        try
+        {
+            var target = EventTarget.Of(work.Function);
+            return end == EarlyEnd.Settled ? default
+                : work.Batch is { } batch
+                    ? settlement.SettleBatchAsync(work.Lane, batch, target, outcome)
+                : settlement.SettleAsync(work.Lane, work.Event, target, outcome);
+        }
+        finally
+        {
+            if (outcome is not null)
+            {
+                work.Function.App.Leave();
+            }
         }
     }
 

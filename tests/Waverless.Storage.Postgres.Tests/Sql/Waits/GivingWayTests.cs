@@ -77,7 +77,11 @@ public sealed class GivingWayTests
     [ExpectsLog(LogId.StepRetried)]
     public async Task One_of_two_steps_with_only_rows_succeeds_in_another_attempt()
     {
-        await RunStepsAsync("row:1 set:older wait:newer row:2", "row:2 set:newer row:1", attempts: 3);
+        await RunStepsAsync(
+            "row:1 set:older wait:newer row:2",
+            "row:2 set:newer row:1",
+            attempts: 3
+        );
 
         Assert.InRange(_bank.RunsOf("older") + _bank.RunsOf("newer"), 3, int.MaxValue);
     }
