@@ -30,7 +30,7 @@ internal sealed record CallTarget(FunctionAddress Address, string Path, string? 
         if (
             (Path.Length > 0 || Query is not null)
             && catalog.TryFind(Address.App, Address.Function, out var function)
-            && function.App.Loaded.Traits.Kind != InstanceKind.Managed
+            && function.App.Traits.Kind != InstanceKind.Managed
         )
         {
             return ToHttpRequest(function, payload, values);
@@ -80,7 +80,7 @@ internal sealed record CallTarget(FunctionAddress Address, string Path, string? 
         {
             HttpMethod = method,
             HttpPath = $"/{Address}{HttpTarget.Decode(Path)}",
-            HttpHead = function.App.Loaded.Traits.ReadsRequests ? head : null,
+            HttpHead = function.App.Traits.ReadsRequests ? head : null,
             Values = values,
         };
     }

@@ -127,7 +127,7 @@ internal sealed class EndpointFilters(
     }
 
     public static bool IsManaged(DeployedFunction? function) =>
-        function?.App.Loaded.Traits.Kind == InstanceKind.Managed;
+        function?.App.Traits.Kind == InstanceKind.Managed;
 
     /// <summary>Runs the filters without a request, with the values that the function receives.</summary>
     public ValueTask<InvocationResult> RunAsync(IInvocationHost host)

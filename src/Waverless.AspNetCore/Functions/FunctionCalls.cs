@@ -163,7 +163,7 @@ internal sealed class FunctionCalls(
             return ReadFormAndRunAsync(call);
         }
 
-        var body = RequestBody.Open(context, call.Function.App.Loaded.Traits.Kind, call.IsHandler);
+        var body = RequestBody.Open(context, call.Function.App.Traits.Kind, call.IsHandler);
         if (
             body.IsShortStream(context.Request)
             && node.Cluster is not null
@@ -374,7 +374,7 @@ internal sealed class FunctionCalls(
     /// </summary>
     private static HttpHead? HeadOf(in Call call, in Payload payload)
     {
-        var traits = call.Function.App.Loaded.Traits;
+        var traits = call.Function.App.Traits;
         if (traits.ReadsRequests)
         {
             return RequestParts.HeadOf(call.Context, call.Function, call.Trigger);
@@ -487,6 +487,6 @@ internal sealed class FunctionCalls(
         /// <summary>Whether the query string contains parameters, and is never the payload.</summary>
         public bool ReadsQuery =>
             Route is { IsStrict: true } or { ReadsForm: true }
-            || Function.App.Loaded.Traits.QueryReaders.Contains(Function.Address.Function);
+            || Function.App.Traits.QueryReaders.Contains(Function.Address.Function);
     }
 }

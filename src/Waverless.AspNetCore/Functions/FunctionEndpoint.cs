@@ -64,7 +64,7 @@ internal sealed class FunctionEndpoint(
 
         // Only its own endpoint may call a .NET function, because that endpoint has the function's metadata.
         if (
-            function.App.Loaded.Traits.Kind == InstanceKind.Managed
+            function.App.Traits.Kind == InstanceKind.Managed
             && OwnRouteOf(function, trigger) is { } route
         )
         {

@@ -20,9 +20,9 @@ internal static class RequestParts
         bool needsUser
     )
     {
-        var readers = function.App.Loaded.Traits.RequestReaders;
+        var readers = function.App.Traits.RequestReaders;
         var needs = readers.GetValueOrDefault(function.Address.Function, RequestNeeds.None);
-        var readsUser = needsUser || needs.User || function.App.Loaded.Traits.ReadsUser;
+        var readsUser = needsUser || needs.User || function.App.Traits.ReadsUser;
         if (trigger.Route is null && needs.IsEmpty && !readsUser)
         {
             return null;

@@ -335,7 +335,7 @@ internal sealed class EventRequests(
 
     private ValueTask<FunctionOutcome> StartAsync(DeployedFunction function, FunctionCall call)
     {
-        if (!function.App.Loaded.Traits.RunsSynchronously)
+        if (!function.App.Traits.RunsSynchronously)
         {
             return runner.RunAsync(function, call, parts.Time.GetTimestamp());
         }

@@ -57,7 +57,7 @@ internal sealed class RemoteCalls(
         wire.Callers.AddRange(chain.Select(LockWaitCodec.Encode));
         if (
             settings is not null
-            && request.Target?.App.Loaded.Traits.Kind == InstanceKind.Managed
+            && request.Target?.App.Traits.Kind == InstanceKind.Managed
             && wire.HasHttpMethod
         )
         {

@@ -135,7 +135,7 @@ internal sealed class HistoryRecorder(
         }
 
         var output = HistoryPayload.OfResponse(result, isFull ? function.Sensitive : null, secrets);
-        if (isFull && function.App.Loaded.Traits.Secrets is { } mask)
+        if (isFull && function.App.Traits.Secrets is { } mask)
         {
             if (mask.Apply(input.Bytes) is { } masked)
             {

@@ -114,7 +114,7 @@ internal sealed class InvocationLog(
         }
 
         text = secrets?.Mask(text) ?? text;
-        return function.App.Loaded.Traits.Secrets?.Apply(text) ?? text;
+        return function.App.Traits.Secrets?.Apply(text) ?? text;
     }
 
     /// <summary>Masks the sensitive values in the error of a result, and shortens its stack trace.</summary>

@@ -125,7 +125,7 @@ internal sealed class ProcessApp(
         {
             // Apps built for the original Waverless do not serve HTTP. Their functions are called
             // through the process protocol even if they declare 'call: direct'.
-            if (call.Function.IsDirectOnly && call.App?.Loaded.Traits.ServesHttp != false)
+            if (call.Function.IsDirectOnly && call.App?.Traits.ServesHttp != false)
             {
                 return Fail(
                     InvocationStatus.NotCallable,

@@ -25,7 +25,7 @@ internal sealed class DraftRun(Node node, AppVersion version, ILoadedApp loaded)
     )
     {
         var app = new DeployedApp(
-            node.Parts.Contexts.Tenants?.Apply(version) ?? version,
+            node.Deployer.Loader.Adapt(version),
             new LoadedCode(loaded),
             node.Deployer.Loader.FindManifest,
             node.Parts.Time,

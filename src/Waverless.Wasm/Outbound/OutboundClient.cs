@@ -111,7 +111,7 @@ internal sealed class OutboundClient(IServiceProvider? services) : IDisposable
         if (_logger is not null)
         {
             var text = thrown.ToString();
-            text = call.App?.Loaded.Traits.Secrets?.Apply(text) ?? text;
+            text = call.App?.Traits.Secrets?.Apply(text) ?? text;
             Log.OutboundHandlerFailed(_logger, call.Address, destination, text);
         }
 

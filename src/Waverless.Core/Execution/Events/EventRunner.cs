@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Numerics;
 using Waverless.Apps;
 using Waverless.Concurrency;
@@ -49,6 +50,7 @@ internal sealed class EventRunner(
         );
         parts.GuardErased(lane.Address.App, first);
         var stages = work.Stages;
+        Debug.Assert(stages.Length <= 32, "'passed' has one bit for each stage.");
         FunctionOutcome? outcome = null;
         EarlyEnd? end = null;
 

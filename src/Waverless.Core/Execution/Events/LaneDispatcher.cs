@@ -40,7 +40,7 @@ internal sealed class LaneDispatcher(
     /// <summary>Starts a drain, which runs the waiting events of a function.</summary>
     public void Start(FunctionQueue queue)
     {
-        if (Find(queue) is not { App.Loaded.Traits.RunsSynchronously: true } function)
+        if (Find(queue) is not { App.Traits.RunsSynchronously: true } function)
         {
             Schedule(queue);
             return;

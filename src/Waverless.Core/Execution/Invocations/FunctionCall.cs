@@ -32,8 +32,7 @@ internal readonly record struct FunctionCall(
     /// partition must wait until these commits are durable.
     /// </summary>
     public bool RunsEarly =>
-        Lane is not null
-        && Invocation is { App.Loaded.Traits.IsContained: true, HasMiddleware: false };
+        Lane is not null && Invocation is { App.Traits.IsContained: true, HasMiddleware: false };
 
     /// <summary>Ends a wait at the deadline of the attempt, or when the attempt is cancelled.</summary>
     public WaitCancellation BoundWait(TimeProvider time) =>

@@ -51,7 +51,7 @@ internal sealed class FunctionRunner(
                 : new ValueTask<FunctionOutcome>(outcome);
         }
 
-        if (!function.App.Loaded.Traits.RunsSynchronously)
+        if (!function.App.Traits.RunsSynchronously)
         {
             // EndLaterAsync already reruns an asynchronous function after a commit conflict.
             return running;
@@ -102,7 +102,7 @@ internal sealed class FunctionRunner(
             return new ValueTask<FunctionOutcome>(outcome);
         }
 
-        if (!function.App.Loaded.Traits.RunsSynchronously)
+        if (!function.App.Traits.RunsSynchronously)
         {
             return RerunAwaitingAsync(outcome, function, call);
         }
@@ -161,7 +161,7 @@ internal sealed class FunctionRunner(
         call.Invocation.Batch?.Restart();
         var host = hosts.Create(function, call, activity, isCold);
         var fault = listeners.FaultOf(call.Invocation);
-        if (call.Invocation.Permit is { } permit && function.App.Loaded.Traits.RunsSynchronously)
+        if (call.Invocation.Permit is { } permit && function.App.Traits.RunsSynchronously)
         {
             // Other runtimes can wait for an instance, and report the start themselves.
             permit.Begin();
@@ -279,7 +279,7 @@ internal sealed class FunctionRunner(
     {
         var outcome = await ending;
         host.End(outcome);
-        var isFirst = call.Rerun is null && !function.App.Loaded.Traits.RunsSynchronously;
+        var isFirst = call.Rerun is null && !function.App.Traits.RunsSynchronously;
         return outcome.IsConflict && isFirst
             ? await RerunAwaitingAsync(outcome, function, call)
             : outcome;

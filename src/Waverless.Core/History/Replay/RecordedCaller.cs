@@ -29,7 +29,7 @@ internal static class RecordedCaller
 
     /// <summary>Returns the partition key to record. Null if a replay would not use it.</summary>
     public static string? KeyOf(DeployedFunction function, Invocation call) =>
-        function.App.Declared.IsKeyed || function.App.Loaded.Traits.ReplayNeedsCaller
+        function.App.Declared.IsKeyed || function.App.Traits.ReplayNeedsCaller
             ? call.PartitionKey
             : null;
 
@@ -67,7 +67,7 @@ internal static class RecordedCaller
         bool checksAllRuntimes
     )
     {
-        var traits = function.App.Loaded.Traits;
+        var traits = function.App.Traits;
         if (!traits.ReplayNeedsCaller && !checksAllRuntimes)
         {
             return false;

@@ -128,7 +128,7 @@ internal static class RequestInput
     public static Payload NeededPayloadOf(InvocationRequest request, DeployedFunction function) =>
         request
             is { Payload.Reader: not null, Trigger: TriggerKind.Http, ReceiptKey: null, Hops: 0 }
-        && function.App.Loaded.Traits.WithoutPayload.Contains(function.Address.Function)
+        && function.App.Traits.WithoutPayload.Contains(function.Address.Function)
             ? Payload.From(ReadOnlyMemory<byte>.Empty, request.Payload.ContentType)
             : request.Payload;
 

@@ -29,7 +29,7 @@ internal sealed class CommitPreview(string app)
     public static InvocationResult? Validate(DeployedFunction function)
     {
         var reason =
-            function.App.Loaded.Traits.Kind == InstanceKind.Shared
+            function.App.Traits.Kind == InstanceKind.Shared
                 ? "runs in a process, whose effects on memory, files and connections cannot be undone"
             : function.Commit == CommitMode.Immediate
                 ? "has 'commit: immediate' and commits while it runs"

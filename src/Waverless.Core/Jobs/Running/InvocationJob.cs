@@ -63,7 +63,7 @@ internal sealed class InvocationJob(InvocationRun run, JobRuns jobs, JobRecords 
     private InvocationResult HideIfSecret(in InvocationResult result)
     {
         var fields = run.Function.Sensitive;
-        if (fields is null && run.Function.App.Loaded.Traits.Secrets is null)
+        if (fields is null && run.Function.App.Traits.Secrets is null)
         {
             return result;
         }

@@ -54,7 +54,7 @@ internal sealed class InvocationMiddleware(
 
     protected override FunctionContext Owner => _context!;
 
-    private bool IsSynchronous => function.App.Loaded.Traits.RunsSynchronously;
+    private bool IsSynchronous => function.App.Traits.RunsSynchronously;
 
     private bool IsAtomic => function.Commit == CommitMode.Atomic;
 

@@ -81,7 +81,7 @@ internal sealed class AppWarming : IDisposable
         var start = warmth.OnStarted(app.Active);
         if (start != WarmStart.Warm)
         {
-            if (app.Loaded is IWarmableApp shared && app.Loaded.Traits.Kind == InstanceKind.Shared)
+            if (app.Loaded is IWarmableApp shared && app.Traits.Kind == InstanceKind.Shared)
             {
                 // One instance serves any number of invocations.
                 start =

@@ -120,7 +120,7 @@ internal sealed class ChainWarmer(AppCatalog catalog, WarmKeeper keeper)
                 }
 
                 reached.Add((next, local));
-                var needsMore = next.App.Loaded.Traits.Kind == InstanceKind.Owned && count > 1;
+                var needsMore = next.App.Traits.Kind == InstanceKind.Owned && count > 1;
                 if (next.App != first.App || needsMore)
                 {
                     keeper.Expect(next, local);

@@ -107,7 +107,7 @@ internal sealed class KeptApp(DeployedApp app, BackgroundHealth health)
     public bool IsRecent(long nowMs) =>
         nowMs - _usedAtMs
         < (
-            app.Loaded.Traits.IdleTimeout?.TotalMilliseconds
+            app.Traits.IdleTimeout?.TotalMilliseconds
             ?? (Warmable is null ? WarmLimits.IdleSeconds : WarmLimits.ProcessIdleSeconds) * 1000
         );
 
@@ -279,7 +279,7 @@ internal sealed class KeptApp(DeployedApp app, BackgroundHealth health)
     {
         usage.IsWarm = IsWarming || !IsCold;
         usage.RecentMs = nowMs - _usedAtMs;
-        usage.IdleTimeoutMs = (long?)app.Loaded.Traits.IdleTimeout?.TotalMilliseconds;
+        usage.IdleTimeoutMs = (long?)app.Traits.IdleTimeout?.TotalMilliseconds;
         usage.Hops = Expected?.Hops;
         usage.CanStart = CanStart(nowMs);
         usage.StartMs = (long?)Warmable!.StartDuration?.TotalMilliseconds ?? usage.StartMs;

@@ -66,7 +66,7 @@ internal sealed class WarmKeeper(
 
     /// <summary>Returns whether an app has instances to start, unlike .NET functions.</summary>
     public static bool HasInstances(DeployedApp app) =>
-        app.Loaded.Traits.Kind != InstanceKind.Managed || app.Loaded is IWarmableApp;
+        app.Traits.Kind != InstanceKind.Managed || app.Loaded is IWarmableApp;
 
     /// <summary>Returns the last start in advance of each app.</summary>
     public WarmReport[] Reports()
@@ -374,7 +374,7 @@ internal sealed class WarmKeeper(
         var app = kept.App;
         var isPredicted = isCold
             ? kept.Expected is not null || kept.Usage is not null
-            : app.Loaded.Traits.Kind == InstanceKind.Owned
+            : app.Traits.Kind == InstanceKind.Owned
                 && kept.ExpectedInstances > app.Warmth.Instances;
 
         // Idle times must not start an app while the node itself is starting.

@@ -12,7 +12,7 @@ internal static class DeadLetterMask
     {
         if (
             catalog.Apps.TryGetValue(letter.Function.App, out var app)
-            && app.Loaded.Traits.Secrets?.Apply(new ReadOnlySequence<byte>(letter.Record.Body))
+            && app.Traits.Secrets?.Apply(new ReadOnlySequence<byte>(letter.Record.Body))
                 is { } masked
         )
         {

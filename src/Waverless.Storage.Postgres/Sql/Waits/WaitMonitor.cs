@@ -235,7 +235,7 @@ internal sealed class WaitMonitor(
             else if (wait.Checks > 0)
             {
                 // Even without a cycle, a long wait must not delay all commits of the partition.
-                slot.Run!.Attempt.Rerun?.CommitRight?.Dispose();
+                slot.Run!.ReleaseCommitRight();
             }
         }
     }

@@ -238,7 +238,7 @@ internal sealed class CallAdmission(
     private static bool ReadsStream(DeployedFunction function, InvocationRequest request)
     {
         // A receipt needs the hash of the whole payload before the function starts.
-        var traits = function.App.Loaded.Traits;
+        var traits = function.App.Traits;
         if (
             request.ReceiptKey is not null
             || !traits.StreamReaders.Contains(function.Address.Function)

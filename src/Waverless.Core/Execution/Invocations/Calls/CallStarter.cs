@@ -44,7 +44,7 @@ internal sealed class CallStarter(
         // A guest that is called by another guest must stay on its caller's thread.
         var (permit, refusal) =
             invocation.CallDepth > 0
-            && function.App.Loaded.Traits.RunsSynchronously
+            && function.App.Traits.RunsSynchronously
             && threads.IsGuestThread
                 ? _waiter.Wait(acquiring)
                 : await acquiring;
@@ -103,7 +103,7 @@ internal sealed class CallStarter(
         var cancellation = ct.CanBeCanceled ? ct : stopping;
         var call = new FunctionCall(invocation, null, null, cancellation, ResultSlot: slot);
         var isNested = invocation.CallDepth > 0;
-        if (!function.App.Loaded.Traits.RunsSynchronously || (isNested && threads.IsGuestThread))
+        if (!function.App.Traits.RunsSynchronously || (isNested && threads.IsGuestThread))
         {
             return ResultOf(runner.RunAsync(function, call, now));
         }
@@ -119,7 +119,7 @@ internal sealed class CallStarter(
             isNested
             && isShort
             && t_inlineGuests > 0
-            && function.App.Loaded.Traits.HasStackRoom?.Invoke() == true
+            && function.App.Traits.HasStackRoom?.Invoke() == true
         )
         {
             return ResultOf(runner.RunAsync(function, call, now));

@@ -197,7 +197,7 @@ internal sealed class FunctionInvoker(
         // Whether a .NET function uses a database transaction is known only when the function runs.
         return
             router is not null
-            && function.App.Loaded.Traits.Kind == InstanceKind.Managed
+            && function.App.Traits.Kind == InstanceKind.Managed
             && request.Payload.Reader is null
             ? RunWithRedirectsAsync(function, request, ct)
             : PlaceAsync(function, request, ct);

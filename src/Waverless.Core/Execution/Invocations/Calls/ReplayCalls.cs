@@ -46,7 +46,7 @@ internal sealed class ReplayCalls(
 
             var key =
                 function!.App.Declared.IsKeyed ? KeyOf(function, entry, input)
-                : function.App.Loaded.Traits.ReplayNeedsCaller ? entry.PartitionKey
+                : function.App.Traits.ReplayNeedsCaller ? entry.PartitionKey
                 : null;
             if (key is null && function.Manifest.PartitionBy is { } source)
             {
@@ -129,7 +129,7 @@ internal sealed class ReplayCalls(
                 ? "has 'value: at_event', and the value at that time is not recorded"
             : RecordedTarget.LacksQuery(entry)
                 ? "reads the query string, which was not fully recorded"
-            : function.App.Loaded.Traits.ReadsRequests && RecordedTarget.IsTruncated(entry)
+            : function.App.Traits.ReadsRequests && RecordedTarget.IsTruncated(entry)
                 ? "reads the path, which was not fully recorded"
             : entry.LacksCaller
                 ? "received headers, a user or a partition key that were not recorded"

@@ -103,7 +103,7 @@ internal readonly struct FinalCommit(InvocationRun run, ICommitCoordinator? coor
                 var claims = commit.ConditionCount;
                 var owners = Append(commit, result);
                 commit.GuestThreads = run.Waiter.CurrentPool;
-                commit.IsAwaited = !run.Function.App.Loaded.Traits.RunsSynchronously;
+                commit.IsAwaited = !run.Function.App.Traits.RunsSynchronously;
                 coordinator?.Bind(commit);
                 var committed = await run.Commits.CommitAsync(
                     run.Function.Address.App,

@@ -146,7 +146,7 @@ internal sealed class InvocationRun : IDisposable
     public AmbientContext? Ambient =>
         AmbientContext.Current is { } ambient
         && (
-            _function.App.Loaded.Traits.Kind == InstanceKind.Managed
+            _function.App.Traits.Kind == InstanceKind.Managed
             || ambient.Sender?.InvocationId == Call.Id
         )
             ? ambient
