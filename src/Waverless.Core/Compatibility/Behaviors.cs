@@ -101,6 +101,9 @@ internal sealed record Behaviors
     /// <summary>Whether only a list parameter takes a batch, and loops equal single runs too.</summary>
     public bool StrictBatches { get; init; }
 
+    /// <summary>Whether new workflows run only declared clean-up, and wait after a bug.</summary>
+    public bool ScopedWorkflows { get; init; }
+
     /// <summary>Whether timers wait for their runs, end their events, and survive an equal set.</summary>
     public bool StrictTimers { get; init; }
 

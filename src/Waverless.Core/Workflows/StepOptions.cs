@@ -14,6 +14,13 @@ public sealed record StepOptions
     public int? Attempts { get; init; }
 
     /// <summary>
+    /// Whether the step's token is cancelled when the workflow is cancelled, or when the step's branch loses
+    /// a race. If the step still succeeds, the workflow receives its result.
+    /// </summary>
+    /// <value>Default: false, which lets a running step finish.</value>
+    public bool Interruptible { get; init; }
+
+    /// <summary>
     /// Named limits of the host against which each attempt counts. A step that waits for a limit uses
     /// neither an attempt nor its timeout.
     /// </summary>

@@ -52,6 +52,12 @@ public sealed record Workflow
     public IReadOnlyList<string> WaitsFor { get; init; } = [];
 
     /// <summary>
+    /// The work that cancelled code has requested in vain, such as <c>step 'refund'</c>. Lists each name
+    /// once, and at most 100. Empty if the workflow began below level 1.3.
+    /// </summary>
+    public IReadOnlyList<string> RefusedSteps { get; init; } = [];
+
+    /// <summary>
     /// Error that ended the workflow, or the reason why it needs attention. Otherwise null.
     /// </summary>
     public string? Error { get; init; }

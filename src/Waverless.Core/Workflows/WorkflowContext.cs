@@ -60,7 +60,7 @@ public sealed class WorkflowContext
 
     /// <summary>Token that is cancelled when the workflow is cancelled.</summary>
     /// <remarks>
-    /// The token is cancelled only after the running steps and calls have ended. A
+    /// The token is cancelled only after the running steps have ended. A
     /// workflow whose code no longer matches its history is cancelled without this wait.
     /// </remarks>
     public CancellationToken CancellationToken => Turn.Run.ReadToken();
@@ -279,7 +279,7 @@ public sealed class WorkflowContext
     /// <param name="ct">Ends the wait. Only the workflow's own code may cancel this token.</param>
     [MethodImpl(KeepsPosition)]
     public Task Sleep(TimeSpan time, CancellationToken ct) =>
-        Turn.Run.Branches.Cancellable(() => Sleep(time), ct);
+        Turn.Run.Cancellable(() => Sleep(time), ct);
 
     /// <summary>Pauses the workflow until a time. Continues at once if that time has passed.</summary>
     /// <param name="time">The time.</param>
@@ -348,7 +348,7 @@ public sealed class WorkflowContext
         ArgumentNullException.ThrowIfNull(type);
         var (received, json) = (default(T), Serializer);
         var raised = await TurnScheduler.ContinueInline(
-            Turn.Run.Branches.Cancellable(() => Turn.BeginWait(name, timeout, Receive), ct)
+            Turn.Run.Cancellable(() => Turn.BeginWait(name, timeout, Receive), ct)
         );
         return (raised is not null, received);
 
@@ -384,7 +384,7 @@ public sealed class WorkflowContext
     /// start.
     /// </param>
     /// <returns>The index of the branch that ended first. If that branch has failed, its exception.</returns>
-    public Task<int> Race(params Func<Task>[] branches) => Turn.Run.Branches.Race(branches);
+    public Task<int> Race(params Func<Task>[] branches) => Turn.Run.Race(branches);
 
     /// <summary>Adds writes and messages that are committed with the workflow's progress.</summary>
     /// <remarks>

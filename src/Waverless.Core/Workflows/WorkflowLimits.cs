@@ -69,6 +69,9 @@ internal static class WorkflowLimits
     /// <summary>Maximum number of workflows that one list request scans across all partitions.</summary>
     public const int ScannedMax = 1_000;
 
+    /// <summary>Maximum number of refused steps in a status, and of warnings in one turn.</summary>
+    public const int ReportedMax = 100;
+
     /// <summary>
     /// Returns the delay before the next check of a workflow whose code does not match its history.
     /// The delay grows from 10 seconds to 1 hour.

@@ -119,6 +119,7 @@ internal static class BehaviorSettings
             PauseImportedWork = from13,
             RefuseStaleMembers = from13,
             StrictBatches = from13,
+            ScopedWorkflows = from13 && set.StrictCancellation != false,
             CompareAllKeyCopies = from13,
         };
     }

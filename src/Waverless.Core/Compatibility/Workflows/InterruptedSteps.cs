@@ -10,7 +10,7 @@ internal sealed class InterruptedSteps : IInterruptRules
     public void OnLateStep(TurnContext turn) { }
 
     public bool InterruptsSteps(WorkflowRun run) =>
-        run.Cancellation is { IsPending: true, IsStrict: false };
+        run.StopsAllSteps;
 
     public bool InterruptsUnneeded(OpenStep step) => true;
 }

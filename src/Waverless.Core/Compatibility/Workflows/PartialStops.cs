@@ -13,7 +13,7 @@ internal sealed class PartialStops(TrapWarnings traps) : IStopRules
     public void Revoke(TurnContext turn, WorkflowJournal journal, Predicate<long> isRevoked) =>
         ReportOpenCalls(turn, journal);
 
-    public void RevokeUnneeded(TurnContext turn, WorkflowJournal journal, StepPlaces places) =>
+    public void RevokeUnneeded(TurnContext turn, WorkflowJournal journal, Predicate<long>? isNeeded) =>
         ReportOpenCalls(turn, journal);
 
     public HistoryItem[] CallsToCarry(WorkflowJournal journal) => [];

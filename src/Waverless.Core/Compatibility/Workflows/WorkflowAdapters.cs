@@ -7,7 +7,7 @@ namespace Waverless.Compatibility;
 internal static class WorkflowAdapters
 {
     public static void AddTo(Plugins plugins, Behaviors behaviors) =>
-        plugins.Add(
+        plugins.Add(new InferredRuns(behaviors),
             behaviors.StrictWorkflowIds ? new ExclusiveIds() : new SharedIds(behaviors.Traps),
             behaviors.StrictCancellation ? new CompleteStops() : new PartialStops(behaviors.Traps),
             behaviors.StopAbandonedWork

@@ -32,6 +32,12 @@ internal static class BuilderCompletion
                 copy.History(HistoryMode.Metadata);
             }
         }
+        else if (copy.Declared.WorkflowSettings is not null)
+        {
+            throw new ManifestEditor(copy.Declared.Address, copy.Declared.Manifest).Invalid(
+                "It has FailsOn or AwaitsLibraries, which apply only to workflows."
+            );
+        }
 
         var declared = copy.Declared.Complete(builder.Code) with
         {

@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text.Json;
 using Waverless.Apps;
 using Waverless.Entities.Maintenance;
+using Waverless.Workflows;
 
 namespace Waverless.Runtime.Managed;
 
@@ -31,6 +32,9 @@ internal sealed record FunctionDeclaration(
 
     /// <inheritdoc cref="ManagedFunction.CanDeferCall"/>
     public bool CanDeferCall { get; init; }
+
+    /// <summary>Null if the function declares none of these settings.</summary>
+    public WorkflowSettings? WorkflowSettings { get; init; }
 
     /// <inheritdoc cref="ManagedFunction.FindMethod"/>
     public Func<MethodInfo?>? FindMethod { get; init; }
@@ -170,6 +174,7 @@ internal sealed record FunctionDeclaration(
             Endpoint = Partition?.MarkCopies(Endpoint) ?? Endpoint,
             Json = Json,
             CanDeferCall = CanDeferCall,
+WorkflowSettings = WorkflowSettings,
             FindMethod = FindMethod,
             IgnoresPayload = IgnoresPayload,
             BindKey = Partition is null

@@ -110,10 +110,13 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// </summary>
     public const string Restart = "/restart";
 
-    /// <summary><see cref="StepOrigin.Request"/> of a step that began as clean-up. Otherwise 0.</summary>
+    /// <summary>Value of <see cref="Name"/> for an abandonment that has removed no item.</summary>
+    public const string Intact = "/intact";
+
+    /// <summary>Number of the request, if a step was inferred to be clean-up. Otherwise 0.</summary>
     public int Cleanup { get; init; }
 
-    /// <summary><see cref="StepPlaces.Refused"/> at the start of a step.</summary>
+    /// <summary>Number of steps that the inference refused directly before a step.</summary>
     public int RefusedBefore { get; init; }
 
     /// <summary>Steps that cancelled code requested in vain after an input. Replays ignore them.</summary>
@@ -121,6 +124,9 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
 
     /// <summary>Open steps that continue as clean-up, although an input has made their branch lose.</summary>
     public long[] Spared { get; init; } = [];
+
+    /// <summary>Whether the item starts a run with the rules of level 1.3.</summary>
+    public bool IsScoped { get; init; }
 
     /// <summary>Name of the step or event.</summary>
     public string Name { get; init; } = "";
@@ -171,6 +177,7 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
         {
             Data = input,
             Type = WholeValues,
+IsScoped = behaviors is { ScopedWorkflows: true },
             Name =
                 behaviors switch
                 {

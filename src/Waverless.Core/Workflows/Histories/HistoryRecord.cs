@@ -22,6 +22,11 @@ internal sealed class HistoryRecord
     private const HistoryKind SparedField = (HistoryKind)67;
     private const int HeaderBytes = 2;
 
+    /// <summary>
+    /// Stores <see cref="HistoryItem.IsScoped"/>. No code matches this step, so earlier releases stop at it.
+    /// </summary>
+    private static readonly HistoryItem Fence = new(HistoryKind.Step, 0, 0) { Name = "/needs Waverless 1.3" };
+
     private readonly ArrayBufferWriter<byte> _bytes;
     private string? _cause;
 
@@ -51,6 +56,11 @@ internal sealed class HistoryRecord
         }
 
         Write(item);
+if (item.IsScoped)
+{
+Write(Fence);
+}
+
         WriteField(CleanupField, item.Cleanup);
         WriteField(RefusedBeforeField, item.RefusedBefore);
         foreach (var (kind, name) in item.Refused)
@@ -122,6 +132,17 @@ internal sealed class HistoryRecord
 
     private static void Add(List<HistoryItem> items, HistoryItem entry)
     {
+        if (entry is { Kind: HistoryKind.Step, Step: 0 } && entry.Name == Fence.Name)
+        {
+            // An earlier release that has run the start has put its own steps first. Its rules then stay.
+            if (items is [.., { Kind: HistoryKind.Started } start])
+            {
+                items[^1] = start with { IsScoped = true };
+            }
+
+            return;
+        }
+
         if (entry.Kind < CleanupField || items is not [.., var item])
         {
             items.Add(entry);

@@ -59,17 +59,8 @@ internal static class WorkflowJson
             Write(json, "error", workflow.Error);
             Write(json, "stack", workflow.StackTrace);
             Write(json, "parent", workflow.Parent?.ToString());
-            if (workflow.WaitsFor.Count > 0)
-            {
-                json.WriteStartArray("waits");
-                foreach (var wait in workflow.WaitsFor)
-                {
-                    json.WriteStringValue(wait);
-                }
-
-                json.WriteEndArray();
-            }
-
+            WriteList(json, "waits", workflow.WaitsFor);
+WriteList(json, "refused", workflow.RefusedSteps);
             if (workflow.Revoked is { } revoked)
             {
                 json.WriteStartArray("revoked");
@@ -160,9 +151,8 @@ internal static class WorkflowJson
                 Parent = Text(json, "parent") is { } parent
                     ? ReplyAddress.Decode(Encoding.UTF8.GetBytes(parent))
                     : null,
-                WaitsFor = json.TryGetProperty("waits", out var waits)
-                    ? [.. waits.EnumerateArray().Select(wait => wait.GetString()!)]
-                    : [],
+                WaitsFor = Texts(json, "waits"),
+RefusedSteps = Texts(json, "refused"),
                 Result = json.TryGetProperty("result", out var body)
                     ? ResultOf(body.GetBytesFromBase64(), Text(json, "type"))
                     : null,
@@ -215,4 +205,10 @@ internal static class WorkflowJson
 
     private static string? Text(JsonElement json, string name) =>
         json.TryGetProperty(name, out var text) ? text.GetString() : null;
+
+private static IReadOnlyList<string> Texts(JsonElement json, string name) => json.TryGetProperty(name, out var texts) ? [.. texts.EnumerateArray().Select(text => text.GetString()!)] : [];
+
+private static void WriteList(Utf8JsonWriter json, string name, IReadOnlyList<string> texts) { if (texts.Count > 0) { json.WriteStartArray(name); foreach (var text in texts) { json.WriteStringValue(text); }
+
+json.WriteEndArray(); } }
 }

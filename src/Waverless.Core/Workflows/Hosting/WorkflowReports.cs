@@ -86,6 +86,17 @@ internal sealed partial class WorkflowReports
     )]
     public partial void LogOpenCalls(FunctionAddress function, string workflow);
 
+    [LoggerMessage(
+        1904,
+        LogLevel.Warning,
+        "Workflow '{Workflow}' of {Function} has refused work after a cancellation or a lost race: {Steps}. "
+            + "If that work must run, put it into flow.Cleanup."
+    )]
+    public partial void LogRefused(FunctionAddress function, string workflow, string steps);
+
+    [LoggerMessage(1905, LogLevel.Warning, "Workflow '{Workflow}' of {Function}: {Problem}")]
+    public partial void LogProblem(FunctionAddress function, string workflow, string problem);
+
     private static TagList TagsOf(FunctionLabels labels) =>
         new() { { "app", labels.App }, { "function", labels.Function } };
 }

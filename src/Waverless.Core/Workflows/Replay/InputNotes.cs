@@ -1,6 +1,6 @@
 namespace Waverless.Workflows;
 
-/// <summary>Records in a new input which steps were refused or spared as its consequence.</summary>
+/// <summary>Records the consequences of inputs that the steps of a history do not show.</summary>
 internal sealed class InputNotes(List<HistoryItem> history)
 {
     /// <summary>Number of distinct refused steps that a history lists.</summary>
@@ -10,6 +10,31 @@ internal sealed class InputNotes(List<HistoryItem> history)
 
     /// <summary>Index of the input that the code receives for the first time. Null in a replay.</summary>
     public int? NewInput { get; set; }
+
+    /// <inheritdoc cref="Workflow.RefusedSteps"/>
+    public string[] RefusedSteps { get; private set; } = [];
+
+    /// <summary>Problems that do not change the run's outcome. The turn logs and removes them.</summary>
+    public string[] Warnings { get; set; } = [];
+
+    public void Warn(string text)
+    {
+        if (NewInput is not null && Warnings.Length < WorkflowLimits.ReportedMax)
+        {
+            Warnings = [.. Warnings, WorkflowLimits.Truncate(text)];
+        }
+    }
+
+    /// <summary>Shows a refused operation in the history and in the status.</summary>
+    public void ReportRefused(HistoryKind kind, string name)
+    {
+        AddRefused(kind, name);
+        var text = HistoryItem.Describe(kind, name);
+        if (RefusedSteps.Length < WorkflowLimits.ReportedMax && !RefusedSteps.Contains(text))
+        {
+            RefusedSteps = [.. RefusedSteps, text];
+        }
+    }
 
     public void AddRefused(HistoryKind kind, string name)
     {

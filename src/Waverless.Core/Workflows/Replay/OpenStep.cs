@@ -13,6 +13,10 @@ internal sealed class OpenStep(HistoryItem item)
     /// <summary>Error of a workflow that was cancelled.</summary>
     public const string CancelledText = "The workflow was cancelled.";
 
+    public const string ForeignTokenText =
+        "A token of a wait was cancelled outside of the workflow's code. Pass only tokens that the "
+        + "workflow's own code cancels.";
+
     private readonly TaskCompletionSource<HistoryItem?> _ended = new();
 
     public HistoryItem Item => item;
@@ -77,8 +81,14 @@ internal sealed class OpenStep(HistoryItem item)
     /// <summary>Whether a stopping step must still run. Null until a turn has decided.</summary>
     public bool? IsNeeded { get; set; }
 
-    /// <summary>Null without strict cancellation.</summary>
-    public StepOrigin? Origin { get; set; }
+    /// <summary>What the run knows about the code that has requested the step.</summary>
+    public object? Place { get; set; }
+
+    /// <summary>Whether the step's token is cancelled when the step is no longer needed.</summary>
+    public bool IsInterruptible { get; set; }
+
+    /// <summary>Whether the step was cancelled before any turn could start or send it.</summary>
+    public bool IsWithdrawn { get; set; }
 
     /// <summary>
     /// Validates the data of an event. Returns an error message, or null if the data is valid. If
@@ -151,6 +161,9 @@ internal sealed class OpenStep(HistoryItem item)
         _ = token.IsCancellationRequested
             ? _ended.TrySetCanceled(token)
             : _ended.TrySetException(new OperationCanceledException(CancelledText));
+
+    /// <summary>Ends a step that is <see cref="HistoryItem.IsInstant"/>.</summary>
+    public void EndInstantly() => End(item.IsRejected ? item with { Kind = HistoryKind.Failed, Type = null } : null);
 
     public override string ToString()
     {

@@ -135,17 +135,6 @@ internal sealed class OpenSteps
                 .Select(step => step.Ended)
         );
 
-    /// <summary>Returns the step that should receive the named event.</summary>
-    /// <remarks>
-    /// If several steps are waiting, the newest one wins, because the workflow may have abandoned
-    /// the older ones with <c>Task.WhenAny</c>. However, if steps began with no input between them,
-    /// the first of these steps wins.
-    /// </remarks>
-    public OpenStep? FindWaitingStep(string name) =>
-        _open
-            .Values.Where(step => step.Item.Kind == HistoryKind.Wait && step.Item.Name == name)
-            .MaxBy(step => step.InputsAtStart);
-
     private void Unhold(OpenStep step)
     {
         if (

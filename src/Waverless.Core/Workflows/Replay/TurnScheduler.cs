@@ -7,11 +7,8 @@ namespace Waverless.Workflows;
 /// Runs the code of a workflow on one thread at a time and in a fixed order, so that the code takes the same
 /// path whenever it runs with the same inputs.
 /// </summary>
-internal sealed class TurnScheduler : SynchronizationContext
+internal class TurnScheduler : SynchronizationContext
 {
-    // Marks the methods that have received the cancellation of a scheduler's workflow.
-    private static readonly AsyncLocal<TurnScheduler> CancelledBy = new();
-
     // Marks all methods of a scheduler's workflow. Background work that the code has started loses the mark.
     private static readonly AsyncLocal<TurnScheduler?> Owner = new(static change =>
     {
@@ -26,8 +23,6 @@ internal sealed class TurnScheduler : SynchronizationContext
 
     private readonly Queue<(SendOrPostCallback Callback, object? State)> _ready = new();
     private Queue<object>? _diverted;
-    private bool _isCancelling;
-    private bool _isResult;
 
     /// <summary>
     /// Whether the workflow's code was resumed from outside the workflow, for example after a bare
@@ -37,25 +32,6 @@ internal sealed class TurnScheduler : SynchronizationContext
 
     /// <summary>Whether the calling code belongs to the workflow.</summary>
     public bool IsCurrent => t_current == this;
-
-    /// <summary>
-    /// Whether the running continuation belongs to <see cref="RunCancellation"/>, and no exception has been
-    /// thrown in it. Such code is not cleaning up: a semaphore or <c>Task.WhenAny</c> has resumed it.
-    /// </summary>
-    public bool HasMissedCancellation
-    {
-        get => field && CancelledBy.Value != this;
-        private set;
-    }
-
-    /// <summary>Whether another continuation has resumed the running one, as a semaphore does.</summary>
-    public bool IsIndirect { get; private set; }
-
-    /// <summary>Null unless the run is a trial.</summary>
-    public CaughtExceptions? Caught { get; set; }
-
-    /// <summary>Called after each continuation, when no method of the workflow is running.</summary>
-    public Action? Suspended { get; set; }
 
     public override void Post(SendOrPostCallback d, object? state)
     {
@@ -110,41 +86,6 @@ internal sealed class TurnScheduler : SynchronizationContext
         }
     }
 
-    /// <summary>Runs the code that cancels the pending steps, and the continuations of that code.</summary>
-    /// <param name="cancel">The code.</param>
-    /// <param name="isResult">Whether the code ends a step instead, whose awaiters miss nothing.</param>
-    public void RunCancellation(Action cancel, bool isResult = false)
-    {
-        void OnThrown(object? sender, FirstChanceExceptionEventArgs thrown)
-        {
-            (IsCurrent ? Caught : null)?.OnThrown(thrown.Exception);
-            if (
-                IsCurrent
-                && thrown.Exception
-                    is OperationCanceledException
-                        or StepFailedException
-                        or AggregateException
-            )
-            {
-                CancelledBy.Value = this;
-                HasMissedCancellation = false;
-            }
-        }
-
-        // A task does not show whether its exception was awaited.
-        AppDomain.CurrentDomain.FirstChanceException += OnThrown;
-        (_isCancelling, _isResult) = (true, isResult);
-        try
-        {
-            Run(cancel);
-        }
-        finally
-        {
-            _isCancelling = HasMissedCancellation = false;
-            AppDomain.CurrentDomain.FirstChanceException -= OnThrown;
-        }
-    }
-
     /// <summary>Throws if the calling code is not the workflow's own code.</summary>
     public void EnsureCurrent()
     {
@@ -176,6 +117,23 @@ internal sealed class TurnScheduler : SynchronizationContext
     public static ConfiguredTaskAwaitable<T> ContinueInline<T>(Task<T> task) =>
         task.ConfigureAwait(false);
 
+    /// <summary>Runs an action as workflow code when a task has ended.</summary>
+    public void When(Task task, Action ended)
+    {
+        var around = Current;
+        SetSynchronizationContext(this);
+        task.GetAwaiter().UnsafeOnCompleted(ended);
+        SetSynchronizationContext(around);
+    }
+
+    /// <summary>Called before the code of <see cref="Run"/>, and before each continuation.</summary>
+    /// <param name="isFirst">Whether the code of <see cref="Run"/> follows.</param>
+    /// <param name="isIndirect">Whether another continuation has queued this continuation.</param>
+    protected virtual void OnResuming(bool isFirst, bool isIndirect) { }
+
+    /// <summary>Called after each continuation.</summary>
+    protected virtual void OnSuspended() { }
+
     private void RunInline(Action code)
     {
         var (outer, around) = (t_current, Current);
@@ -183,17 +141,16 @@ internal sealed class TurnScheduler : SynchronizationContext
         try
         {
             SetSynchronizationContext(this);
-            IsIndirect = false;
+            OnResuming(isFirst: true, isIndirect: false);
             code();
-            Suspended?.Invoke();
+            OnSuspended();
             var direct = _ready.Count;
             while (Take() is { } next)
             {
                 SetSynchronizationContext(this);
-                IsIndirect = direct-- <= 0;
-                HasMissedCancellation = _isCancelling && (IsIndirect || !_isResult);
+                OnResuming(isFirst: false, isIndirect: direct-- <= 0);
                 next.Callback(next.State);
-                Suspended?.Invoke();
+                OnSuspended();
             }
         }
         finally

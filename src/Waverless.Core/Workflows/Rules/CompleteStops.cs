@@ -28,11 +28,11 @@ internal sealed class CompleteStops : IStopRules
         }
     }
 
-    public void RevokeUnneeded(TurnContext turn, WorkflowJournal journal, StepPlaces places)
+    public void RevokeUnneeded(TurnContext turn, WorkflowJournal journal, Predicate<long>? isNeeded)
     {
-        if (places.IsAvailable)
+        if (isNeeded is not null)
         {
-            Revoke(turn, journal, step => !places.IsUnderWay(step));
+            Revoke(turn, journal, step => !isNeeded(step));
         }
         else if (journal.FindOpenCalls().Any(call => call.Child is null))
         {

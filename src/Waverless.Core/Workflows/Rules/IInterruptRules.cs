@@ -23,7 +23,7 @@ internal interface IInterruptRules : IPlugin
 internal sealed class FinishedSteps : IInterruptRules
 {
     public bool DefersCancellation(WorkflowRun run) =>
-        run is { CanBeCancelled: true, Cancellation.IsStrict: false };
+        run is { CanBeCancelled: true, StopsSingleSteps: false };
 
     public void OnLateStep(TurnContext turn) =>
         turn.Host.Behaviors.Traps.Report(
@@ -34,5 +34,5 @@ internal sealed class FinishedSteps : IInterruptRules
 
     public bool InterruptsSteps(WorkflowRun run) => false;
 
-    public bool InterruptsUnneeded(OpenStep step) => step.IsDropped;
+    public bool InterruptsUnneeded(OpenStep step) => step.IsInterruptible;
 }

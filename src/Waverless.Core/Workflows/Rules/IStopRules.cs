@@ -15,7 +15,7 @@ internal interface IStopRules : IPlugin
     void Revoke(TurnContext turn, WorkflowJournal journal, Predicate<long> isRevoked);
 
     /// <summary>Revokes the calls of a cancelled run that are not part of a clean-up.</summary>
-    void RevokeUnneeded(TurnContext turn, WorkflowJournal journal, StepPlaces places);
+    void RevokeUnneeded(TurnContext turn, WorkflowJournal journal, Predicate<long>? isNeeded);
 
     /// <summary>Returns the calls that a stop must still find after <c>ContinueAsNew</c>.</summary>
     HistoryItem[] CallsToCarry(WorkflowJournal journal);

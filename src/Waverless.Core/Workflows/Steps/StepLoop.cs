@@ -23,6 +23,9 @@ internal sealed class StepLoop(
 
     private RunningSteps Running => progress.Running;
 
+    /// <summary>Whether other steps run, and no held input is stored where a result would wait.</summary>
+    private bool CanRepeatAlone => Running.Count > 0 && run.HeldFrom is null;
+
     /// <summary>
     /// Whether further steps must begin in another invocation, because this invocation has used half of its
     /// timeout, the workflow is paused, or the node is stopping.
@@ -109,7 +112,7 @@ internal sealed class StepLoop(
         {
             turn.OrphanRules.EndSteps(turn, Running);
         }
-        else if (progress.IsEnding || turn.InterruptRules.InterruptsSteps(run))
+        else if ((progress.IsEnding && run.HeldFrom is null) || turn.InterruptRules.InterruptsSteps(run))
         {
             Running.CancelAll(abandons: isOver);
         }
@@ -148,7 +151,7 @@ internal sealed class StepLoop(
         if (end.Writes?.Store is { IsConflicted: true })
         {
             await end.DiscardAsync(InvocationStatus.Conflict);
-            return RetryConflicted(end.Outcome.Step, canContinue: Running.Count > 0);
+            return RetryConflicted(end.Outcome.Step, canContinue: CanRepeatAlone);
         }
 
         var outcome = end.Outcome;
@@ -158,9 +161,9 @@ internal sealed class StepLoop(
         }
 
         outcome = TurnInputs.LimitOutcome(outcome, run.Cursor.Bytes, turn.NowMs);
-        var isStopped = run.Cancellation.IsStrict
+        var isStopped = run.StopsSingleSteps
             ? run.Open.Find(outcome.Step)?.IsNeeded == false
-            : run.Cancellation.IsPending;
+            : run.StopsAllSteps;
         if (outcome.Kind == HistoryKind.Retrying && isStopped)
         {
             outcome = outcome with { Kind = HistoryKind.Failed, DueMs = 0 };
@@ -181,7 +184,7 @@ internal sealed class StepLoop(
             turn.Host.Reports.LogRetry(turn.Address, turn.LocalId, end.Name, trace);
         }
 
-        var isParallel = end.Writes?.Store is not null && Running.Count > 0;
+        var isParallel = end.Writes?.Store is not null && CanRepeatAlone;
         var status =
             outcome.Kind == HistoryKind.Completed
                 ? InvocationStatus.Completed
@@ -343,7 +346,7 @@ internal sealed class StepLoop(
                 message.Restarts && (_hasLateCancellation || journal.SinceCancellation() is not [])
             )
             {
-                _hasWaitingRestart = run.Cancellation.IsStrict;
+                _hasWaitingRestart = run.StopsSingleSteps;
             }
             else if (
                 message.Restarts

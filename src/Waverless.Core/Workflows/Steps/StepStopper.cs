@@ -32,14 +32,10 @@ internal sealed class StepStopper(
 
     public async ValueTask StopAsync()
     {
-        while (!progress.IsEnding && (run.Open.Stopping.Count > 0 || run.Losers.DelaySuccess))
+        while (!progress.IsEnding && run.HasStepsToStop)
         {
             var ended = await SelectAsync();
-            if (ended is [] && run.Losers.DelaySuccess && !run.Losers.HaveCleanup(null))
-            {
-                ended = [.. run.Open.All.Where(step => step.IsNeeded == false)];
-            }
-
+            ended = ended is [] ? run.FindUnawaited() : ended;
             if (ended is [])
             {
                 break;
@@ -68,25 +64,10 @@ internal sealed class StepStopper(
         var (ended, revoked) = (new List<OpenStep>(), new List<HistoryItem>());
         var steps = run.Open.Stopping.FindAll(step => run.Open.Contains(step.Number));
         run.Open.Stopping.Clear();
-        foreach (
-            var same in steps.Where(step => step.IsNeeded is null).GroupBy(step => step.Origin!.Key)
-        )
-        {
-            bool? isCleanup = null;
-            foreach (var step in same)
-            {
-                step.IsNeeded =
-                    (step.Code is not null || !journal.Status.HasRevoked(step.Number))
-                    && (
-                        run.Cleanup.Places.IsCleanup(step.Origin!)
-                        ?? (isCleanup ??= run.Cleanup.Contains(step.Origin!))
-                    );
-            }
-        }
-
+        run.MarkNeeded(steps, step => step.Code is not null || !journal.Status.HasRevoked(step.Number));
         foreach (var step in steps.Where(step => step.IsNeeded == false))
         {
-            if (step.Code is null && !turn.Outbox.Holds(step.Number))
+            if (step.IsWithdrawn) { ended.Add(step); } else if (step.Code is null && !turn.Outbox.Holds(step.Number))
             {
                 revoked.AddRange(journal.Status.HasRevoked(step.Number) ? [] : [step.Item]);
             }

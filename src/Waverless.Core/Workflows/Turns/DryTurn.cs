@@ -33,7 +33,7 @@ internal static class DryTurn
             ContextRule.ApplyCulture(turn.Call.Context.Baggage);
             var journal = new WorkflowJournal(turn, status, records, history);
             var flow = new WorkflowContext(turn.Address, turn.LocalId);
-            var run = journal.CreateRun(input => code(flow, input));
+            var run = WorkflowRuns.Create(turn, journal, flow, code, inputs: []);
             flow.Turn = new(turn, journal, run) { IsReplaying = true };
             run.Advance();
             return InvocationResult.Completed(

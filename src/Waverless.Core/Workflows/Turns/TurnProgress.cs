@@ -93,7 +93,7 @@ internal sealed class TurnProgress(
         foreach (var step in run.Open.Closed.ToArray())
         {
             Running.Abandon(step.Number);
-            if (step is { IsDropped: true, Item.Child: not null } && !run.Cancellation.IsStrict)
+            if (step is { IsDropped: true, Item.Child: not null } && !run.StopsSingleSteps)
             {
                 turn.Outbox.SignalChild(step.Item, WorkflowInputKind.Cancel, default);
             }
@@ -178,14 +178,19 @@ internal sealed class TurnProgress(
         while (journal.HasUnsaved)
         {
             var item = journal.History[journal.Saved];
+            var isHeld = journal.Saved >= run.HeldFrom;
+            if (run.Open.Find(item.Step) is { IsWithdrawn: true })
+            {
+                turn.Outbox.Discard(item.Step);
+            }
+
             if (!turn.Outbox.TryRelease(item, isForced: journal.Saved == first))
             {
                 break;
             }
 
             if (
-                item.DueMs != 0
-                && !run.HasEnded
+                item.DueMs != 0 && !isHeld && !run.HasEnded
                 && Termination is null
                 && run.Open.Contains(item.Step)
             )
@@ -202,7 +207,7 @@ internal sealed class TurnProgress(
                 Complete(message);
             }
 
-            journal.SaveNext(message?.Id.ToString() ?? cause ?? turn.Cause);
+            journal.SaveNext(message?.Id.ToString() ?? cause ?? turn.Cause, isHeld);
         }
 
         journal.MustSave = journal.HasUnsaved;
@@ -273,22 +278,12 @@ internal sealed class TurnProgress(
     /// <summary>Cancels the calls and children that <see cref="StepStopper"/> does not see.</summary>
     private ValueTask StopCallsAsync()
     {
-        if (run.Cancellation.IsStrict)
+        if (run.StopsSingleSteps)
         {
-            var earlier = journal.Status.EarlierCalls;
-            if (earlier is [.., var last])
-            {
-                turn.StopRules.Revoke(turn, journal, step => step <= last.Step);
-            }
-
-            return journal.SignalAsync(
-                earlier.Where(call => call.Child is not null),
-                WorkflowInputKind.Cancel,
-                default
-            );
+            return turn.CancelEarlierCallsAsync(journal);
         }
 
-        turn.StopRules.RevokeUnneeded(turn, journal, run.Cleanup.Places);
+        turn.StopRules.RevokeUnneeded(turn, journal, run.CleanupCalls);
         return journal.SignalChildrenAsync(WorkflowInputKind.Cancel, default);
     }
 

@@ -32,14 +32,6 @@ internal sealed class WorkflowDefinition(WorkflowCode code, WorkflowCache cache)
 
     public WorkflowCache Cache => cache;
 
-    /// <summary>Returns the <see cref="CleanupSteps.CreateTrial"/> of a workflow.</summary>
-    public Func<List<HistoryItem>, WorkflowRun> TrialsOf(WorkflowContext real) =>
-        history =>
-        {
-            var flow = new WorkflowContext(real.Function, real.Id);
-            return (flow.Turn = real.Turn.ForTrial(history, input => code(flow, input))).Run;
-        };
-
     /// <summary>Returns the limits that attributes declare for the code of a step.</summary>
     public List<LimitUse> LimitsOf(Delegate step) =>
         step.Method is { DeclaringType: not null } method

@@ -64,21 +64,6 @@ internal sealed class WorkflowJournal(
             ? ended + turn.Host.Records.Retention - turn.Now
             : null;
 
-    /// <summary>Creates a run that has not received its history yet.</summary>
-    /// <param name="code">Starts the code with its input.</param>
-    /// <param name="trial">History of a trial. Null for the history of the workflow.</param>
-    public WorkflowRun CreateRun(
-        Func<ReadOnlyMemory<byte>, Task<InvocationResult>> code,
-        List<HistoryItem>? trial = null
-    ) =>
-        new(trial ?? History, Status.LastStep, code)
-        {
-            DefaultLosses = turn.Function.Behaviors.DefaultLosses,
-            DivertsPool = turn.Host.Behaviors.StrictReplay,
-            IsChild = Status.Parent is not null,
-            IsTrial = trial is not null,
-        };
-
     public void PutUnfinished(WorkflowRun run) =>
         Put(
             Status with
@@ -87,6 +72,7 @@ internal sealed class WorkflowJournal(
                     ? WorkflowState.Running
                     : WorkflowState.NeedsAttention,
                 Error = run.BlockedReason,
+StackTrace = run.Bug is { } bug ? ToStored(StackTraces.Of(bug)) : null,
                 WaitsFor = run.BlockedReason is null
                     ? [.. run.Open.All.Take(10).Select(step => step.ToString())]
                     : [],
@@ -111,7 +97,7 @@ internal sealed class WorkflowJournal(
     }
 
     /// <summary>Adds the first unsaved history item to the records.</summary>
-    public void SaveNext(string cause) => Records.Append(cause, History[Saved++]);
+    public void SaveNext(string cause, bool isWaiting = false) { if (isWaiting) { Records.AppendWaiting(cause, History[Saved++]); } else { Records.Append(cause, History[Saved++]); } }
 
     /// <summary>Removes the stored history, so that all items count as unsaved.</summary>
     public void RemoveRecords()
@@ -229,7 +215,7 @@ internal sealed class WorkflowJournal(
         )
         {
             turn.Host.OnCommitted(() =>
-                turn.Host.Reports.LogStuck(turn.Address, turn.LocalId, Secrets().Mask(reason))
+                turn.Host.Reports.LogStuck(turn.Address, turn.LocalId, Secrets().Mask(reason) + (Status.StackTrace is { } trace ? $"\n{trace}" : ""))
             );
         }
 

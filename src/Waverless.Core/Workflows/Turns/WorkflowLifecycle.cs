@@ -33,10 +33,15 @@ internal sealed class WorkflowLifecycle(
         {
             Steps = run.Cursor.Steps,
             Undone = run.Compensations.Undone,
+RefusedSteps = WorkflowRuns.ReportNotes(turn, journal, run.Notes),
         };
         if (!run.HasEnded)
         {
-            if (isPaused)
+            if (run.HeldFrom is not null)
+            {
+                turn.Outbox.SendSelf(new(WorkflowInputKind.Recheck), WorkflowLimits.RecheckDelay(0));
+            }
+            else if (isPaused)
             {
                 turn.Outbox.SendSelf(
                     run.Open.Stopping.Count > 0
@@ -50,7 +55,7 @@ internal sealed class WorkflowLifecycle(
         }
         else if (run.Result is not { } result)
         {
-            var state = run.Cancellation.IsDelivered
+            var state = run.IsCancelled
                 ? WorkflowState.Cancelled
                 : WorkflowState.Failed;
             End(
@@ -226,6 +231,7 @@ internal sealed class WorkflowLifecycle(
             EndedAt = null,
             Result = null,
             StackTrace = null,
+RefusedSteps = [],
         };
         journal.IsStatusOutdated = true;
         var cut =
@@ -345,6 +351,7 @@ internal sealed class WorkflowLifecycle(
         {
             State = WorkflowState.Running,
             Error = null,
+StackTrace = null,
             Continuations = journal.Status.Continuations + 1,
             EarlierCalls = open,
         };

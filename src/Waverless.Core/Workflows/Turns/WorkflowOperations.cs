@@ -32,11 +32,8 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         turn.Call.Compartment is null
         && turn.Host.CompartmentContext.Baggage.Compartment is not null;
 
-    /// <summary>Returns the operations for a trial of the same workflow.</summary>
-    public WorkflowOperations ForTrial(
-        List<HistoryItem> history,
-        Func<ReadOnlyMemory<byte>, Task<InvocationResult>> code
-    ) => new(turn, journal, journal.CreateRun(code, history)) { IsReplaying = true };
+    /// <summary>Returns the operations for a further run of the same code, which has no effects.</summary>
+    public WorkflowOperations For(WorkflowRun other) => new(turn, journal, other) { IsReplaying = true };
 
     /// <inheritdoc cref="TurnContext.ScopeOf"/>
     public IServiceProvider ScopeOf(Type? type) =>
@@ -71,6 +68,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                 Declaration = declaration,
                 AttemptsMax = options?.Attempts,
                 Timeout = options?.Timeout,
+IsInterruptible = options?.Interruptible == true,
                 Limits = options?.Limits ?? [],
             }
         ).Ended;
@@ -186,7 +184,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
             );
         }
 
-        Run.NextInput = input;
+        Run.ContinueAsNew(input);
     }
 
     /// <summary>

@@ -259,10 +259,10 @@ internal sealed class WorkflowTurn(
             return null;
         }
 
-        loaded = Resume(loaded);
+        loaded = Resume(loaded, inputs);
         if (loaded.Run.DivergedAt is { } at && turn.Input.Kind == WorkflowInputKind.Cancel)
         {
-            loaded = await AbandonAsync(at);
+            loaded = await AbandonAsync(at, isIntact: at == loaded.Run.HeldFrom);
         }
 
         var run = loaded.Run;
@@ -295,7 +295,7 @@ internal sealed class WorkflowTurn(
 
         // The loop also receives the replies that wait behind this one, so that they share a commit.
         var isReply = turn.Input.Kind is WorkflowInputKind.Result or WorkflowInputKind.Failure;
-        var mustStop = turn.IsUrgent || run.Open.Stopping.Count > 0 || run.Losers.DelaySuccess;
+        var mustStop = turn.IsUrgent || run.HasStepsToStop;
         if (
             !progress.IsEnding
             && (run.Open.HasReadySteps || run.Open.HasHeldSteps || isReply || mustStop)
@@ -441,14 +441,12 @@ internal sealed class WorkflowTurn(
     /// <summary>
     /// Runs the workflow's code up to the end of its history. A cached workflow needs no replay.
     /// </summary>
-    private LoadedWorkflow Resume(LoadedWorkflow? loaded)
+    private LoadedWorkflow Resume(LoadedWorkflow? loaded, List<HistoryItem> inputs)
     {
         if (loaded is null)
         {
             var flow = new WorkflowContext(turn.Address, turn.LocalId);
-            var code = definition.Code;
-            var run = journal.CreateRun(payload => TurnContext.Start(code, flow, payload));
-            run.Cleanup.CreateTrial = definition.TrialsOf(flow);
+            var run = WorkflowRuns.Create(turn, journal, flow, definition.Code, inputs);
             loaded = new LoadedWorkflow(journal.Records, run, flow);
         }
 
@@ -467,13 +465,15 @@ internal sealed class WorkflowTurn(
     /// Cancels a workflow because its code does not match the recorded history. Truncates the history
     /// at the first mismatch, so that the compensations of the earlier steps can run.
     /// </summary>
-    private async ValueTask<LoadedWorkflow> AbandonAsync(int at)
+    private async ValueTask<LoadedWorkflow> AbandonAsync(int at, bool isIntact)
     {
-        await journal.SignalChildrenAsync(WorkflowInputKind.Cancel, default);
-        turn.RevokeFrom(journal, 0);
+        if (isIntact) { await turn.CancelEarlierCallsAsync(journal); } else { await journal.SignalChildrenAsync(WorkflowInputKind.Cancel, default);
+        turn.RevokeFrom(journal, 0); }
+
         journal.Truncate(at);
-        journal.History.Add(new HistoryItem(HistoryKind.Abandoned, 0, turn.NowMs));
-        var loaded = Resume(null);
+        var name = isIntact ? HistoryItem.Intact : "";
+journal.History.Add(new(HistoryKind.Abandoned, 0, turn.NowMs) { Name = name });
+        var loaded = Resume(null, []);
         if (loaded.Run.BlockedReason is null)
         {
             journal.RemoveRecords();

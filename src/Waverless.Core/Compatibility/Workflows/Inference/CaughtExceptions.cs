@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using Waverless.Workflows;
 
-namespace Waverless.Workflows;
+namespace Waverless.Compatibility;
 
 /// <summary>Shows in a trial which steps lie between an exception and its rethrow.</summary>
 internal sealed class CaughtExceptions(bool capturesFrames)

@@ -1,4 +1,6 @@
-namespace Waverless.Workflows;
+using Waverless.Workflows;
+
+namespace Waverless.Compatibility;
 
 /// <summary>Identifies a step across runs that take different paths. A pause is named by its time.</summary>
 internal readonly record struct StepKey(int Branch, HistoryKind Kind, string Name, long PauseMs);
@@ -41,6 +43,12 @@ internal sealed class StepOrigin
     /// <summary>The awaits that depend on the step. Null if they were not read.</summary>
     public List<CodeFrame>? Awaits { get; set; }
 
+    /// <inheritdoc cref="Branches.DeclaredIn"/>
+    public required Branch? DeclaredIn { get; init; }
+
+    /// <summary>Whether the step is in <c>Cleanup</c>, and has not lost a race there.</summary>
+    public bool IsDeclared => DeclaredIn is not null && DeclaredIn.Lost == Branch?.Lost;
+
     public bool PrecedesRethrow => Caught?.Any(one => one.IsRethrown) == true;
 
     public IEnumerable<StepOrigin> WithCauses()
@@ -57,7 +65,7 @@ internal sealed class StepOrigin
 /// a step, the step is clean-up if an earlier exception would have led to the step, and an
 /// exception at the step would not. The history records the decision.
 /// </summary>
-internal sealed class CleanupSteps(WorkflowRun run)
+internal sealed class CleanupSteps(InferredRun run)
 {
     /// <summary>Number of earlier steps at which a trial throws.</summary>
     private const int CausesMax = 8;
@@ -75,7 +83,7 @@ internal sealed class CleanupSteps(WorkflowRun run)
     private bool _isLateResult;
 
     /// <summary>Creates a run of the same code for a history, without effects.</summary>
-    public Func<List<HistoryItem>, WorkflowRun>? CreateTrial { get; set; }
+    public Func<List<HistoryItem>, InferredRun>? CreateTrial { get; set; }
 
     public StepPlaces Places => field ??= new(run);
 
@@ -157,6 +165,7 @@ internal sealed class CleanupSteps(WorkflowRun run)
             IsIndirect = run.Scheduler.IsIndirect,
             Caught = run.Scheduler.Caught?.Current,
             Branch = run.Branches.Current,
+DeclaredIn = run.Branches.DeclaredIn,
             Frames = needsFrames ? CodeFrame.Capture() : null,
             Request = isCancelled ? ++Requests : 0,
             Thrown = run.Branches.Current?.Lost is null ? 0 : Thrown,
@@ -202,7 +211,7 @@ internal sealed class CleanupSteps(WorkflowRun run)
             .Open.All.Where(step =>
                 step.IsWait
                 && CreateTrial is not null
-                && (Places.IsAvailable ? Places.IsUnderWay(step.Number) : Contains(step.Origin!))
+                && (Places.IsAvailable ? Places.IsUnderWay(step.Number) : IsCleanup(step.Origin!))
             )
             .Select(step => $"{step.Number}")
             .Concat(cancellation.Type?.Split(',') ?? [])

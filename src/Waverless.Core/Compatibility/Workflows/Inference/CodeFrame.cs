@@ -2,8 +2,9 @@ using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using Waverless.Workflows;
 
-namespace Waverless.Workflows;
+namespace Waverless.Compatibility;
 
 /// <summary>A position in an asynchronous method of a workflow.</summary>
 /// <remarks>

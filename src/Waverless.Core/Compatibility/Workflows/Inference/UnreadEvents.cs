@@ -1,4 +1,6 @@
-namespace Waverless.Workflows;
+using Waverless.Workflows;
+
+namespace Waverless.Compatibility;
 
 /// <summary>The events of a history that arrived before the workflow's code waited for them.</summary>
 internal readonly struct UnreadEvents()

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
+using Waverless.Workflows;
 
-namespace Waverless.Workflows;
+namespace Waverless.Compatibility;
 
 /// <summary>Code that ends when a token is cancelled: a branch of a race, a wait, or a whole run.</summary>
 internal sealed class Branch(Branch? parent, int number, CancellationToken own)
@@ -40,12 +41,13 @@ internal sealed class Branch(Branch? parent, int number, CancellationToken own)
 /// Runs parts of a workflow's code that can be cancelled separately. A branch needs no history item,
 /// because the code does the same in each replay.
 /// </summary>
-internal sealed class Branches(TurnScheduler scheduler, CancellationToken workflowToken)
+internal sealed class Branches(ObservingScheduler scheduler, CancellationToken workflowToken)
 {
     /// <summary>Number of steps that cancelled branches can begin between two history items.</summary>
     private const int SkippedMax = WorkflowLimits.StepsMax;
 
     private readonly AsyncLocal<Branch?> _branch = new();
+    private AsyncLocal<Branch?>? _declaredIn;
     private Dictionary<Task, Task>? _races;
     private (int Position, int Count) _skipped;
 
@@ -60,6 +62,25 @@ internal sealed class Branches(TurnScheduler scheduler, CancellationToken workfl
 
     /// <summary>Number of skipped steps that have thrown.</summary>
     public int Thrown { get; private set; }
+
+    /// <summary>The branch that has called the surrounding <c>Cleanup</c>. Null outside of one.</summary>
+    public Branch? DeclaredIn => _declaredIn?.Value;
+
+    /// <summary>Marks code as clean-up without a continuation, so that histories still match.</summary>
+    public T Declare<T>(Func<T> code)
+    {
+        scheduler.EnsureCurrent();
+        var outer = (_declaredIn ??= new()).Value;
+        _declaredIn.Value = Current;
+        try
+        {
+            return code();
+        }
+        finally
+        {
+            _declaredIn.Value = outer;
+        }
+    }
 
     /// <summary>Starts a branch, which loses when its token is cancelled.</summary>
     public T Start<T>(Func<T> branch, CancellationToken token)

@@ -1,14 +1,15 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using Waverless.Workflows;
 
-namespace Waverless.Workflows;
+namespace Waverless.Compatibility;
 
 /// <summary>Replaces the positions in a step's stack trace by the positions of its awaits.</summary>
 /// <remarks>
 /// In optimized code, a stack trace names the right methods, but can show any position in them. The
 /// state of a suspended method is exact.
 /// </remarks>
-internal sealed class AwaitPositions(WorkflowRun run)
+internal sealed class AwaitPositions(InferredRun run)
 {
     private readonly List<(Task Ended, StepOrigin Origin)> _begun = [];
     private readonly Dictionary<string, CodeFrame[]> _sites = [];

@@ -1,4 +1,6 @@
-namespace Waverless.Workflows;
+using Waverless.Workflows;
+
+namespace Waverless.Compatibility;
 
 /// <summary>Replays part of a history, and shows which steps the code begins after an exception.</summary>
 internal sealed class TrialRun
@@ -16,7 +18,7 @@ internal sealed class TrialRun
     public static readonly HistoryItem Default = new(HistoryKind.Completed, 0, 0);
 
     private readonly List<OpenStep> _steps = [];
-    private readonly WorkflowRun _real;
+    private readonly InferredRun _real;
     private readonly int _refused;
     private readonly bool _allowsRest;
     private readonly int _watchedMax;
@@ -29,7 +31,7 @@ internal sealed class TrialRun
     /// <param name="allowsRest">Whether all other steps may begin.</param>
     /// <param name="watchedMax">Number of steps for <see cref="Refuse"/>. 0 for other trials.</param>
     public TrialRun(
-        WorkflowRun real,
+        InferredRun real,
         int position,
         int refused,
         bool allowsRest = false,
@@ -44,14 +46,14 @@ internal sealed class TrialRun
         Run.Advance();
     }
 
-    public WorkflowRun Run { get; }
+    public InferredRun Run { get; }
 
     /// <summary>Number of steps of <see cref="Succeed"/> that began before a new exception.</summary>
     public int StepsBeforeException { get; private set; }
 
     /// <summary>Returns whether the code rethrows an exception if a step and all others succeed.</summary>
     /// <returns>Null if the code cannot continue with default results.</returns>
-    public static bool? Rethrows(WorkflowRun real, StepOrigin step, Branch? lost)
+    public static bool? Rethrows(InferredRun real, StepOrigin step, Branch? lost)
     {
         var trial = new TrialRun(
             real,
@@ -81,7 +83,7 @@ internal sealed class TrialRun
     }
 
     /// <summary>Refuses the first steps at a position, and returns them with their awaits.</summary>
-    public static List<StepOrigin> Refuse(WorkflowRun real, int position, int count) =>
+    public static List<StepOrigin> Refuse(InferredRun real, int position, int count) =>
         new TrialRun(real, position, AllRequests, watchedMax: count)._steps.ConvertAll(step =>
             step.Origin!
         );

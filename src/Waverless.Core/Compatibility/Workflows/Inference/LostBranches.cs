@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
+using Waverless.Workflows;
 
-namespace Waverless.Workflows;
+namespace Waverless.Compatibility;
 
 /// <summary>Ends the branches that have lost a race, or that are left when the code fails.</summary>
 [SuppressMessage(
@@ -8,12 +9,8 @@ namespace Waverless.Workflows;
     "CA1001:Types that own disposable fields should be disposable",
     Justification = "The token source has no timer, and is linked to no other token."
 )]
-internal sealed class LostBranches(WorkflowRun run)
+internal sealed class LostBranches(InferredRun run)
 {
-    private const string ForeignTokenMessage =
-        "A token of a wait was cancelled outside of the workflow's code. Pass only tokens that the "
-        + "workflow's own code cancels.";
-
     private readonly CancellationTokenSource _all = new();
     private readonly Queue<(OpenStep Step, HistoryItem Result)> _withheld = new();
     private TaskCompletionSource? _closed;
@@ -171,7 +168,7 @@ internal sealed class LostBranches(WorkflowRun run)
         var isEnd = HaveAllLost && run.Compensations.Cause is null;
         if (!run.IsCurrent)
         {
-            run.BlockedReason ??= ForeignTokenMessage;
+            run.BlockedReason ??= OpenStep.ForeignTokenText;
         }
         else if (
             run.Open.Contains(step.Number)
@@ -188,7 +185,7 @@ internal sealed class LostBranches(WorkflowRun run)
                 }
             }
 
-            step.IsDropped = true;
+            step.IsDropped = step.IsInterruptible = true;
             if (step.IsWait || !run.Cancellation.IsStrict)
             {
                 Throw(step);

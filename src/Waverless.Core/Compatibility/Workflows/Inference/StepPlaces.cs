@@ -1,8 +1,10 @@
-namespace Waverless.Workflows;
+using Waverless.Workflows;
+
+namespace Waverless.Compatibility;
 
 /// <summary>Judges the steps of cancelled workflows and lost branches by their places in the code.</summary>
 /// <remarks>Stack traces are slow, so a trial supplies those of earlier steps outside of races.</remarks>
-internal sealed class StepPlaces(WorkflowRun run)
+internal sealed class StepPlaces(InferredRun run)
 {
     private (int Position, int Count) _refused;
     private HashSet<string>? _normal;
@@ -43,6 +45,11 @@ internal sealed class StepPlaces(WorkflowRun run)
     /// <remarks>Blocks around a lost branch do not count, so a race in a block still stops.</remarks>
     public bool? IsCleanup(StepOrigin step)
     {
+        if (step.IsDeclared)
+{
+return true;
+}
+
         if (!IsAvailable)
         {
             return null;
@@ -73,7 +80,7 @@ internal sealed class StepPlaces(WorkflowRun run)
     {
         var refuses = run.Cursor.Next is { } next
             ? !next.IsStep || next.Cleanup > 0 || next.RefusedBefore != Refused
-            : IsAvailable && IsWork(step);
+            : IsAvailable && !step.IsDeclared && IsWork(step);
         _refused = refuses ? (run.Cursor.Position, Refused + 1) : _refused;
         return refuses;
     }

@@ -1,0 +1,13 @@
+using Waverless.Apps;
+
+namespace Waverless.Workflows;
+
+/// <summary>Runs the workflows that began below level 1.3.</summary>
+internal interface IEarlierRuns : IPlugin
+{
+    /// <param name="setup">The history, and the code with its context.</param>
+    /// <param name="flow">The context.</param>
+    /// <param name="code">The code without a context.</param>
+    /// <param name="isDry">Whether the run only compares the code with the history.</param>
+    WorkflowRun Create(RunSetup setup, WorkflowContext flow, WorkflowCode code, bool isDry);
+}

@@ -1,0 +1,57 @@
+namespace Waverless.Workflows;
+
+/// <summary>Code that is cancelled together: a run, a branch of a race, or a clean-up.</summary>
+internal sealed class CancellationScope
+{
+    // A loop can begin a new race in each round, so its branches count their refusals together.
+    private readonly CancellationScope _counter;
+    private List<CancellationScope>? _branches;
+    private HashSet<OpenStep>? _steps;
+    private (int Inputs, int Count) _refused;
+
+    /// <param name="parent">Null for a run or a clean-up, which no outer cancellation reaches.</param>
+    public CancellationScope(CancellationScope? parent)
+    {
+        IsCancelled = parent is { IsCancelled: true };
+        _counter = IsCancelled ? parent!._counter : this;
+        if (parent is { IsCancelled: false })
+        {
+            (parent._branches ??= []).Add(this);
+        }
+    }
+
+    public bool IsCancelled { get; private set; }
+
+    public static CancellationScope Of(OpenStep step) => (CancellationScope)step.Place!;
+
+    public void Add(OpenStep step)
+    {
+        step.Place = this;
+        (_steps ??= []).Add(step);
+    }
+
+    public void Remove(OpenStep step) => _steps!.Remove(step);
+
+    /// <summary>Cancels the scope and its branches. Returns their open steps, oldest first.</summary>
+    public List<OpenStep> Cancel()
+    {
+        List<OpenStep> steps = [];
+        for (Stack<CancellationScope> left = new([this]); left.TryPop(out var scope); )
+        {
+            scope.IsCancelled = true;
+            scope._branches?.ForEach(left.Push);
+            steps.AddRange(scope._steps ?? []);
+        }
+
+        steps.Sort((one, other) => one.Number.CompareTo(other.Number));
+        return steps;
+    }
+
+    /// <summary>Adds a refusal, and returns the number of refusals since the last input.</summary>
+    public int CountRefusal(int inputs)
+    {
+        ref var refused = ref _counter._refused;
+        refused = (inputs, refused.Inputs == inputs ? refused.Count + 1 : 1);
+        return refused.Count;
+    }
+}

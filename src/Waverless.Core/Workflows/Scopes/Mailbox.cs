@@ -1,0 +1,93 @@
+namespace Waverless.Workflows;
+
+/// <summary>Pairs the events of a run with its waits, in the order in which the events arrived.</summary>
+internal sealed class Mailbox(OpenSteps open, List<HistoryItem> history)
+{
+    private readonly Dictionary<string, Topic> _topics = [];
+
+    // Topics that may have both an event and a wait, by the position of their oldest event.
+    private readonly PriorityQueue<Topic, int> _due = new();
+    private int _delivered;
+
+    /// <summary>Whether an open wait may still receive an event before the next input.</summary>
+    public bool MayDeliver => _due.Count > 0;
+
+    /// <summary>The unread events in the order of their arrival.</summary>
+    public IEnumerable<HistoryItem> Unread =>
+        _topics.Values.SelectMany(topic => topic.Events).Order().Select(at => history[at]);
+
+    /// <summary>Adds the event at a position of the history.</summary>
+    public void AddEvent(int position)
+    {
+        var topic = TopicOf(history[position].Name);
+        topic.Events.Enqueue(position);
+        Schedule(topic);
+    }
+
+    /// <remarks>
+    /// The newest wait for a name comes first, because the code may have left older ones behind in
+    /// <c>Task.WhenAny</c>. Waits that began together keep their order.
+    /// </remarks>
+    public void AddWait(OpenStep wait)
+    {
+        var topic = TopicOf(wait.Item.Name);
+        topic.Waits.Enqueue(wait, (-wait.InputsAtStart - _delivered, wait.Number));
+        Schedule(topic);
+    }
+
+    /// <summary>Removes the oldest event that an open wait accepts. Null if there is none.</summary>
+    public (OpenStep Wait, HistoryItem Event)? Take()
+    {
+        while (_due.TryDequeue(out var topic, out var position))
+        {
+            topic.IsDue = false;
+            if (FirstWaitOf(topic) is not { } wait)
+            {
+                continue;
+            }
+
+            var raised = history[topic.Events.Dequeue()];
+            Schedule(topic);
+            if (wait.Accepts(raised))
+            {
+                _delivered++;
+                return (wait, raised);
+            }
+
+            history[position] = raised with { Type = HistoryItem.Rejected };
+        }
+
+        return null;
+    }
+
+    private OpenStep? FirstWaitOf(Topic topic)
+    {
+        OpenStep? wait;
+        while (topic.Waits.TryPeek(out wait, out _) && !open.Contains(wait.Number))
+        {
+            topic.Waits.Dequeue();
+        }
+
+        return wait;
+    }
+
+    private void Schedule(Topic topic)
+    {
+        if (!topic.IsDue && topic.Events.TryPeek(out var position))
+        {
+            topic.IsDue = true;
+            _due.Enqueue(topic, position);
+        }
+    }
+
+    private Topic TopicOf(string name) => _topics.GetValueOrDefault(name) ?? (_topics[name] = new());
+
+    private sealed class Topic
+    {
+        public Queue<int> Events { get; } = [];
+
+        public PriorityQueue<OpenStep, (int, long)> Waits { get; } = new();
+
+        public bool IsDue { get; set; }
+    }
+}
