@@ -82,6 +82,8 @@ internal static class LogId
     public const int WorkflowFailed = 1900;
     public const int WorkflowStuck = 1901;
     public const int StepRetried = 1902;
+    public const int StepsRefused = 1904;
+    public const int BranchProblem = 1905;
     public const int DiskFull = 2000;
     public const int DiskFailed = 2002;
     public const int HistoryUnusable = 2003;

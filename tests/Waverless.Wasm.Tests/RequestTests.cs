@@ -53,7 +53,7 @@ public sealed class RequestTests
     public async Task Method_path_query_and_headers_are_passed_as_environment_variables()
     {
         await using var app = await WasmApp.LoadTextAsync(Program, "hook");
-        Assert.True(app.Traits.ReadsRequests);
+        Assert.True(app.Loaded.Traits.ReadsRequests);
         var request = new InvocationRequest("app/hook")
         {
             HttpMethod = "POST",
@@ -101,7 +101,7 @@ public sealed class RequestTests
     )
     {
         await using var app = await WasmApp.LoadTextAsync(Reader, "read");
-        Assert.True(app.Traits.ReadsRequests);
+        Assert.True(app.Loaded.Traits.ReadsRequests);
         var request = new InvocationRequest("app/read")
         {
             HttpMethod = "GET",

@@ -122,8 +122,8 @@ public sealed class WorkflowContext
     /// <typeparam name="T">Type of the result.</typeparam>
     /// <param name="name">Name of the step, up to 200 characters.</param>
     /// <param name="run">
-    /// Code of the step. Its token is cancelled at its timeout, when the workflow no longer waits for the
-    /// step, and when the node stops. A cancellation of the workflow lets the step finish.
+    /// Code of the step. Its token is cancelled at its timeout, when the workflow has ended, and when the
+    /// node stops. A cancellation lets the step finish, unless it is <see cref="StepOptions.Interruptible"/>.
     /// </param>
     /// <param name="type">JSON metadata of the result.</param>
     /// <param name="options">Settings for retries. Null to use the function's settings.</param>
@@ -377,12 +377,9 @@ public sealed class WorkflowContext
 
     /// <summary>
     /// Runs branches until the first one ends, and cancels the others. Their waits receive no events, their
-    /// steps, waiting calls and child workflows are cancelled, and their clean-up runs.
+    /// child workflows are cancelled, and they start nothing but their clean-up.
     /// </summary>
-    /// <param name="branches">
-    /// The branches. If one ends at once, for example because its event has arrived, the later ones do not
-    /// start.
-    /// </param>
+    /// <param name="branches">The branches. If one ends at once, the later ones do not start.</param>
     /// <returns>The index of the branch that ended first. If that branch has failed, its exception.</returns>
     public Task<int> Race(params Func<Task>[] branches) => Turn.Run.Race(branches);
 

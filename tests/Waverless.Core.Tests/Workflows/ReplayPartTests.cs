@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Kv;
 

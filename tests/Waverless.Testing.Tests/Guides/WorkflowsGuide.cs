@@ -83,6 +83,37 @@ public sealed class WorkflowsGuide
             Task.FromResult(2);
     }
 
+    [Fact]
+    public async Task A_cancelled_stay_releases_its_room()
+    {
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+        {
+            waverless.UseDefaults("1.3").AddFunction("rooms/release", (int room) => { });
+            waverless.AddWorkflow(
+                "rooms/stay",
+                async (WorkflowContext flow, int room) =>
+                {
+                    try
+                    {
+                        await flow.WaitForEvent("checked out");
+                    }
+                    finally
+                    {
+                        await flow.Cleanup(() => flow.Call("rooms/release", room));
+                    }
+                }
+            );
+        });
+        var workflows = host.Services.GetRequiredService<IWorkflows>();
+        var id = await workflows.StartAsync("rooms/stay", 7);
+        await host.RunUntilIdleAsync();
+
+        await workflows.CancelAsync("rooms/stay", id);
+        await host.RunUntilIdleAsync();
+
+        Assert.Single(host.Invocations.Of("rooms/release"));
+    }
+
     private static void Add(IWaverlessBuilder waverless, Bank bank)
     {
         waverless.AddWorkflow(

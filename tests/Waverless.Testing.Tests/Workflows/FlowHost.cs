@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Hosting;
+using Waverless.Runtime.Managed;
 using Waverless.Workflows;
 
 namespace Waverless.Testing.Workflows;
@@ -23,7 +24,8 @@ internal sealed class FlowHost : IAsyncDisposable
 
     public static async Task<FlowHost> StartAsync(
         Func<WorkflowContext, string, Task<string>> code,
-        Action<IWaverlessBuilder>? configure = null
+        Action<IWaverlessBuilder>? configure = null,
+        Action<FunctionBuilder>? declare = null
     )
     {
         FlowHost? flow = null;
@@ -33,7 +35,7 @@ internal sealed class FlowHost : IAsyncDisposable
                 waverless.AddWorkflow(
                     Function,
                     (WorkflowContext context, string input) => flow!.Code(context, input),
-                    f => f.Reads("own_{}").Writes("own_{}").Retry(attempts: 3)
+                    (f => f.Reads("own_{}").Writes("own_{}").Retry(attempts: 3)) + declare
                 );
                 waverless.AddFunction("app/upper", (string text) => text.ToUpperInvariant());
                 configure?.Invoke(waverless);

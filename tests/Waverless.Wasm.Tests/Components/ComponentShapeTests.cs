@@ -184,7 +184,7 @@ public sealed class ComponentShapeTests
                 await app.Loaded.WarmAsync(2, TestContext.Current.CancellationToken);
 
                 Assert.Equal("done", (await app.InvokeAsync("f")).Text);
-                Assert.Equal(CommitMode.Atomic, app.Traits.DefaultCommit);
+                Assert.Equal(CommitMode.Atomic, app.Loaded.Traits.DefaultCommit);
                 Assert.Single(cache.GetFiles());
             }
 

@@ -85,7 +85,7 @@ public sealed class ImportTableTests
 
         Assert.Equal(
             (commit, settings),
-            (app.Traits.DefaultCommit, app.Loaded.Traits.SupportedSettings)
+            (app.Loaded.Traits.DefaultCommit, app.Loaded.Traits.SupportedSettings)
         );
     }
 

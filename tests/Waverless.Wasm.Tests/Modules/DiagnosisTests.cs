@@ -59,7 +59,7 @@ public sealed class DiagnosisTests
         );
         await using var app = await WasmApp.LoadManifestAsync(wasm, "fns: {f: {" + keys + "}}");
 
-        Assert.Equal(count, app.Traits.Warnings.Length);
+        Assert.Equal(count, app.Loaded.Traits.Warnings.Length);
     }
 
     [Fact]

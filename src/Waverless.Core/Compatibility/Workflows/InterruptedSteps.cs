@@ -9,8 +9,7 @@ internal sealed class InterruptedSteps : IInterruptRules
 
     public void OnLateStep(TurnContext turn) { }
 
-    public bool InterruptsSteps(WorkflowRun run) =>
-        run.StopsAllSteps;
+    public bool InterruptsSteps(WorkflowRun run) => run.StopsAllSteps;
 
     public bool InterruptsUnneeded(OpenStep step) => true;
 }

@@ -13,8 +13,11 @@ internal sealed class PartialStops(TrapWarnings traps) : IStopRules
     public void Revoke(TurnContext turn, WorkflowJournal journal, Predicate<long> isRevoked) =>
         ReportOpenCalls(turn, journal);
 
-    public void RevokeUnneeded(TurnContext turn, WorkflowJournal journal, Predicate<long>? isNeeded) =>
-        ReportOpenCalls(turn, journal);
+    public void RevokeUnneeded(
+        TurnContext turn,
+        WorkflowJournal journal,
+        Predicate<long>? isNeeded
+    ) => ReportOpenCalls(turn, journal);
 
     public HistoryItem[] CallsToCarry(WorkflowJournal journal) => [];
 

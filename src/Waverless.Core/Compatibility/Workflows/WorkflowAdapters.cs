@@ -7,7 +7,8 @@ namespace Waverless.Compatibility;
 internal static class WorkflowAdapters
 {
     public static void AddTo(Plugins plugins, Behaviors behaviors) =>
-        plugins.Add(new InferredRuns(behaviors),
+        plugins.Add(
+            new InferredRuns(behaviors),
             behaviors.StrictWorkflowIds ? new ExclusiveIds() : new SharedIds(behaviors.Traps),
             behaviors.StrictCancellation ? new CompleteStops() : new PartialStops(behaviors.Traps),
             behaviors.StopAbandonedWork

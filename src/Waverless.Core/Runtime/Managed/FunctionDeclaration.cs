@@ -174,7 +174,7 @@ internal sealed record FunctionDeclaration(
             Endpoint = Partition?.MarkCopies(Endpoint) ?? Endpoint,
             Json = Json,
             CanDeferCall = CanDeferCall,
-WorkflowSettings = WorkflowSettings,
+            WorkflowSettings = WorkflowSettings,
             FindMethod = FindMethod,
             IgnoresPayload = IgnoresPayload,
             BindKey = Partition is null

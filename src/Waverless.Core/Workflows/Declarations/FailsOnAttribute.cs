@@ -6,7 +6,10 @@ namespace Waverless.Workflows;
 /// <param name="exception">Type of the exception, or one of its base types.</param>
 /// <seealso cref="WorkflowFunctionBuilderExtensions.FailsOn{TException}"/>
 [AttributeUsage(AttributeTargets.Method, AllowMultiple = true)]
-public sealed class FailsOnAttribute(Type exception) : Attribute, IFunctionSetting, IUnconditionalSetting
+public sealed class FailsOnAttribute(Type exception)
+    : Attribute,
+        IFunctionSetting,
+        IUnconditionalSetting
 {
     /// <summary>Type of the exception.</summary>
     public Type Exception => exception;
@@ -15,5 +18,8 @@ public sealed class FailsOnAttribute(Type exception) : Attribute, IFunctionSetti
         target.Function.FailsOn(
             typeof(Exception).IsAssignableFrom(exception) && !exception.ContainsGenericParameters
                 ? exception
-                : throw target.Invalid($"[FailsOn] names '{exception}'; expected the type of an exception."));
+                : throw target.Invalid(
+                    $"[FailsOn] names '{exception}'; expected the type of an exception."
+                )
+        );
 }

@@ -23,12 +23,23 @@ public static class WorkflowFunctionBuilderExtensions
         Change(workflow, settings => settings with { AwaitsLibraries = true });
 
     internal static FunctionBuilder FailsOn(this FunctionBuilder workflow, Type exception) =>
-        Change(workflow, settings => settings with { Failures = [.. settings.Failures, exception] });
+        Change(
+            workflow,
+            settings => settings with { Failures = [.. settings.Failures, exception] }
+        );
 
-    private static FunctionBuilder Change(FunctionBuilder workflow, Func<WorkflowSettings, WorkflowSettings> change)
+    private static FunctionBuilder Change(
+        FunctionBuilder workflow,
+        Func<WorkflowSettings, WorkflowSettings> change
+    )
     {
         ArgumentNullException.ThrowIfNull(workflow);
-        workflow.Change(declared => declared with { WorkflowSettings = change(declared.WorkflowSettings ?? WorkflowSettings.Default) });
+        workflow.Change(declared =>
+            declared with
+            {
+                WorkflowSettings = change(declared.WorkflowSettings ?? WorkflowSettings.Default),
+            }
+        );
         return workflow;
     }
 }

@@ -177,7 +177,7 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
         {
             Data = input,
             Type = WholeValues,
-IsScoped = behaviors is { ScopedWorkflows: true },
+            IsScoped = behaviors is { ScopedWorkflows: true },
             Name =
                 behaviors switch
                 {

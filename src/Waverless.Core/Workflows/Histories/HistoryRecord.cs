@@ -25,7 +25,10 @@ internal sealed class HistoryRecord
     /// <summary>
     /// Stores <see cref="HistoryItem.IsScoped"/>. No code matches this step, so earlier releases stop at it.
     /// </summary>
-    private static readonly HistoryItem Fence = new(HistoryKind.Step, 0, 0) { Name = "/needs Waverless 1.3" };
+    private static readonly HistoryItem Fence = new(HistoryKind.Step, 0, 0)
+    {
+        Name = "/needs Waverless 1.3",
+    };
 
     private readonly ArrayBufferWriter<byte> _bytes;
     private string? _cause;
@@ -56,10 +59,10 @@ internal sealed class HistoryRecord
         }
 
         Write(item);
-if (item.IsScoped)
-{
-Write(Fence);
-}
+        if (item.IsScoped)
+        {
+            Write(Fence);
+        }
 
         WriteField(CleanupField, item.Cleanup);
         WriteField(RefusedBeforeField, item.RefusedBefore);

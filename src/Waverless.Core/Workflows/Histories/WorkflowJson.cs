@@ -60,7 +60,7 @@ internal static class WorkflowJson
             Write(json, "stack", workflow.StackTrace);
             Write(json, "parent", workflow.Parent?.ToString());
             WriteList(json, "waits", workflow.WaitsFor);
-WriteList(json, "refused", workflow.RefusedSteps);
+            WriteList(json, "refused", workflow.RefusedSteps);
             if (workflow.Revoked is { } revoked)
             {
                 json.WriteStartArray("revoked");
@@ -152,7 +152,7 @@ WriteList(json, "refused", workflow.RefusedSteps);
                     ? ReplyAddress.Decode(Encoding.UTF8.GetBytes(parent))
                     : null,
                 WaitsFor = Texts(json, "waits"),
-RefusedSteps = Texts(json, "refused"),
+                RefusedSteps = Texts(json, "refused"),
                 Result = json.TryGetProperty("result", out var body)
                     ? ResultOf(body.GetBytesFromBase64(), Text(json, "type"))
                     : null,
@@ -206,9 +206,22 @@ RefusedSteps = Texts(json, "refused"),
     private static string? Text(JsonElement json, string name) =>
         json.TryGetProperty(name, out var text) ? text.GetString() : null;
 
-private static IReadOnlyList<string> Texts(JsonElement json, string name) => json.TryGetProperty(name, out var texts) ? [.. texts.EnumerateArray().Select(text => text.GetString()!)] : [];
+    private static IReadOnlyList<string> Texts(JsonElement json, string name) =>
+        json.TryGetProperty(name, out var texts)
+            ? [.. texts.EnumerateArray().Select(text => text.GetString()!)]
+            : [];
 
-private static void WriteList(Utf8JsonWriter json, string name, IReadOnlyList<string> texts) { if (texts.Count > 0) { json.WriteStartArray(name); foreach (var text in texts) { json.WriteStringValue(text); }
+    private static void WriteList(Utf8JsonWriter json, string name, IReadOnlyList<string> texts)
+    {
+        if (texts.Count > 0)
+        {
+            json.WriteStartArray(name);
+            foreach (var text in texts)
+            {
+                json.WriteStringValue(text);
+            }
 
-json.WriteEndArray(); } }
+            json.WriteEndArray();
+        }
+    }
 }

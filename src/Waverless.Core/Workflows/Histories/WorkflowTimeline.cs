@@ -118,7 +118,12 @@ internal sealed class WorkflowTimeline
                 HistoryKind.Cancelled or HistoryKind.Abandoned => "cancel",
                 var other => other.ToString().ToLowerInvariant(),
             },
-            Name = item.Kind is HistoryKind.Started or HistoryKind.Cancelled or HistoryKind.Abandoned ? "" : item.Name,
+            Name = item.Kind
+                is HistoryKind.Started
+                    or HistoryKind.Cancelled
+                    or HistoryKind.Abandoned
+                ? ""
+                : item.Name,
             Child = item.Child is { } child ? WorkflowIds.Local(child) : null,
             StartedAt = Time(item.TimeMs),
             EndedAt = item.IsInstant || !item.IsStep ? Time(item.TimeMs) : null,

@@ -163,7 +163,8 @@ internal sealed class OpenStep(HistoryItem item)
             : _ended.TrySetException(new OperationCanceledException(CancelledText));
 
     /// <summary>Ends a step that is <see cref="HistoryItem.IsInstant"/>.</summary>
-    public void EndInstantly() => End(item.IsRejected ? item with { Kind = HistoryKind.Failed, Type = null } : null);
+    public void EndInstantly() =>
+        End(item.IsRejected ? item with { Kind = HistoryKind.Failed, Type = null } : null);
 
     public override string ToString()
     {

@@ -7,7 +7,11 @@ namespace Waverless.Workflows;
 /// <param name="History">Steps and inputs so far. The run appends new ones to the list.</param>
 /// <param name="LastStep">Highest step number that earlier histories of the workflow used.</param>
 /// <param name="Code">Starts the code with its input.</param>
-internal sealed record RunSetup(List<HistoryItem> History, long LastStep, Func<ReadOnlyMemory<byte>, Task<InvocationResult>> Code)
+internal sealed record RunSetup(
+    List<HistoryItem> History,
+    long LastStep,
+    Func<ReadOnlyMemory<byte>, Task<InvocationResult>> Code
+)
 {
     public required bool IsChild { get; init; }
 

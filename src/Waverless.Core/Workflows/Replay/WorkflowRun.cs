@@ -82,14 +82,24 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
 
     /// <summary>Events and cancellations that the workflow's code has not received.</summary>
     public IEnumerable<HistoryItem> Unread =>
-        KeptEvents.Concat(History.Skip(Cursor.Position).Where(item => item.Kind is HistoryKind.Raised or HistoryKind.Cancelled))
-            .Concat(IsCancellationRequested && !IsCancelled ? [new HistoryItem(HistoryKind.Cancelled, 0, NowMs)] : []);
+        KeptEvents
+            .Concat(
+                History
+                    .Skip(Cursor.Position)
+                    .Where(item => item.Kind is HistoryKind.Raised or HistoryKind.Cancelled)
+            )
+            .Concat(
+                IsCancellationRequested && !IsCancelled
+                    ? [new HistoryItem(HistoryKind.Cancelled, 0, NowMs)]
+                    : []
+            );
 
     /// <summary>
     /// Whether the workflow can still be cancelled. False if it was already cancelled, is running its
     /// compensations, or has ended.
     /// </summary>
-    public bool CanBeCancelled => !IsCancellationRequested && Compensations.Cause is null && !HasEnded;
+    public bool CanBeCancelled =>
+        !IsCancellationRequested && Compensations.Cause is null && !HasEnded;
 
     /// <summary>Whether a cancellation has reached the code.</summary>
     public abstract bool IsCancelled { get; }
@@ -183,7 +193,13 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
     }
 
     /// <summary>Returns the recorded step, or records a new one. Null after a mismatch.</summary>
-    protected HistoryItem? TakeStep(HistoryKind kind, string name, Func<HistoryItem, HistoryItem>? create, Predicate<string>? isAlias, (int Cleanup, int RefusedBefore) inferred = default)
+    protected HistoryItem? TakeStep(
+        HistoryKind kind,
+        string name,
+        Func<HistoryItem, HistoryItem>? create,
+        Predicate<string>? isAlias,
+        (int Cleanup, int RefusedBefore) inferred = default
+    )
     {
         // Check the history limits even for recorded steps. If the first run exceeded a limit here, a
         // replay must throw the same exception.

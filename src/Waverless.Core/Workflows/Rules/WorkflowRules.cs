@@ -26,7 +26,11 @@ internal static class WorkflowRules
                 turn.StopRules.Revoke(turn, journal, step => step <= last.Step);
             }
 
-            return journal.SignalAsync(earlier.Where(call => call.Child is not null), WorkflowInputKind.Cancel, default);
+            return journal.SignalAsync(
+                earlier.Where(call => call.Child is not null),
+                WorkflowInputKind.Cancel,
+                default
+            );
         }
     }
 }

@@ -80,7 +80,8 @@ internal sealed class Mailbox(OpenSteps open, List<HistoryItem> history)
         }
     }
 
-    private Topic TopicOf(string name) => _topics.GetValueOrDefault(name) ?? (_topics[name] = new());
+    private Topic TopicOf(string name) =>
+        _topics.GetValueOrDefault(name) ?? (_topics[name] = new());
 
     private sealed class Topic
     {

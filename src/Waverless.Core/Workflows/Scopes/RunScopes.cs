@@ -27,7 +27,8 @@ internal sealed class RunScopes(WorkflowRun run)
         _current.Value = scope;
         try
         {
-            return code() ?? throw new InvalidOperationException("The code returned null; expected a task.");
+            return code()
+                ?? throw new InvalidOperationException("The code returned null; expected a task.");
         }
         catch (Exception thrown) when (thrown is not OutOfMemoryException)
         {
@@ -58,7 +59,10 @@ internal sealed class RunScopes(WorkflowRun run)
 
     /// <summary>Fails the newest clean-up, whose code can never continue.</summary>
     public void AbandonCleanup() =>
-        EndCleanup(_cleanups.Last!, Task.FromException(new StepFailedException("The clean-up could not continue.")));
+        EndCleanup(
+            _cleanups.Last!,
+            Task.FromException(new StepFailedException("The clean-up could not continue."))
+        );
 
     /// <summary>Returns whether an exception has interrupted a clean-up.</summary>
     public bool HasLeftCleanup(Exception thrown) => _cleanupFailures?.Contains(thrown) == true;

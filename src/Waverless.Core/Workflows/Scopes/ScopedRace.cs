@@ -29,7 +29,11 @@ internal sealed class ScopedRace(ScopedRun run)
             {
                 run.Scheduler.When(task, () => OnEnded(index));
             }
-            else if (index > 0 && !_outer.IsCancelled && run.TryRunAfterEvents(() => OnEnded(index)))
+            else if (
+                index > 0
+                && !_outer.IsCancelled
+                && run.TryRunAfterEvents(() => OnEnded(index))
+            )
             {
                 break;
             }
@@ -47,7 +51,9 @@ internal sealed class ScopedRace(ScopedRun run)
     private void OnEnded(int index)
     {
         var task = _branches[index].Task;
-        var failure = task.Exception?.InnerExceptions.FirstOrDefault(one => one is not OperationCanceledException);
+        var failure = task.Exception?.InnerExceptions.FirstOrDefault(one =>
+            one is not OperationCanceledException
+        );
         if (_left == 0)
         {
             if (failure is not null)

@@ -11,7 +11,8 @@ namespace Waverless.Workflows;
     "CA1001:Types that own disposable fields should be disposable",
     Justification = "The token source has neither a timer nor linked tokens."
 )]
-internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings) : WorkflowRun(setup, new())
+internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
+    : WorkflowRun(setup, new())
 {
     private readonly CancellationTokenSource _cancellation = new();
     private readonly TaskCompletionSource<Task> _codeEnded = new();
@@ -74,9 +75,22 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings) : Wor
             {
                 Block("This version of .NET does not allow AwaitsLibraries. Update Waverless.");
             }
-            else if (IsActive && (Scheduler.WasResumedExternally || (Open.IsEmpty && Cursor.Next?.Kind != HistoryKind.Abandoned)))
+            else if (
+                IsActive
+                && (
+                    Scheduler.WasResumedExternally
+                    || (Open.IsEmpty && Cursor.Next?.Kind != HistoryKind.Abandoned)
+                )
+            )
             {
-                Block(ForeignTaskMessage + (Setup.DivertsPool ? "" : " With ConfigureAwait(false), declare AwaitsLibraries."));
+                Block(
+                    ForeignTaskMessage
+                        + (
+                            Setup.DivertsPool
+                                ? ""
+                                : " With ConfigureAwait(false), declare AwaitsLibraries."
+                        )
+                );
             }
         }
 
@@ -101,7 +115,11 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings) : Wor
         var token = _waitToken;
         _waitToken = default;
         ReceiveAbandonment();
-        if (IsActive && Scopes.Current.IsCancelled && kind is not (HistoryKind.Change or HistoryKind.Version))
+        if (
+            IsActive
+            && Scopes.Current.IsCancelled
+            && kind is not (HistoryKind.Change or HistoryKind.Version)
+        )
         {
             return Scopes.Refuse(kind, name);
         }
@@ -163,7 +181,11 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings) : Wor
     public override void ContinueAsNew(ReadOnlyMemory<byte> input)
     {
         EnsureOwnCode();
-        base.ContinueAsNew(Scopes.Current.IsCancelled ? throw new OperationCanceledException("Cancelled code cannot continue as new.") : input);
+        base.ContinueAsNew(
+            Scopes.Current.IsCancelled
+                ? throw new OperationCanceledException("Cancelled code cannot continue as new.")
+                : input
+        );
     }
 
     /// <summary>Lets the events that have arrived precede an action. False if none can.</summary>
@@ -207,7 +229,7 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings) : Wor
         catch (Exception thrown) when (thrown is not OutOfMemoryException)
         {
             // An async void method has thrown.
-(_afterEvents ??= []).Enqueue(() => OnUnawaited(thrown, IsCancelled));
+            (_afterEvents ??= []).Enqueue(() => OnUnawaited(thrown, IsCancelled));
         }
     }
 
@@ -235,14 +257,21 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings) : Wor
         }
 
         var hasCodeEnded = _codeEnded.Task.IsCompleted;
-        return (hasCodeEnded ? _settled is { Task.IsCompleted: false } : IsCancelled) && !Open.All.Any(DelaysEnd)
-            ? hasCodeEnded ? _settled!.SetResult : AbandonCode
+        return
+            (hasCodeEnded ? _settled is { Task.IsCompleted: false } : IsCancelled)
+            && !Open.All.Any(DelaysEnd)
+            ? hasCodeEnded
+                ? _settled!.SetResult
+                : AbandonCode
             : null;
     }
 
     private bool DelaysEnd(OpenStep step) =>
         step.IsStopping
-        || (step is { IsWait: false, Item.Child: null } && (_hasFailed || !CancellationScope.Of(step).IsCancelled));
+        || (
+            step is { IsWait: false, Item.Child: null }
+            && (_hasFailed || !CancellationScope.Of(step).IsCancelled)
+        );
 
     private void AbandonCode()
     {
@@ -256,7 +285,10 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings) : Wor
     private void Receive(HistoryItem item)
     {
         (NowMs, _isAbandoning) = (Math.Max(NowMs, item.TimeMs), item.Kind == HistoryKind.Abandoned);
-        if (item.Kind is HistoryKind.Completed or HistoryKind.Failed && _finishing?.Remove(item.Step) == true)
+        if (
+            item.Kind is HistoryKind.Completed or HistoryKind.Failed
+            && _finishing?.Remove(item.Step) == true
+        )
         {
             CancelToken();
         }
@@ -305,7 +337,14 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings) : Wor
         if (isRunning)
         {
             _interruptionsBefore = Scopes.Interruptions;
-            _finishing = [.. Scopes.Root.Cancel().Except(lost).Where(step => step.Code is not null).Select(step => step.Number)];
+            _finishing =
+            [
+                .. Scopes
+                    .Root.Cancel()
+                    .Except(lost)
+                    .Where(step => step.Code is not null)
+                    .Select(step => step.Number),
+            ];
             CancelToken();
         }
 
@@ -352,11 +391,28 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings) : Wor
             var code = Scopes.Start(Scopes.Root, () => Setup.Code(input));
             Scheduler.When(code, () => _codeEnded.TrySetResult(code));
             await await _codeEnded.Task;
-            await (Open.HasReadySteps ? Open.FinishNewStepsAsync(Cursor.Inputs) : Task.CompletedTask);
+            await (
+                Open.HasReadySteps ? Open.FinishNewStepsAsync(Cursor.Inputs) : Task.CompletedTask
+            );
             ReceiveAbandonment();
 
             // A child that has done all its work succeeds, so that its parent can compensate.
-            if (IsCancelled && (!Setup.IsChild || _isAbandoning || NextInput is not null || Scopes.Interruptions > _interruptionsBefore)) { error = OpenStep.CancelledText; } else { result = await (Task<InvocationResult>)code; }
+            if (
+                IsCancelled
+                && (
+                    !Setup.IsChild
+                    || _isAbandoning
+                    || NextInput is not null
+                    || Scopes.Interruptions > _interruptionsBefore
+                )
+            )
+            {
+                error = OpenStep.CancelledText;
+            }
+            else
+            {
+                result = await (Task<InvocationResult>)code;
+            }
         }
         catch (Exception thrown) when (thrown is not OutOfMemoryException)
         {
@@ -365,7 +421,10 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings) : Wor
                 return;
             }
 
-            error = IsCancelled && thrown is OperationCanceledException ? OpenStep.CancelledText : Record(thrown);
+            error =
+                IsCancelled && thrown is OperationCanceledException
+                    ? OpenStep.CancelledText
+                    : Record(thrown);
         }
 
         Scopes.Close(_hasFailed = error is not null);
@@ -396,7 +455,14 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings) : Wor
     private bool TryHold(Exception thrown, bool isCancelled)
     {
         ReceiveAbandonment();
-        if (_isAbandoning || settings.Expects(thrown) || (isCancelled && (thrown is OperationCanceledException || !Scopes.HasLeftCleanup(thrown))))
+        if (
+            _isAbandoning
+            || settings.Expects(thrown)
+            || (
+                isCancelled
+                && (thrown is OperationCanceledException || !Scopes.HasLeftCleanup(thrown))
+            )
+        )
         {
             return false;
         }

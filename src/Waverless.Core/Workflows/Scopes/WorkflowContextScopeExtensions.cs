@@ -42,12 +42,17 @@ public static class WorkflowContextScopeExtensions
     /// <typeparam name="T">Type of the results.</typeparam>
     /// <param name="flow">Context of the workflow.</param>
     /// <param name="branches">The branches.</param>
-    public static async Task<T> RaceForResult<T>(this WorkflowContext flow, params Func<Task<T>>[] branches)
+    public static async Task<T> RaceForResult<T>(
+        this WorkflowContext flow,
+        params Func<Task<T>>[] branches
+    )
     {
         ArgumentNullException.ThrowIfNull(flow);
         ArgumentNullException.ThrowIfNull(branches);
         var tasks = new Task<T>[branches.Length];
-        var race = flow.Race([.. branches.Select(Func<Task> (branch, index) => () => tasks[index] = branch())]);
+        var race = flow.Race([
+            .. branches.Select(Func<Task> (branch, index) => () => tasks[index] = branch()),
+        ]);
         return await tasks[await TurnScheduler.ContinueInline(race)];
     }
 }

@@ -112,7 +112,9 @@ internal sealed class StepLoop(
         {
             turn.OrphanRules.EndSteps(turn, Running);
         }
-        else if ((progress.IsEnding && run.HeldFrom is null) || turn.InterruptRules.InterruptsSteps(run))
+        else if (
+            (progress.IsEnding && run.HeldFrom is null) || turn.InterruptRules.InterruptsSteps(run)
+        )
         {
             Running.CancelAll(abandons: isOver);
         }

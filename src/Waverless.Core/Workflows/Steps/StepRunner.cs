@@ -196,7 +196,16 @@ internal sealed class StepRunner(
         }
 
         // A step with SQL has waited for its connection, and must not use the state of the turn here.
-        if (step.Timeout is null && (usesSql || (run.Open.NextWait is null && step is not { IsInterruptible: true, IsDropped: false })))
+        if (
+            step.Timeout is null
+            && (
+                usesSql
+                || (
+                    run.Open.NextWait is null
+                    && step is not { IsInterruptible: true, IsDropped: false }
+                )
+            )
+        )
         {
             return await Start();
         }

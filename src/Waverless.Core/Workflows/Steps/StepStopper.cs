@@ -64,10 +64,17 @@ internal sealed class StepStopper(
         var (ended, revoked) = (new List<OpenStep>(), new List<HistoryItem>());
         var steps = run.Open.Stopping.FindAll(step => run.Open.Contains(step.Number));
         run.Open.Stopping.Clear();
-        run.MarkNeeded(steps, step => step.Code is not null || !journal.Status.HasRevoked(step.Number));
+        run.MarkNeeded(
+            steps,
+            step => step.Code is not null || !journal.Status.HasRevoked(step.Number)
+        );
         foreach (var step in steps.Where(step => step.IsNeeded == false))
         {
-            if (step.IsWithdrawn) { ended.Add(step); } else if (step.Code is null && !turn.Outbox.Holds(step.Number))
+            if (step.IsWithdrawn)
+            {
+                ended.Add(step);
+            }
+            else if (step.Code is null && !turn.Outbox.Holds(step.Number))
             {
                 revoked.AddRange(journal.Status.HasRevoked(step.Number) ? [] : [step.Item]);
             }

@@ -190,7 +190,9 @@ internal sealed class TurnProgress(
             }
 
             if (
-                item.DueMs != 0 && !isHeld && !run.HasEnded
+                item.DueMs != 0
+                && !isHeld
+                && !run.HasEnded
                 && Termination is null
                 && run.Open.Contains(item.Step)
             )

@@ -72,7 +72,7 @@ internal sealed class WorkflowJournal(
                     ? WorkflowState.Running
                     : WorkflowState.NeedsAttention,
                 Error = run.BlockedReason,
-StackTrace = run.Bug is { } bug ? ToStored(StackTraces.Of(bug)) : null,
+                StackTrace = run.Bug is { } bug ? ToStored(StackTraces.Of(bug)) : null,
                 WaitsFor = run.BlockedReason is null
                     ? [.. run.Open.All.Take(10).Select(step => step.ToString())]
                     : [],
@@ -97,7 +97,17 @@ StackTrace = run.Bug is { } bug ? ToStored(StackTraces.Of(bug)) : null,
     }
 
     /// <summary>Adds the first unsaved history item to the records.</summary>
-    public void SaveNext(string cause, bool isWaiting = false) { if (isWaiting) { Records.AppendWaiting(cause, History[Saved++]); } else { Records.Append(cause, History[Saved++]); } }
+    public void SaveNext(string cause, bool isWaiting = false)
+    {
+        if (isWaiting)
+        {
+            Records.AppendWaiting(cause, History[Saved++]);
+        }
+        else
+        {
+            Records.Append(cause, History[Saved++]);
+        }
+    }
 
     /// <summary>Removes the stored history, so that all items count as unsaved.</summary>
     public void RemoveRecords()
@@ -215,7 +225,11 @@ StackTrace = run.Bug is { } bug ? ToStored(StackTraces.Of(bug)) : null,
         )
         {
             turn.Host.OnCommitted(() =>
-                turn.Host.Reports.LogStuck(turn.Address, turn.LocalId, Secrets().Mask(reason) + (Status.StackTrace is { } trace ? $"\n{trace}" : ""))
+                turn.Host.Reports.LogStuck(
+                    turn.Address,
+                    turn.LocalId,
+                    Secrets().Mask(reason) + (Status.StackTrace is { } trace ? $"\n{trace}" : "")
+                )
             );
         }
 

@@ -33,13 +33,16 @@ internal sealed class WorkflowLifecycle(
         {
             Steps = run.Cursor.Steps,
             Undone = run.Compensations.Undone,
-RefusedSteps = WorkflowRuns.ReportNotes(turn, journal, run.Notes),
+            RefusedSteps = WorkflowRuns.ReportNotes(turn, journal, run.Notes),
         };
         if (!run.HasEnded)
         {
             if (run.HeldFrom is not null)
             {
-                turn.Outbox.SendSelf(new(WorkflowInputKind.Recheck), WorkflowLimits.RecheckDelay(0));
+                turn.Outbox.SendSelf(
+                    new(WorkflowInputKind.Recheck),
+                    WorkflowLimits.RecheckDelay(0)
+                );
             }
             else if (isPaused)
             {
@@ -55,9 +58,7 @@ RefusedSteps = WorkflowRuns.ReportNotes(turn, journal, run.Notes),
         }
         else if (run.Result is not { } result)
         {
-            var state = run.IsCancelled
-                ? WorkflowState.Cancelled
-                : WorkflowState.Failed;
+            var state = run.IsCancelled ? WorkflowState.Cancelled : WorkflowState.Failed;
             End(
                 state,
                 run.Error,
@@ -231,7 +232,7 @@ RefusedSteps = WorkflowRuns.ReportNotes(turn, journal, run.Notes),
             EndedAt = null,
             Result = null,
             StackTrace = null,
-RefusedSteps = [],
+            RefusedSteps = [],
         };
         journal.IsStatusOutdated = true;
         var cut =
@@ -351,7 +352,7 @@ RefusedSteps = [],
         {
             State = WorkflowState.Running,
             Error = null,
-StackTrace = null,
+            StackTrace = null,
             Continuations = journal.Status.Continuations + 1,
             EarlierCalls = open,
         };

@@ -33,7 +33,8 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         && turn.Host.CompartmentContext.Baggage.Compartment is not null;
 
     /// <summary>Returns the operations for a further run of the same code, which has no effects.</summary>
-    public WorkflowOperations For(WorkflowRun other) => new(turn, journal, other) { IsReplaying = true };
+    public WorkflowOperations For(WorkflowRun other) =>
+        new(turn, journal, other) { IsReplaying = true };
 
     /// <inheritdoc cref="TurnContext.ScopeOf"/>
     public IServiceProvider ScopeOf(Type? type) =>
@@ -68,7 +69,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                 Declaration = declaration,
                 AttemptsMax = options?.Attempts,
                 Timeout = options?.Timeout,
-IsInterruptible = options?.Interruptible == true,
+                IsInterruptible = options?.Interruptible == true,
                 Limits = options?.Limits ?? [],
             }
         ).Ended;

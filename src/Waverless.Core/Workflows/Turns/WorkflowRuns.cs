@@ -7,10 +7,22 @@ namespace Waverless.Workflows;
 internal static class WorkflowRuns
 {
     /// <summary>Creates a run with the rules of the start item, which can still be an input.</summary>
-    public static WorkflowRun Create(TurnContext turn, WorkflowJournal journal, WorkflowContext flow, WorkflowCode code, List<HistoryItem> inputs)
+    public static WorkflowRun Create(
+        TurnContext turn,
+        WorkflowJournal journal,
+        WorkflowContext flow,
+        WorkflowCode code,
+        List<HistoryItem> inputs
+    )
     {
-        var settings = ((ManagedApp)turn.Host.Function.App.Loaded).FunctionOf(turn.Call).WorkflowSettings ?? WorkflowSettings.Default;
-        var setup = new RunSetup(journal.History, journal.Status.LastStep, input => TurnContext.Start(code, flow, input))
+        var settings =
+            ((ManagedApp)turn.Host.Function.App.Loaded).FunctionOf(turn.Call).WorkflowSettings
+            ?? WorkflowSettings.Default;
+        var setup = new RunSetup(
+            journal.History,
+            journal.Status.LastStep,
+            input => TurnContext.Start(code, flow, input)
+        )
         {
             IsChild = journal.Status.Parent is not null,
             DefaultLosses = turn.Function.Behaviors.DefaultLosses,
@@ -18,26 +30,45 @@ internal static class WorkflowRuns
         };
         var items = journal.History is [] ? inputs : journal.History;
         return items.Find(item => item.Kind == HistoryKind.Started) is { IsScoped: false }
-            ? turn.Host.Catalog.Plugins.Find<IEarlierRuns>()!.Create(setup, flow, code, turn.Call.IsDryRun)
+            ? turn
+                .Host.Catalog.Plugins.Find<IEarlierRuns>()!
+                .Create(setup, flow, code, turn.Call.IsDryRun)
             : new ScopedRun(setup, settings);
     }
 
     /// <summary>Logs the new notes of a run after the turn's commit. Returns all refused steps.</summary>
-    public static IReadOnlyList<string> ReportNotes(TurnContext turn, WorkflowJournal journal, InputNotes notes)
+    public static IReadOnlyList<string> ReportNotes(
+        TurnContext turn,
+        WorkflowJournal journal,
+        InputNotes notes
+    )
     {
         var (known, reports) = (journal.Status.RefusedSteps, turn.Host.Reports);
         foreach (var warning in notes.Warnings)
         {
-            turn.Host.OnCommitted(() => reports.LogProblem(turn.Address, turn.LocalId, journal.Secrets().Mask(warning)));
+            turn.Host.OnCommitted(() =>
+                reports.LogProblem(turn.Address, turn.LocalId, journal.Secrets().Mask(warning))
+            );
         }
 
         notes.Warnings = [];
-        if (notes.RefusedSteps is [] || notes.RefusedSteps.Except(known).ToList() is not [_, ..] added)
+        if (
+            notes.RefusedSteps is []
+            || notes.RefusedSteps.Except(known).ToList() is not [_, ..] added
+        )
         {
             return known;
         }
 
-        turn.Host.OnCommitted(() => reports.LogRefused(turn.Address, turn.LocalId, string.Join(", ", added)));
-        return [.. known.Except(notes.RefusedSteps).Concat(notes.RefusedSteps).TakeLast(WorkflowLimits.ReportedMax)];
+        turn.Host.OnCommitted(() =>
+            reports.LogRefused(turn.Address, turn.LocalId, string.Join(", ", added))
+        );
+        return
+        [
+            .. known
+                .Except(notes.RefusedSteps)
+                .Concat(notes.RefusedSteps)
+                .TakeLast(WorkflowLimits.ReportedMax),
+        ];
     }
 }

@@ -467,12 +467,19 @@ internal sealed class WorkflowTurn(
     /// </summary>
     private async ValueTask<LoadedWorkflow> AbandonAsync(int at, bool isIntact)
     {
-        if (isIntact) { await turn.CancelEarlierCallsAsync(journal); } else { await journal.SignalChildrenAsync(WorkflowInputKind.Cancel, default);
-        turn.RevokeFrom(journal, 0); }
+        if (isIntact)
+        {
+            await turn.CancelEarlierCallsAsync(journal);
+        }
+        else
+        {
+            await journal.SignalChildrenAsync(WorkflowInputKind.Cancel, default);
+            turn.RevokeFrom(journal, 0);
+        }
 
         journal.Truncate(at);
         var name = isIntact ? HistoryItem.Intact : "";
-journal.History.Add(new(HistoryKind.Abandoned, 0, turn.NowMs) { Name = name });
+        journal.History.Add(new(HistoryKind.Abandoned, 0, turn.NowMs) { Name = name });
         var loaded = Resume(null, []);
         if (loaded.Run.BlockedReason is null)
         {

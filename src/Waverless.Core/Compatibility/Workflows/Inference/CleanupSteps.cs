@@ -31,7 +31,7 @@ internal sealed class StepOrigin
     /// <summary>In a lost branch, the number of those requests that had thrown.</summary>
     public required int Thrown { get; init; }
 
-    /// <inheritdoc cref="TurnScheduler.IsIndirect"/>
+    /// <inheritdoc cref="ObservingScheduler.IsIndirect"/>
     public required bool IsIndirect { get; init; }
 
     /// <summary>The exceptions that the code had received. Null unless the run is a trial.</summary>
@@ -165,7 +165,7 @@ internal sealed class CleanupSteps(InferredRun run)
             IsIndirect = run.Scheduler.IsIndirect,
             Caught = run.Scheduler.Caught?.Current,
             Branch = run.Branches.Current,
-DeclaredIn = run.Branches.DeclaredIn,
+            DeclaredIn = run.Branches.DeclaredIn,
             Frames = needsFrames ? CodeFrame.Capture() : null,
             Request = isCancelled ? ++Requests : 0,
             Thrown = run.Branches.Current?.Lost is null ? 0 : Thrown,

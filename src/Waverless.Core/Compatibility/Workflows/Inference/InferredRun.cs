@@ -77,7 +77,8 @@ internal sealed class InferredRun : WorkflowRun
 
     public override Task<int> Race(Func<Task>[] branches) => Branches.Race(branches);
 
-    public override T Cancellable<T>(Func<T> begin, CancellationToken ct) => Branches.Cancellable(begin, ct);
+    public override T Cancellable<T>(Func<T> begin, CancellationToken ct) =>
+        Branches.Cancellable(begin, ct);
 
     public override Task RunCleanup(Func<Task> code) => Branches.Declare(code);
 
@@ -85,18 +86,29 @@ internal sealed class InferredRun : WorkflowRun
 
     public override void MarkNeeded(List<OpenStep> stopping, Predicate<OpenStep> canRun)
     {
-        foreach (var same in stopping.Where(step => step.IsNeeded is null).GroupBy(step => step.Origin!.Key))
+        foreach (
+            var same in stopping
+                .Where(step => step.IsNeeded is null)
+                .GroupBy(step => step.Origin!.Key)
+        )
         {
             bool? isCleanup = null;
             foreach (var step in same)
             {
-                step.IsNeeded = canRun(step) && (Cleanup.Places.IsCleanup(step.Origin!) ?? (isCleanup ??= Cleanup.Contains(step.Origin!)));
+                step.IsNeeded =
+                    canRun(step)
+                    && (
+                        Cleanup.Places.IsCleanup(step.Origin!)
+                        ?? (isCleanup ??= Cleanup.Contains(step.Origin!))
+                    );
             }
         }
     }
 
     public override List<OpenStep> FindUnawaited() =>
-        Losers.DelaySuccess && !Losers.HaveCleanup(null) ? [.. Open.All.Where(step => step.IsNeeded == false)] : [];
+        Losers.DelaySuccess && !Losers.HaveCleanup(null)
+            ? [.. Open.All.Where(step => step.IsNeeded == false)]
+            : [];
 
     public override void Advance() => Advance(null);
 
@@ -215,7 +227,16 @@ internal sealed class InferredRun : WorkflowRun
             return refused;
         }
 
-        if (TakeStep(kind, name, create, isAlias, (isCleanup ? origin!.Request : 0, Cleanup.Places.Refused)) is not { } item)
+        if (
+            TakeStep(
+                kind,
+                name,
+                create,
+                isAlias,
+                (isCleanup ? origin!.Request : 0, Cleanup.Places.Refused)
+            )
+            is not { } item
+        )
         {
             return OpenStep.Unrecorded(kind);
         }
@@ -374,5 +395,4 @@ internal sealed class InferredRun : WorkflowRun
             Cancellation.StopSteps(abandonsCalls, running);
         }
     }
-
 }

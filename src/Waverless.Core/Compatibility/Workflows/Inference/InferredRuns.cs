@@ -15,7 +15,16 @@ internal sealed class InferredRuns(Behaviors behaviors) : IEarlierRuns
         InferredRun CreateTrial(List<HistoryItem> history)
         {
             var tried = new WorkflowContext(flow.Function, flow.Id);
-            var trial = new InferredRun(setup with { History = history, Code = input => code(tried, input) }) { IsTrial = true };
+            var trial = new InferredRun(
+                setup with
+                {
+                    History = history,
+                    Code = input => code(tried, input),
+                }
+            )
+            {
+                IsTrial = true,
+            };
             tried.Turn = flow.Turn.For(trial);
             return trial;
         }

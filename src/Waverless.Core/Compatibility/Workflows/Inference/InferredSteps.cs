@@ -8,7 +8,11 @@ internal static class InferredSteps
     extension(OpenStep step)
     {
         /// <summary>Null without strict cancellation.</summary>
-        public StepOrigin? Origin { get => (StepOrigin?)step.Place; set => step.Place = value; }
+        public StepOrigin? Origin
+        {
+            get => (StepOrigin?)step.Place;
+            set => step.Place = value;
+        }
     }
 
     /// <summary>Returns the step that should receive the named event.</summary>
@@ -18,6 +22,7 @@ internal static class InferredSteps
     /// the first of these steps wins.
     /// </remarks>
     public static OpenStep? FindWaitingStep(this OpenSteps open, string name) =>
-        open.All.Where(step => step.Item.Kind == HistoryKind.Wait && step.Item.Name == name)
+        open
+            .All.Where(step => step.Item.Kind == HistoryKind.Wait && step.Item.Name == name)
             .MaxBy(step => step.InputsAtStart);
 }

@@ -46,9 +46,9 @@ internal sealed class StepPlaces(InferredRun run)
     public bool? IsCleanup(StepOrigin step)
     {
         if (step.IsDeclared)
-{
-return true;
-}
+        {
+            return true;
+        }
 
         if (!IsAvailable)
         {

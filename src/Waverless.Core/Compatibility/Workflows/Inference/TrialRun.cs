@@ -205,8 +205,8 @@ internal sealed class TrialRun
         {
             var step = _steps[index];
             var before = counts.GetValueOrDefault(step.Origin!.Key).All;
-            var result = known[step.Origin.Key].ElementAtOrDefault(before) ?? Default;
-            counts[step.Origin.Key] = (before + 1, 0);
+            var result = known[step.Origin!.Key].ElementAtOrDefault(before) ?? Default;
+            counts[step.Origin!.Key] = (before + 1, 0);
             End(step, result);
         }
 

@@ -1,0 +1,134 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Workflows;
+
+#pragma warning disable WVL029, WVL032, WVL034 // The workflows make these mistakes on purpose.
+
+namespace Waverless.Testing.Workflows.Scopes;
+
+public sealed class HeldRunTests : ScopedFlow
+{
+    private bool _isFixed;
+
+    [Fact]
+    [ExpectsLog(LogId.WorkflowStuck)]
+    public async Task A_bug_holds_the_run_with_its_inputs_until_the_code_is_fixed()
+    {
+        await StartAsync(OrderAsync);
+        var held = await ExpectAsync(WorkflowState.NeedsAttention, "charge pack");
+        Assert.Contains("FormatException: bug", held.Error);
+        Assert.Contains(nameof(OrderAsync), held.StackTrace);
+        await Flow.RaiseAsync(Id, "delivered");
+
+        _isFixed = true;
+
+        Assert.Null((await ExpectAsync(WorkflowState.Succeeded, "charge pack ship")).StackTrace);
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.WorkflowStuck, LogId.WorkflowFailed, LogId.StepsRefused)]
+    public async Task Cancelling_a_held_run_also_compensates_the_results_that_waited()
+    {
+        await StartAsync(OrderAsync);
+
+        await CancelWhenIdleAsync();
+
+        await ExpectAsync(WorkflowState.Cancelled, "charge pack unpack refund");
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
+    public async Task A_declared_exception_fails_the_run()
+    {
+        await StartAsync(
+            flow =>
+            {
+                flow.OnFailure(() => Work(flow, "undo"));
+                throw new FileNotFoundException();
+            },
+            f => f.FailsOn<IOException>()
+        );
+
+        await ExpectAsync(WorkflowState.Failed, "undo");
+    }
+
+    [Theory]
+    [InlineData(true, "second first")]
+    [InlineData(false, "first")]
+    [ExpectsLog(LogId.WorkflowStuck, LogId.WorkflowFailed)]
+    public async Task A_compensation_with_a_bug_waits_for_a_fix_or_a_cancellation(
+        bool fixes,
+        string effects
+    )
+    {
+        await StartAsync(flow =>
+        {
+            flow.OnFailure(() => Work(flow, "first"));
+            flow.OnFailure(() => _isFixed ? Work(flow, "second") : throw new FormatException());
+            throw new StepFailedException("no stock");
+        });
+        await ExpectAsync(WorkflowState.NeedsAttention, "");
+
+        _isFixed = fixes;
+        await (fixes ? Task.CompletedTask : CancelWhenIdleAsync());
+
+        await ExpectAsync(WorkflowState.Failed, effects);
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.WorkflowStuck)]
+    public async Task A_bug_in_the_clean_up_of_a_cancelled_run_does_not_drop_that_clean_up()
+    {
+        await StartAsync(async flow =>
+        {
+            try
+            {
+                await flow.WaitForEvent("never");
+            }
+            finally
+            {
+                await flow.Cleanup(() =>
+                    _isFixed ? Work(flow, "release") : throw new FormatException()
+                );
+            }
+        });
+        await CancelWhenIdleAsync();
+        await ExpectAsync(WorkflowState.NeedsAttention, "");
+
+        _isFixed = true;
+
+        await ExpectAsync(WorkflowState.Cancelled, "release");
+    }
+
+    [Fact]
+    public async Task A_function_cannot_have_the_settings_of_workflows()
+    {
+        var refused = await Assert.ThrowsAsync<ArgumentException>(async () =>
+            await WaverlessTestHost.StartAsync(waverless =>
+                waverless.AddFunction("app/plain", () => 1, f => f.FailsOn<IOException>())
+            )
+        );
+
+        Assert.Contains("only to workflows", refused.Message);
+    }
+
+    private async Task OrderAsync(WorkflowContext flow)
+    {
+        var (charge, pack) = (Work(flow, "charge"), PackAsync(flow));
+        await charge;
+        flow.OnFailure(() => Work(flow, "refund"));
+        if (!_isFixed)
+        {
+            _ = flow.Call("note", "discarded");
+            throw new FormatException("bug");
+        }
+
+        await Task.WhenAll(pack, flow.WaitForEvent("delivered"));
+        await Work(flow, "ship");
+    }
+
+    private async Task PackAsync(WorkflowContext flow)
+    {
+        await Work(flow, "pack");
+        flow.OnFailure(() => Work(flow, "unpack"));
+    }
+}
