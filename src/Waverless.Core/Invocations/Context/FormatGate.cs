@@ -17,6 +17,9 @@ internal enum FormatLevel
 
     /// <summary>Release 1.2.0, which adds tagged fields.</summary>
     Tagged = 2,
+
+    /// <summary>Release 1.3.0, which adds scoped runs and messages for their mailboxes.</summary>
+    Mailbox = 3,
 }
 
 /// <summary>A node below <see cref="FormatGate.Level"/>.</summary>
@@ -28,6 +31,9 @@ internal sealed record OutdatedNode(FormatLevel Level, string Reason);
 /// <remarks>The methods return the feature's name for an error message, or null.</remarks>
 internal interface IFormatRule : IPlugin
 {
+    /// <summary>The level from which nodes understand all features of this rule.</summary>
+    FormatLevel Level => FormatLevel.Tagged;
+
     string? FindInEvent(EventRecord record, FormatLevel level) => null;
 
     string? FindInRecord(in CommitOperation operation, FormatLevel level) => null;
@@ -36,7 +42,7 @@ internal interface IFormatRule : IPlugin
 /// <summary>Refuses work that a node of the cluster would misread. Thread-safe.</summary>
 internal sealed partial class FormatGate
 {
-    public const FormatLevel Level = FormatLevel.Tagged;
+    public const FormatLevel Level = FormatLevel.Mailbox;
 
     private readonly ConcurrentDictionary<string, bool> _logged = new();
 
@@ -46,8 +52,12 @@ internal sealed partial class FormatGate
     /// <summary>Set by a cluster before the node starts.</summary>
     public Func<OutdatedNode?>? FindOldest { get; set; }
 
-    /// <summary>Null if all nodes understand all work of this node.</summary>
-    public OutdatedNode? Oldest => FindOldest?.Invoke();
+    /// <summary>The oldest node from before release 1.2.0. Null if there is none.</summary>
+    public OutdatedNode? Oldest => FindBelow(FormatLevel.Tagged);
+
+    /// <summary>Returns the oldest node. Null if all nodes have at least the given level.</summary>
+    public OutdatedNode? FindBelow(FormatLevel level) =>
+        FindOldest?.Invoke() is { } oldest && oldest.Level < level ? oldest : null;
 
     /// <summary>Returns why a call cannot be sent to another node, or null.</summary>
     public string? FindError(Baggage baggage) =>
@@ -58,7 +68,7 @@ internal sealed partial class FormatGate
     /// <summary>Returns the rejection of a commit's events and records, or null.</summary>
     public CommitResult? Check(Commit commit, Plugins plugins)
     {
-        if (Oldest is not { } oldest)
+        if (FindBelow(Level) is not { } oldest)
         {
             return null;
         }
@@ -84,12 +94,13 @@ internal sealed partial class FormatGate
         foreach (var rule in plugins.Of<IFormatRule>())
         {
             if (
-                (
+                level < rule.Level
+                && (
                     record is null
                         ? rule.FindInRecord(operation, level)
                         : rule.FindInEvent(record, level)
-                ) is
-                { } feature
+                )
+                    is { } feature
             )
             {
                 return feature;
@@ -101,7 +112,8 @@ internal sealed partial class FormatGate
 
     /// <summary>Returns the feature in a context that a node would misread, or null.</summary>
     public static string? FeatureOf(Baggage baggage, FormatLevel level) =>
-        baggage.Compartment is not null ? "tenants (UseTenants)"
+        level >= FormatLevel.Tagged ? null
+        : baggage.Compartment is not null ? "tenants (UseTenants)"
         : baggage.Owner is not null && baggage[BaggageTag.Header] is null
             ? "the owners of jobs (AuthorizeUsers)"
         : baggage.NeedsTags ? "headers"

@@ -20,6 +20,9 @@ internal interface IWorkflowHost
 
     Behaviors Behaviors { get; }
 
+    /// <summary>Finds the nodes of earlier releases.</summary>
+    FormatGate Formats { get; }
+
     /// <summary>Null if the host has no middleware.</summary>
     MiddlewarePipeline? Middleware { get; }
 

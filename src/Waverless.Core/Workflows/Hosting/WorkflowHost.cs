@@ -22,6 +22,8 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node)
 
     public CatalogSnapshot Catalog => run.Commits.Catalog;
 
+    public FormatGate Formats => run.Commits.Contexts.Formats;
+
     public TimeProvider Time => run.Time;
 
     public required Behaviors Behaviors { get; init; }
