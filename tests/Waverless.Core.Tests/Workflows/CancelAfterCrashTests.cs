@@ -11,11 +11,19 @@ public sealed class CancelAfterCrashTests
     private readonly List<string> _log = [];
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_step_that_a_crash_has_interrupted_is_finished_and_compensated(bool isStrict)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    [ExpectsLog(LogId.StepsRefused)]
+    public void A_step_that_a_crash_has_interrupted_is_finished_and_compensated(
+        bool isStrict,
+        bool isScoped
+    )
     {
-        _sim.Settings = new() { Behaviors = new() { StrictCancellation = isStrict } };
+        _sim.Settings = new()
+        {
+            Behaviors = new() { StrictCancellation = isStrict, ScopedWorkflows = isScoped },
+        };
         var functions = new ManagedFunctions(
             [WorkflowFunction.Create("app/pay", PayAsync, null)],
             _ => 1

@@ -138,7 +138,7 @@ internal sealed class FlowSimulation
                     InvocationResult.Completed(
                         Encoding.UTF8.GetBytes(await RunAsync(flow, flow.Id))
                     ),
-                configure: null,
+                f => f.FailsOn<InvalidOperationException>(),
                 cachedFrom: 6
             );
             var functions = new ManagedFunctions([function], _ => 1);

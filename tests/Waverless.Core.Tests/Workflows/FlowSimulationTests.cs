@@ -38,6 +38,15 @@ public sealed class FlowSimulationTests
     private static (string Text, int Repeated, int Interrupted) Run(int seed, int crashes)
     {
         var sim = new Sim(seed);
+        var isScoped = seed % 2 == 1;
+        sim.Settings = sim.Settings with
+        {
+            Behaviors = sim.Settings.Behaviors with
+            {
+                StrictCancellation = isScoped,
+                ScopedWorkflows = isScoped,
+            },
+        };
         var flows = new FlowSimulation(sim, Flows);
         var text = "";
         var rejected = 0;

@@ -174,7 +174,6 @@ internal sealed record FunctionDeclaration(
             Endpoint = Partition?.MarkCopies(Endpoint) ?? Endpoint,
             Json = Json,
             CanDeferCall = CanDeferCall,
-            WorkflowSettings = WorkflowSettings,
             FindMethod = FindMethod,
             IgnoresPayload = IgnoresPayload,
             BindKey = Partition is null

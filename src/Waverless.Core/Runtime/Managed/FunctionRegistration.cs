@@ -176,13 +176,22 @@ internal sealed partial class FunctionRegistration
     public static FunctionRegistration ForContext(
         string address,
         Func<FunctionContext, ValueTask<InvocationResult>> handler,
-        Action<FunctionBuilder>? configure = null
+        Action<FunctionBuilder>? configure = null,
+        Action<FunctionDeclaration>? onBound = null
     )
     {
         ArgumentNullException.ThrowIfNull(handler);
         return Create(
             FunctionDeclaration.Begin(address, configure, handler),
-            declaration => new(declaration, _ => declaration.Bind(handler.Invoke))
+            declaration =>
+                new(
+                    declaration,
+                    _ =>
+                    {
+                        onBound?.Invoke(declaration);
+                        return declaration.Bind(handler.Invoke);
+                    }
+                )
         );
     }
 

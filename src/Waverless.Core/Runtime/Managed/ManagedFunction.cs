@@ -6,7 +6,6 @@ using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Workflows;
 
 namespace Waverless.Runtime.Managed;
 
@@ -33,9 +32,6 @@ internal sealed record ManagedFunction(
 
     /// <summary>Whether the handler can bind the arguments without calling the function.</summary>
     public bool CanDeferCall { get; init; }
-
-    /// <summary>Null if the function declares none of these settings.</summary>
-    public WorkflowSettings? WorkflowSettings { get; init; }
 
     /// <summary>Finds the user's method. Few runs need it, so the host starts without it.</summary>
     public Func<MethodInfo?>? FindMethod { private get; init; }

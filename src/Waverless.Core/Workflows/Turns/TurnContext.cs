@@ -35,6 +35,8 @@ internal sealed class TurnContext
     /// <summary>Type of the workflow's input. Null if the input is bytes.</summary>
     public JsonTypeInfo? InputType { get; init; }
 
+    public required WorkflowSettings Settings { get; init; }
+
     public IWorkflowHost Host { get; }
 
     public WorkflowOutbox Outbox { get; }

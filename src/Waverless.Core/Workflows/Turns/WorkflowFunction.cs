@@ -101,17 +101,20 @@ internal static class WorkflowFunction
     )
     {
         var definition = new WorkflowDefinition(code, new WorkflowCache(cachedFrom));
+        var settings = WorkflowSettings.Default;
         return FunctionRegistration.ForContext(
             address,
             context =>
                 WorkflowInput.Of(context.Call.Event) is not { } input
                     ? StartAsync(context, readRequest)
-                : context.Call.IsDryRun ? DryTurn.RunAsync(new(context, input), code)
+                : context.Call.IsDryRun
+                    ? DryTurn.RunAsync(new(context, input) { Settings = settings }, code)
                 : WorkflowTurn.RunAsync(
-                    new TurnContext(context, input) { InputType = inputType },
+                    new TurnContext(context, input) { InputType = inputType, Settings = settings },
                     definition
                 ),
-            configure + (builder => builder.Workflow())
+            configure + (builder => builder.Workflow()),
+            declared => settings = declared.WorkflowSettings ?? settings
         );
     }
 

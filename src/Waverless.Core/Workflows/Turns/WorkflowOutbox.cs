@@ -48,6 +48,9 @@ internal sealed class WorkflowOutbox(FunctionAddress address, PartitionId partit
 
     public void Discard(long step) => _effects.Remove(step);
 
+    /// <summary>Discards the effects of all unsaved steps, whose numbers can be used again.</summary>
+    public void DiscardAll() => _effects.Clear();
+
     /// <summary>Adds the effects of a history item to the batch. Returns false if it is full.</summary>
     /// <param name="item">The item that is being saved.</param>
     /// <param name="isForced">Whether to add the effects even to a full batch.</param>

@@ -1,6 +1,3 @@
-using Waverless.Runtime;
-using Waverless.Runtime.Managed;
-
 namespace Waverless.Workflows;
 
 /// <summary>Connects the run of a workflow's code to a turn.</summary>
@@ -15,9 +12,6 @@ internal static class WorkflowRuns
         List<HistoryItem> inputs
     )
     {
-        var settings =
-            ((ManagedApp)turn.Host.Function.App.Loaded).FunctionOf(turn.Call).WorkflowSettings
-            ?? WorkflowSettings.Default;
         var setup = new RunSetup(
             journal.History,
             journal.Status.LastStep,
@@ -26,14 +20,14 @@ internal static class WorkflowRuns
         {
             IsChild = journal.Status.Parent is not null,
             DefaultLosses = turn.Function.Behaviors.DefaultLosses,
-            DivertsPool = settings.AwaitsLibraries,
+            DivertsPool = turn.Settings.AwaitsLibraries,
         };
         var items = journal.History is [] ? inputs : journal.History;
         return items.Find(item => item.Kind == HistoryKind.Started) is { IsScoped: false }
             ? turn
                 .Host.Catalog.Plugins.Find<IEarlierRuns>()!
                 .Create(setup, flow, code, turn.Call.IsDryRun)
-            : new ScopedRun(setup, settings);
+            : new ScopedRun(setup, turn.Settings);
     }
 
     /// <summary>Logs the new notes of a run after the turn's commit. Returns all refused steps.</summary>

@@ -467,6 +467,7 @@ internal sealed class WorkflowTurn(
     /// </summary>
     private async ValueTask<LoadedWorkflow> AbandonAsync(int at, bool isIntact)
     {
+        turn.Outbox.DiscardAll();
         if (isIntact)
         {
             await turn.CancelEarlierCallsAsync(journal);

@@ -47,7 +47,11 @@ internal sealed class FlowClusterSimulation
         };
         _sim.Settings = _sim.Settings with
         {
-            Behaviors = new() { StrictCancellation = seed % 2 == 1 },
+            Behaviors = new()
+            {
+                StrictCancellation = seed % 2 == 1,
+                ScopedWorkflows = seed % 4 == 1,
+            },
         };
         Outside = new FlowOutside(_sim);
 

@@ -60,7 +60,10 @@ internal sealed class RandomFlows(
                         WebJson.MediaType
                     );
                 },
-                f => f.Writes("own_{}_{}").Sends($"{app}/count"),
+                f =>
+                    f.Writes("own_{}_{}")
+                        .Sends($"{app}/count")
+                        .FailsOn<InvalidOperationException>(),
                 cachedFrom
             ),
             Counter(app),

@@ -71,7 +71,7 @@ public sealed class HeldRunTests : ScopedFlow
         _isFixed = fixes;
         await (fixes ? Task.CompletedTask : CancelWhenIdleAsync());
 
-        await ExpectAsync(WorkflowState.Failed, effects);
+        await ExpectAsync(fixes ? WorkflowState.Failed : WorkflowState.Cancelled, effects);
     }
 
     [Fact]
