@@ -79,6 +79,9 @@ internal static class LogId
     public const int MembershipListenerFailed = 1706;
     public const int WarmingFailed = 1801;
     public const int UsageUnreadable = 1802;
+    public const int EventsUnread = 1910;
+    public const int EventLate = 1911;
+    public const int EarlierRunRule = 1912;
     public const int WorkflowFailed = 1900;
     public const int WorkflowStuck = 1901;
     public const int StepRetried = 1902;

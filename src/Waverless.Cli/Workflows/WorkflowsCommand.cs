@@ -93,6 +93,11 @@ internal static class WorkflowsCommand
                     ("partition key", workflow.PartitionKey),
                     ("state", workflow.State),
                     ("waits for", workflow.WaitsFor),
+                    (
+                        "unread events",
+                        workflow.UnreadEvents?.Select(one => $"{one.Key} ({one.Value})").ToArray()
+                    ),
+                    ("refused steps", workflow.RefusedSteps),
                     ("continuations", workflow.Continuations),
                     ("created at", workflow.CreatedAt),
                     ("changed at", workflow.ChangedAt),

@@ -164,6 +164,12 @@ internal sealed record Behaviors
     /// <summary>Whether the id of a workflow refuses the requests of other partition keys.</summary>
     public bool StrictWorkflowIds { get; init; }
 
+    /// <summary>
+    /// Whether no time window decides which run or wait gets an event, and a restart carries the events that
+    /// follow it in its transaction.
+    /// </summary>
+    public bool ExactWorkflowEvents { get; init; }
+
     /// <summary>Whether libraries continue inside a workflow, and a start replays workflows.</summary>
     public bool StrictReplay { get; init; }
 

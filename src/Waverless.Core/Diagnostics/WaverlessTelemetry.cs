@@ -79,6 +79,9 @@ public static class WaverlessTelemetry
     /// <summary>Counter: failed attempts of workflow steps, by app and function.</summary>
     public const string WorkflowStepFailures = "waverless.workflow.step.failures";
 
+    /// <summary>Counter of the events that no run of their workflow has read.</summary>
+    public const string WorkflowUnreadEvents = "waverless.workflow.events.unread";
+
     /// <summary>Gauge: deployed apps.</summary>
     public const string Apps = "waverless.app.count";
 

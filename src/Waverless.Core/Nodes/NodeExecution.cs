@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.History;
@@ -30,7 +31,12 @@ internal sealed class NodeExecution
         var (time, threads, deadlocks) = (parts.Time, parts.Threads, writes.Locks.Deadlocks);
         var metrics = new TransactionMetrics(parts.Meters, parts.Labels);
         Listeners = CreateListeners(node);
-        Workflows = new(parts.Meters, parts.Labels, parts.Loggers);
+        Workflows = new(parts.Meters, parts.Labels, parts.Loggers)
+        {
+            UnreadLevel = parts.Settings.Behaviors.ExactWorkflowEvents
+                ? LogLevel.Warning
+                : LogLevel.Information,
+        };
         Budget = new PayloadBudget(parts.Settings.BufferedBytesMax, parts.Meters);
         Contention = new Contention(writes.Locks, Ids, metrics, time, parts.Delays)
         {

@@ -111,6 +111,79 @@ public static class FunctionContextWorkflowExtensions
         T data
     ) => context.RaiseWorkflowEventAsync(function, id, name, data, WebJson.TypeOf<T>());
 
+    /// <summary>Sends an event to a workflow, and starts the workflow unless it is running.</summary>
+    /// <inheritdoc cref="IWorkflows.StartOrRaiseAsync" path="/remarks"/>
+    /// <typeparam name="TIn">Type of the input.</typeparam>
+    /// <typeparam name="TData">Type of the data.</typeparam>
+    /// <param name="context">Context of the invocation.</param>
+    /// <param name="function">Function with the workflow's code.</param>
+    /// <param name="id">Id of the workflow.</param>
+    /// <param name="input">Input of a new run, at most 1 MiB. An open run keeps its input.</param>
+    /// <param name="inputType">JSON metadata of the input.</param>
+    /// <param name="name">Name of the event.</param>
+    /// <param name="data">Data of the event, at most 1 MiB.</param>
+    /// <param name="dataType">JSON metadata of the data.</param>
+    /// <param name="options">Partition key and fairness key. Null for the defaults.</param>
+    public static async ValueTask StartOrRaiseWorkflowAsync<TIn, TData>(
+        this FunctionContext context,
+        string function,
+        string id,
+        TIn input,
+        JsonTypeInfo<TIn> inputType,
+        string name,
+        TData data,
+        JsonTypeInfo<TData> dataType,
+        WorkflowOptions? options = null
+    )
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        var (batch, losses) = (new KvBatch(), context.Behaviors.Losses);
+        var json = JsonCodec.WritePayload(data, dataType, losses);
+        batch.Add(
+            await new WorkflowSender(context.Host, context.Call).CombineAsync(
+                function,
+                JsonCodec.WritePayload(input, inputType, losses),
+                WorkflowMessage.Event(function, id, name, json),
+                options,
+                () => context.CancellationToken
+            )
+        );
+        await CommitAsync(context, batch);
+    }
+
+    /// <summary>Sends an event to a workflow, and starts the workflow unless it is running.</summary>
+    /// <inheritdoc cref="IWorkflows.StartOrRaiseAsync" path="/remarks"/>
+    /// <typeparam name="TIn">Type of the input.</typeparam>
+    /// <typeparam name="TData">Type of the data.</typeparam>
+    /// <param name="context">Context of the invocation.</param>
+    /// <param name="function">Function with the workflow's code.</param>
+    /// <param name="id">Id of the workflow.</param>
+    /// <param name="input">Input of a new run, at most 1 MiB. An open run keeps its input.</param>
+    /// <param name="name">Name of the event.</param>
+    /// <param name="data">Data of the event, at most 1 MiB.</param>
+    /// <param name="options">Partition key and fairness key. Null for the defaults.</param>
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    public static ValueTask StartOrRaiseWorkflowAsync<TIn, TData>(
+        this FunctionContext context,
+        string function,
+        string id,
+        TIn input,
+        string name,
+        TData data,
+        WorkflowOptions? options = null
+    ) =>
+        context.StartOrRaiseWorkflowAsync(
+            function,
+            id,
+            input,
+            WebJson.TypeOf<TIn>(),
+            name,
+            data,
+            WebJson.TypeOf<TData>(),
+            options
+        );
+
     /// <summary>
     /// Cancels a workflow when the function commits. Has no effect if the workflow is not running.
     /// </summary>

@@ -102,6 +102,34 @@ public interface IWorkflows
         CancellationToken ct = default
     );
 
+    /// <summary>Sends an event to a workflow, and starts the workflow unless it is running.</summary>
+    /// <remarks>
+    /// If the open run ends without reading the event, a new run gets the event. If the run that the event
+    /// has started does not read it, the event becomes a dead letter. A later cancellation or termination
+    /// discards an unread event.
+    /// </remarks>
+    /// <param name="function">Function with the workflow's code.</param>
+    /// <param name="id">Id of the workflow.</param>
+    /// <param name="input">Input of a new run, at most 1 MiB. An open run keeps its input.</param>
+    /// <param name="name">Name of the event.</param>
+    /// <param name="data">Data of the event, at most 1 MiB.</param>
+    /// <param name="options">Partition key and fairness key. Null for the defaults.</param>
+    /// <param name="ct">Cancels the wait for the start of the commit.</param>
+    /// <exception cref="ArgumentException">
+    /// An argument is invalid, the options have a delay, or the id belongs to another partition key.
+    /// </exception>
+    /// <exception cref="KvWriteException">The store rejected the event.</exception>
+    /// <exception cref="StorageException">The node that owns the workflow cannot be reached.</exception>
+    ValueTask StartOrRaiseAsync(
+        string function,
+        string id,
+        ReadOnlyMemory<byte> input,
+        string name,
+        ReadOnlyMemory<byte> data = default,
+        WorkflowOptions? options = null,
+        CancellationToken ct = default
+    ) => throw new NotSupportedException($"{GetType().Name} does not implement StartOrRaiseAsync.");
+
     /// <summary>
     /// Cancels a workflow and its child workflows. Running steps and calls finish first. Then all
     /// operations that the workflow awaits throw an <see cref="OperationCanceledException"/>, and the

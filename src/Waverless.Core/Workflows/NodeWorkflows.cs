@@ -66,16 +66,40 @@ internal sealed class NodeWorkflows(
             : (await StartCoreAsync(function, input, options, mayQueue: false, ct)).IsNew;
     }
 
+    public async ValueTask StartOrRaiseAsync(
+        string function,
+        string id,
+        ReadOnlyMemory<byte> input,
+        string name,
+        ReadOnlyMemory<byte> data = default,
+        WorkflowOptions? options = null,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        var raised = WorkflowMessage.Event(function, id, name, data.ToArray());
+        await StartCoreAsync(
+            function,
+            input,
+            StartingEvents.OptionsOf(id, options),
+            mayQueue: true,
+            ct,
+            raised
+        );
+    }
+
     private async ValueTask<(string Id, bool IsNew)> StartCoreAsync(
         string function,
         ReadOnlyMemory<byte> input,
         WorkflowOptions options,
         bool mayQueue,
-        CancellationToken ct
+        CancellationToken ct,
+        Message? raised = null
     )
     {
         var sender = commits.Contexts.OfHost(Scope);
         var start = await Starter.CreateAsync(function, input, options, ct);
+        start = raised is null ? start : StartingEvents.Combine(start, raised);
         await FollowOutboxAsync(start.Target, start.Options.OrderingKey!, ct);
         return (
             WorkflowIds.Local(start.Options.OrderingKey!),

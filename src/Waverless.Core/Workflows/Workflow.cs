@@ -71,6 +71,21 @@ public sealed record Workflow
     /// <summary>Result of the workflow. Null unless the workflow succeeded.</summary>
     public InvocationResult? Result { get; init; }
 
+    /// <summary>
+    /// Number of events that the workflow's code has not read, by name. After the end, this includes the
+    /// events that arrived too late. Names after the first 20 are counted as <c>/others</c>.
+    /// </summary>
+    public IReadOnlyDictionary<string, int> UnreadEvents { get; init; } = EventCounts.None;
+
+    /// <summary>Id of the last event that was counted after the end. Null if there is none.</summary>
+    internal string? LastLateEvent { get; init; }
+
+    /// <summary>
+    /// Epoch of the layout in which this record has assigned the id. The record's revision then separates
+    /// the events of the run from earlier events. Null in every later version of the record.
+    /// </summary>
+    internal uint? ClaimEpoch { get; init; }
+
     /// <summary>Number of steps in the current history.</summary>
     public int Steps { get; init; }
 

@@ -121,4 +121,80 @@ public static class WorkflowsExtensions
             ct
         );
     }
+
+    /// <summary>Sends an event to a workflow, and starts the workflow unless it is running.</summary>
+    /// <inheritdoc cref="IWorkflows.StartOrRaiseAsync" path="/remarks"/>
+    /// <typeparam name="TIn">Type of the input.</typeparam>
+    /// <typeparam name="TData">Type of the data.</typeparam>
+    /// <param name="workflows">The workflow service.</param>
+    /// <param name="function">Function with the workflow's code.</param>
+    /// <param name="id">Id of the workflow.</param>
+    /// <param name="input">Input of a new run, at most 1 MiB. An open run keeps its input.</param>
+    /// <param name="inputType">JSON metadata of the input.</param>
+    /// <param name="name">Name of the event.</param>
+    /// <param name="data">Data of the event, at most 1 MiB.</param>
+    /// <param name="dataType">JSON metadata of the data.</param>
+    /// <param name="options">Partition key and fairness key. Null for the defaults.</param>
+    /// <param name="ct">Cancels the wait for the start of the commit.</param>
+    public static ValueTask StartOrRaiseAsync<TIn, TData>(
+        this IWorkflows workflows,
+        string function,
+        string id,
+        TIn input,
+        JsonTypeInfo<TIn> inputType,
+        string name,
+        TData data,
+        JsonTypeInfo<TData> dataType,
+        WorkflowOptions? options = null,
+        CancellationToken ct = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(workflows);
+        var losses = LossPolicy.Of(workflows);
+        return workflows.StartOrRaiseAsync(
+            function,
+            id,
+            JsonCodec.WritePayload(input, inputType, losses).AsMemory(),
+            name,
+            JsonCodec.WritePayload(data, dataType, losses).AsMemory(),
+            options,
+            ct
+        );
+    }
+
+    /// <summary>Sends an event to a workflow, and starts the workflow unless it is running.</summary>
+    /// <inheritdoc cref="IWorkflows.StartOrRaiseAsync" path="/remarks"/>
+    /// <typeparam name="TIn">Type of the input.</typeparam>
+    /// <typeparam name="TData">Type of the data.</typeparam>
+    /// <param name="workflows">The workflow service.</param>
+    /// <param name="function">Function with the workflow's code.</param>
+    /// <param name="id">Id of the workflow.</param>
+    /// <param name="input">Input of a new run, at most 1 MiB. An open run keeps its input.</param>
+    /// <param name="name">Name of the event.</param>
+    /// <param name="data">Data of the event, at most 1 MiB.</param>
+    /// <param name="options">Partition key and fairness key. Null for the defaults.</param>
+    /// <param name="ct">Cancels the wait for the start of the commit.</param>
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    public static ValueTask StartOrRaiseAsync<TIn, TData>(
+        this IWorkflows workflows,
+        string function,
+        string id,
+        TIn input,
+        string name,
+        TData data,
+        WorkflowOptions? options = null,
+        CancellationToken ct = default
+    ) =>
+        workflows.StartOrRaiseAsync(
+            function,
+            id,
+            input,
+            WebJson.TypeOf<TIn>(),
+            name,
+            data,
+            WebJson.TypeOf<TData>(),
+            options,
+            ct
+        );
 }

@@ -15,6 +15,8 @@ internal abstract record WorkflowFields
     public string State { get; init; } = "";
     public string? PartitionKey { get; init; }
     public string[]? WaitsFor { get; init; }
+    public Dictionary<string, int>? UnreadEvents { get; init; }
+    public string[]? RefusedSteps { get; init; }
     public long Steps { get; init; }
     public long Continuations { get; init; }
     public DateTimeOffset CreatedAt { get; init; }

@@ -117,6 +117,7 @@ internal static class BehaviorSettings
             RefuseOtherDataSources = from13,
             RefuseErasedTenants = from13,
             PauseImportedWork = from13,
+            ExactWorkflowEvents = from13,
             RefuseStaleMembers = from13,
             StrictBatches = from13,
             ScopedWorkflows = from13 && set.StrictCancellation != false,

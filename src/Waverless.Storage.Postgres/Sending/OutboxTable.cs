@@ -83,7 +83,7 @@ internal sealed class OutboxTable(ApplicationDatabase database)
     {
         var sql = $"""
             SELECT value FROM {Rows} AND substr(key, 29, 8) = int8send($1)
-            AND substr(key, 13, 8) = int8send(txid_current_if_assigned())
+            AND substr(key, 13, 8) = int8send(txid_current_if_assigned()) ORDER BY key
             """;
         return QueryAsync(
             connection,

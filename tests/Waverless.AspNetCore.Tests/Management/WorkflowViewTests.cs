@@ -13,6 +13,26 @@ public sealed class WorkflowViewTests
     private const string Api = "/_waverless/api/v1/";
 
     [Fact]
+    [ExpectsLog(LogId.DeadLetter)]
+    public async Task An_unread_event_is_shown_without_its_sensitive_fields()
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.AddWorkflow("shop/join", (WorkflowContext flow, Member member) => Task.CompletedTask)
+        );
+        var (workflows, ann) = (
+            node.Services.GetRequiredService<IWorkflows>(),
+            new Member("ann", "secret")
+        );
+
+        await workflows.StartOrRaiseAsync("shop/join", "1", ann, "typo", ann);
+        await workflows.WaitAsync("shop/join", "1");
+
+        var shown = await node.Client.GetStringAsync($"{Api}workflows/shop/join/1");
+        Assert.Contains("\"unreadEvents\":{\"typo\":1}", shown);
+        Assert.DoesNotContain("secret", shown);
+    }
+
+    [Fact]
     public async Task Sensitive_fields_of_the_workflow_and_of_called_functions_are_hidden()
     {
         await using var node = await WebNode.StartAsync(w =>

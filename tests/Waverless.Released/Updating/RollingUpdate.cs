@@ -13,6 +13,9 @@ internal sealed class RollingUpdate(Hosts hosts, bool hasWorkflows)
 
     private readonly ConcurrentQueue<Order> _orders = new();
 
+    // The stage that stops the last host of the new level. 0 if the level does not change.
+    private int _loweredStage;
+
     public static async Task RunAsync(ProgramTree tree, string project, Report report)
     {
         var (old, today) = (
@@ -20,14 +23,25 @@ internal sealed class RollingUpdate(Hosts hosts, bool hasWorkflows)
             tree.AssemblyOf(project, Form.Source)
         );
 
-        await RunAsync(tree, "update", [old], [today, .. tree.Release.Settings], report);
+        await RunAsync(
+            tree,
+            "update",
+            [old],
+            [
+                [today, .. tree.Release.Settings],
+            ],
+            report
+        );
         if (tree.Release.LevelChange is var (before, after))
         {
             await RunAsync(
                 tree,
                 $"update from level {before} to {after}",
                 [old, $"Waverless:Defaults={before}"],
-                [today, $"Waverless:Defaults={after}"],
+                [
+                    [today, $"Waverless:Defaults={after}"],
+                    [today, $"Waverless:Defaults={before}"],
+                ],
                 report
             );
         }
@@ -37,7 +51,7 @@ internal sealed class RollingUpdate(Hosts hosts, bool hasWorkflows)
         ProgramTree tree,
         string name,
         string[] old,
-        string[] today,
+        string[][] today,
         Report report
     )
     {
@@ -75,23 +89,25 @@ internal sealed class RollingUpdate(Hosts hosts, bool hasWorkflows)
             async (order, _) => await action(order)
         );
 
-    private async Task<int> RunAsync(string[] old, string[] today)
+    private async Task<int> RunAsync(string[] old, string[][] today)
     {
+        _loweredStage = today.Length > 1 ? today.Length * Hosts.Count : 0;
         var all = Enumerable.Range(0, Hosts.Count).ToList();
         all.ForEach(host => hosts.Start(host, old));
         await Task.WhenAll(all.Select(hosts.WaitUntilReadyAsync));
         await LoadAsync(0, Task.CompletedTask);
 
         // The same order in both directions makes the first host both newer and older than the others.
-        const int LastStage = 2 * Hosts.Count;
-        for (var stage = 1; stage <= LastStage; stage++)
+        string[][] rounds = [.. today, old];
+        var lastStage = rounds.Length * Hosts.Count;
+        for (var stage = 1; stage <= lastStage; stage++)
         {
             await LoadAsync(
                 stage,
-                ReplaceAsync((stage - 1) % Hosts.Count, stage <= Hosts.Count ? today : old)
+                ReplaceAsync((stage - 1) % Hosts.Count, rounds[(stage - 1) / Hosts.Count])
             );
             await ForEachAsync(
-                _orders.Where(order => Math.Min(order.DueStage, LastStage) == stage),
+                _orders.Where(order => Math.Min(order.DueStage, lastStage) == stage),
                 CompleteAsync
             );
         }
@@ -121,9 +137,7 @@ internal sealed class RollingUpdate(Hosts hosts, bool hasWorkflows)
         {
             var id = $"s{stage}n{number}";
             var receipt = await hosts.PostAsync($"{shop}/place", id, key: id);
-
-            // Orders stay open for one to three stages, so that each version continues the other's work.
-            var order = new Order(shop, id, receipt, stage + 1 + (number % Hosts.Count));
+            var order = new Order(shop, id, receipt, DueStageOf(stage, number));
             if (hasWorkflows)
             {
                 await hosts.PostAsync($"{order.Workflow}/start");
@@ -133,6 +147,20 @@ internal sealed class RollingUpdate(Hosts hosts, bool hasWorkflows)
             left -= change.IsCompleted ? 1 : 0;
             await Task.WhenAny(change, Task.Delay(750));
         }
+    }
+
+    private int DueStageOf(int stage, int number)
+    {
+        // Orders stay open for one to three stages, so that each version continues the other's work.
+        var due = stage + 1 + (number % Hosts.Count);
+        if (stage == 0 || stage > _loweredStage)
+        {
+            return due;
+        }
+
+        // The release cannot continue runs of the new level, so they end before the rollback. Runs that
+        // begin next to a released host must not have that level.
+        return stage == 1 && number % 2 == 0 ? int.MaxValue : Math.Min(due, _loweredStage);
     }
 
     private async Task CompleteAsync(Order order)

@@ -60,6 +60,24 @@ public sealed class WorkflowsGuide
     }
 
     [Fact]
+    public async Task An_event_starts_its_workflow()
+    {
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+            waverless.AddWorkflow(
+                "mail/digest",
+                async (WorkflowContext flow, string to) =>
+                    $"{to}: {await flow.WaitForEvent<string>("line")}"
+            )
+        );
+        var workflows = host.Services.GetRequiredService<IWorkflows>();
+
+        await workflows.StartOrRaiseAsync("mail/digest", "ann", "ann@example.com", "line", "Paid");
+
+        var digest = await workflows.WaitAsync("mail/digest", "ann");
+        Assert.Equal("\"ann@example.com: Paid\"", digest!.Result?.Text);
+    }
+
+    [Fact]
     public async Task New_workflows_begin_with_the_current_version()
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>

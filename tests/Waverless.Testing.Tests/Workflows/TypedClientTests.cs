@@ -35,6 +35,14 @@ public sealed class TypedClientTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_handle_starts_its_workflow_with_an_event()
+    {
+        await Client.GetHold("7").StartOrRaiseAsync("", "release", true);
+
+        Assert.True((await Client.GetHold("7").GetResultAsync()).IsCompleted);
+    }
+
+    [Fact]
     public async Task A_workflow_can_be_an_instance_method_without_an_input() =>
         Assert.Equal("2026", await (await Client.StartYearAsync()).GetResultAsync());
 

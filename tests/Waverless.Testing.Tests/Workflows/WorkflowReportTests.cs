@@ -165,6 +165,58 @@ public sealed class WorkflowReportTests : IDisposable
         Assert.Equal((JobState.Failed, attempts), (job!.State, job.Attempts));
     }
 
+    [Theory]
+    [InlineData("1.1", false)]
+    [InlineData("1.2", true)]
+    [InlineData("1.3", false)]
+    [InlineData("1.3", true)]
+    [ExpectsLog(LogId.EventsUnread, LogId.EventLate, LogId.EventFailed)]
+    public async Task Unread_and_late_events_are_reported_once(string level, bool terminates)
+    {
+        await using var flow = await StartAsync(
+            (context, _) => context.WaitForEvent<string>("go")!,
+            waverless =>
+                waverless
+                    .UseDefaults(level)
+                    .AddFunction(
+                        "app/raise",
+                        (FunctionContext context, string id) =>
+                            context.RaiseWorkflowEventAsync("flow", id, "late"),
+                        f => f.Rpc().Sends("flow")
+                    )
+                    .Services.AddLogging(log =>
+                        log.AddFilter("Waverless.Workflows", LogLevel.Information)
+                    )
+        );
+        await flow.BeginAsync(id: "7");
+        await flow.RaiseAsync("7", "typo");
+        await flow.RaiseAsync("7", "typo");
+        Assert.Equal(2, (await flow.FindAsync("7")).UnreadEvents["typo"]);
+
+        await (
+            terminates
+                ? flow.Workflows.TerminateAsync(FlowHost.Function, "7")
+                : flow.Workflows.RaiseEventAsync(FlowHost.Function, "7", "go", "")
+        );
+        await flow.Host.RunUntilIdleAsync();
+        flow.Host.Faults.CrashBeforeCommit(FlowHost.Function);
+        await flow.Host.Invoke("app/raise", "7");
+        await flow.Host.Invoke("app/raise", "missing");
+        await flow.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal("[typo, 2][late, 1]", string.Concat((await flow.FindAsync("7")).UnreadEvents));
+        Assert.Contains("'typo' (2)", _log.Single(LogId.EventsUnread));
+        Assert.Equal(2, _log.All.Count(entry => entry.Id == LogId.EventLate));
+        Assert.Equal(
+            "211",
+            string.Concat(
+                _measured
+                    .Where(one => one.Contains(WaverlessTelemetry.WorkflowUnreadEvents))
+                    .Select(one => one[^1])
+            )
+        );
+    }
+
     public void Dispose()
     {
         _listener.Dispose();

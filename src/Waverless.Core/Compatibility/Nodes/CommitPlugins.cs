@@ -47,6 +47,7 @@ internal static class CommitPlugins
                 : new UninheritedPriority(),
             new DebouncedSends(),
             new JobSends(events.Jobs),
+            new StartingEvents(commits),
             new WorkflowSends(commits, events.Starts),
             new IdempotentSends(parts.Contexts, former),
             parts.Contexts.Tenants is null ? null : new GivenJobIds(commits),

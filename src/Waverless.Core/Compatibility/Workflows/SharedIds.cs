@@ -22,7 +22,9 @@ internal sealed class SharedIds(TrapWarnings traps) : IIdRules
         Func<CancellationToken> cancellation
     ) => default;
 
-    public bool PrecedesRun(TurnContext turn, Workflow run, ulong? revision) => false;
+    public bool PrecedesRun(TurnContext turn, Workflow run, KvEntry? claim) => false;
+
+    public bool MarksClaims => false;
 
     public void RecordStart(TurnContext turn, KvEntry marker) { }
 

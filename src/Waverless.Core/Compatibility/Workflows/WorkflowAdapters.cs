@@ -9,7 +9,9 @@ internal static class WorkflowAdapters
     public static void AddTo(Plugins plugins, Behaviors behaviors) =>
         plugins.Add(
             new InferredRuns(behaviors),
-            behaviors.StrictWorkflowIds ? new ExclusiveIds() : new SharedIds(behaviors.Traps),
+            !behaviors.StrictWorkflowIds ? new SharedIds(behaviors.Traps)
+                : behaviors.ExactWorkflowEvents ? new ExclusiveIds()
+                : new TimedIds(),
             behaviors.StrictCancellation ? new CompleteStops() : new PartialStops(behaviors.Traps),
             behaviors.StopAbandonedWork
                 ? new StoppedOrphans()

@@ -23,7 +23,7 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
         var target = message.Resolve(app);
         if (message.Error is not null)
         {
-            return Of(catalog, sender, target, payloadBytes: 0);
+            return Of(catalog, sender, target, payloadBytes: 0, message.IsUndeclared);
         }
 
         foreach (var next in message.Tag?.Followers ?? [])

@@ -192,10 +192,15 @@ internal abstract class JoinedService(
     protected async ValueTask<bool> HasPendingAsync(string subject, Func<Message, bool> matches) =>
         Reader is { } run
             ? await InspectAsync(run, writes => writes?.Messages.Any(matches) == true)
-            : outbox is not null
-                && (HostTransactions.OfSave is not null || outbox.IsSending(subject))
-                && HostTransaction is { } open
-                && (await open.ReadAsync(outbox, subject)).Exists(one => matches(one.Message));
+            : (await ReadOutboxAsync(subject)).Exists(one => matches(one.Message));
+
+    /// <summary>Returns the uncommitted messages of a subject in the transaction of host code.</summary>
+    protected async ValueTask<List<OutboxEntry>> ReadOutboxAsync(string subject) =>
+        outbox is not null
+        && (HostTransactions.OfSave is not null || outbox.IsSending(subject))
+        && HostTransaction is { } open
+            ? await open.ReadAsync(outbox, subject)
+            : [];
 
     /// <summary>Adds the messages of a batch to the transaction that <see cref="Joins"/> found.</summary>
     protected async ValueTask SendAsync(

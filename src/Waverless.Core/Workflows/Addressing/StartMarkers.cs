@@ -63,7 +63,13 @@ internal sealed partial class StartMarkers(
             return;
         }
 
-        record = record with { Payload = default, Source = null, Cascade = default };
+        record = record with
+        {
+            Key = input.CarriesEvent ? (input with { Type = null }).Encode() : record.Key,
+            Payload = default,
+            Source = null,
+            Cascade = default,
+        };
         commit.Put(KeyOf(function, id, input.Restarts), record.ToBytes(), KeyArea.System);
         if (mayRepeat)
         {

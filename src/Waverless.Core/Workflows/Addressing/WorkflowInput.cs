@@ -62,7 +62,7 @@ internal enum WorkflowInputKind
 /// <param name="Type">
 /// Extra data, or null if there is none. A response stores its media type, status and headers here. A
 /// message that starts a workflow stores its <see cref="ReplyAddress"/>, and a failure its stack trace.
-/// See also <see cref="SenderKey"/>.
+/// See also <see cref="SenderKey"/> and <see cref="WithEvent"/>.
 /// </param>
 internal sealed record WorkflowInput(
     WorkflowInputKind Kind,
@@ -74,6 +74,7 @@ internal sealed record WorkflowInput(
     /// <summary>Type of a restart that replaces only a cancelled or terminated run.</summary>
     public const string IfStopped = "stopped";
 
+    private const string EventPrefix = "event/";
     private const char Separator = '\n';
     private const int Lines = 5;
 
@@ -91,6 +92,23 @@ internal sealed record WorkflowInput(
         this
             is { Kind: WorkflowInputKind.Start, Name: "again" }
                 or { Kind: WorkflowInputKind.Announce, Name: not "" };
+
+    /// <summary>Whether the message is a restart with an event for the open or the new run.</summary>
+    public bool CarriesEvent =>
+        Restarts && Type?.StartsWith(EventPrefix, StringComparison.Ordinal) == true;
+
+    /// <summary>Adds an event to a restart.</summary>
+    public WorkflowInput WithEvent(string name, ReadOnlySpan<byte> data) =>
+        this with
+        {
+            Type = $"{EventPrefix}{name}{Separator}{Convert.ToBase64String(data)}",
+        };
+
+    public (string Name, byte[] Data) ReadEvent()
+    {
+        var end = Type!.IndexOf(Separator, StringComparison.Ordinal);
+        return (Type[EventPrefix.Length..end], Convert.FromBase64String(Type[(end + 1)..]));
+    }
 
     /// <summary>Returns whether an event's key describes a message to a workflow.</summary>
     public static bool IsIn(ReadOnlySpan<byte> key) => EventHeaders.Has(key, EventTraits.Addressed);

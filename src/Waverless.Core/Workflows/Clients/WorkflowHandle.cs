@@ -99,6 +99,87 @@ public sealed class WorkflowHandle<T>
         return RaiseEventAsync(name, data, WebJson.TypeOf<TData>(), ct);
     }
 
+    /// <summary>Sends an event to a workflow, and starts the workflow unless it is running.</summary>
+    /// <inheritdoc cref="IWorkflows.StartOrRaiseAsync" path="/remarks"/>
+    /// <typeparam name="TIn">Type of the input.</typeparam>
+    /// <typeparam name="TData">Type of the data.</typeparam>
+    /// <param name="input">Input of a new run, at most 1 MiB. An open run keeps its input.</param>
+    /// <param name="inputType">JSON metadata of the input.</param>
+    /// <param name="name">Name of the event.</param>
+    /// <param name="data">Data of the event, at most 1 MiB.</param>
+    /// <param name="dataType">JSON metadata of the data.</param>
+    /// <param name="options">Partition key and fairness key. Null for the defaults.</param>
+    /// <param name="ct">Cancels the wait for the start of the commit.</param>
+    public async Task StartOrRaiseAsync<TIn, TData>(
+        TIn input,
+        JsonTypeInfo<TIn> inputType,
+        string name,
+        TData data,
+        JsonTypeInfo<TData> dataType,
+        WorkflowOptions? options = null,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        EnsureSameTenant();
+        _caller.EnsureAnonymous(_function);
+        await (
+            _caller.Context is { } context
+                ? context.StartOrRaiseWorkflowAsync(
+                    _function,
+                    Id,
+                    input,
+                    inputType,
+                    name,
+                    data,
+                    dataType,
+                    options
+                )
+                : Workflows.StartOrRaiseAsync(
+                    _function,
+                    Id,
+                    input,
+                    inputType,
+                    name,
+                    data,
+                    dataType,
+                    options,
+                    ct
+                )
+        );
+    }
+
+    /// <summary>Sends an event to a workflow, and starts the workflow unless it is running.</summary>
+    /// <inheritdoc cref="IWorkflows.StartOrRaiseAsync" path="/remarks"/>
+    /// <typeparam name="TIn">Type of the input.</typeparam>
+    /// <typeparam name="TData">Type of the data.</typeparam>
+    /// <param name="input">Input of a new run, at most 1 MiB. An open run keeps its input.</param>
+    /// <param name="name">Name of the event.</param>
+    /// <param name="data">Data of the event, at most 1 MiB.</param>
+    /// <param name="options">Partition key and fairness key. Null for the defaults.</param>
+    /// <param name="ct">Cancels the wait for the start of the commit.</param>
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    public Task StartOrRaiseAsync<TIn, TData>(
+        TIn input,
+        string name,
+        TData data,
+        WorkflowOptions? options = null,
+        CancellationToken ct = default
+    )
+    {
+        using var outside = CallerContext.Suspend();
+        return StartOrRaiseAsync(
+            input,
+            WebJson.TypeOf<TIn>(),
+            name,
+            data,
+            WebJson.TypeOf<TData>(),
+            options,
+            ct
+        );
+    }
+
     /// <summary>Cancels the workflow, which then runs its compensations.</summary>
     /// <param name="ct">Cancels the wait for the commit.</param>
     /// <returns>False if the workflow has ended or does not exist.</returns>

@@ -96,6 +96,21 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
         }
     }
 
+    /// <summary>Returns a restart that carries an event.</summary>
+    public async ValueTask<Message> CombineAsync(
+        string function,
+        ReadOnlyMemory<byte> json,
+        Message raised,
+        WorkflowOptions? options,
+        Func<CancellationToken> cancellation
+    )
+    {
+        var batch = new KvBatch();
+        options = StartingEvents.OptionsOf(raised.Options.OrderingKey!, options);
+        await AddStartAsync(batch, function, json, options, cancellation);
+        return StartingEvents.Combine(batch.Messages[0], raised);
+    }
+
     /// <summary>
     /// Adds the sender's partition key to a request. If the sender's fairness key is paused, the request gets
     /// that of its workflow. Otherwise, the request would hold back a workflow of another key.

@@ -80,6 +80,28 @@ internal sealed class WorkflowStarter(
 
         // Most ids are new, so the first attempt reads nothing.
         var location = workflows.LocationOf(address, id);
+        if (WorkflowInput.Decode(message.Request.Span)!.CarriesEvent)
+        {
+            // Only the workflow's queue can decide whether the open run gets the event.
+            if (
+                within is null
+                && deployed.App.Manifest.IsKeyed
+                && await (await location.ReadAsync(ct)).OrQueuedAsync(ct) is { } holder
+                && KeyConflicts.Find(
+                    deployed,
+                    holder,
+                    WorkflowMessage.Restart,
+                    message.PartitionKey
+                )
+                    is { } error
+            )
+            {
+                throw new ArgumentException(error);
+            }
+
+            return await QueueAsync(message);
+        }
+
         var run = WorkflowRecords.Starting(address, id, commits.Now);
         var commit = location.IfUnchanged();
         commit.RequireAbsent(StartMarkers.KeyOf(address.Function, id, false), KeyArea.System);
@@ -219,7 +241,8 @@ internal sealed class WorkflowStarter(
             }
         }
 
-        location.Assign(commit, run).Transaction = within;
+        var isMarked = commits.Catalog.Plugins.Find<IIdRules>()!.MarksClaims;
+        location.Assign(commit, run, isMarked ? location.Layout.Epoch : null).Transaction = within;
         if (!await workflows.TryCommitAsync(location.Directory, commit, messages, ct, sender))
         {
             return false;

@@ -60,6 +60,12 @@ internal enum HistoryKind : byte
     Abandoned = 39,
 }
 
+/// <summary>The start of the run that follows if an event remains unread.</summary>
+/// <param name="Input">Input of that run.</param>
+/// <param name="Status">A stored status with the context and the earliest time of that run.</param>
+/// <param name="IsUsed">Whether the event has already begun a run.</param>
+internal sealed record NextStart(ReadOnlyMemory<byte> Input, string Status, bool IsUsed = false);
+
 /// <summary>A step of a workflow, or an input that the workflow's code has received.</summary>
 /// <param name="Kind">Kind of the item.</param>
 /// <param name="Step">
@@ -128,6 +134,9 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// <summary>Whether the item starts a run with the rules of level 1.3.</summary>
     public bool IsScoped { get; init; }
 
+    /// <summary>Null unless the item is an event that was sent together with a start.</summary>
+    public NextStart? NextStart { get; init; }
+
     /// <summary>Name of the step or event.</summary>
     public string Name { get; init; } = "";
 
@@ -165,7 +174,12 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     public string? StackTrace => IsError ? Type : null;
 
     /// <summary>Approximate size of the stored item in bytes.</summary>
-    public int Bytes => Data.Length + (3 * Name.Length) + (Type?.Length ?? 0) + 24;
+    public int Bytes =>
+        Data.Length
+        + (3 * Name.Length)
+        + (Type?.Length ?? 0)
+        + (NextStart is { } next ? next.Input.Length + next.Status.Length : 0)
+        + 24;
 
     /// <summary>Creates the first item of a run.</summary>
     public static HistoryItem Start(

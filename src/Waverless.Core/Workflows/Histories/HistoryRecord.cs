@@ -20,6 +20,7 @@ internal sealed class HistoryRecord
     private const HistoryKind RefusedBeforeField = (HistoryKind)65;
     private const HistoryKind RefusedField = (HistoryKind)66;
     private const HistoryKind SparedField = (HistoryKind)67;
+    private const HistoryKind NextStartField = (HistoryKind)80;
     private const int HeaderBytes = 2;
 
     /// <summary>
@@ -69,6 +70,13 @@ internal sealed class HistoryRecord
         foreach (var (kind, name) in item.Refused)
         {
             WriteField(RefusedField, (long)kind, name);
+        }
+
+        if (item.NextStart is var (input, status, isUsed))
+        {
+            Write(
+                new HistoryItem(NextStartField, 0, isUsed ? 1 : 0) { Name = status, Data = input }
+            );
         }
 
         foreach (var step in item.Spared)
@@ -162,6 +170,7 @@ internal sealed class HistoryRecord
                 Refused = [.. item.Refused, ((HistoryKind)number, entry.Name)],
             },
             SparedField => item with { Spared = [.. item.Spared, number] },
+            NextStartField => item with { NextStart = new(entry.Data, entry.Name, number != 0) },
             _ => item,
         };
     }

@@ -14,7 +14,7 @@ namespace Waverless.Workflows;
 /// </summary>
 internal static class WorkflowJson
 {
-    public static byte[] Write(Workflow workflow)
+    public static byte[] Write(Workflow workflow, uint? claimEpoch = null)
     {
         var into = new ArrayBufferWriter<byte>(256);
         using (var json = new Utf8JsonWriter(into))
@@ -34,6 +34,23 @@ internal static class WorkflowJson
             if (workflow.HasLateStop)
             {
                 json.WriteBoolean("lateStop", true);
+            }
+
+            if (claimEpoch is { } epoch)
+            {
+                json.WriteNumber("claim", epoch);
+            }
+
+            if (workflow.UnreadEvents.Count > 0)
+            {
+                Write(json, "lateEvent", workflow.LastLateEvent);
+                json.WriteStartObject("unread");
+                foreach (var (name, count) in workflow.UnreadEvents)
+                {
+                    json.WriteNumber(name, count);
+                }
+
+                json.WriteEndObject();
             }
 
             if (workflow.Undone is { } undone)
@@ -132,6 +149,15 @@ internal static class WorkflowJson
                     ? [.. calls.EnumerateArray().Chunk(3).Select(CallOf)]
                     : [],
                 HasLateStop = json.TryGetProperty("lateStop", out _),
+                ClaimEpoch = json.TryGetProperty("claim", out var claim) ? claim.GetUInt32() : null,
+                LastLateEvent = Text(json, "lateEvent"),
+                UnreadEvents = json.TryGetProperty("unread", out var unread)
+                    ? EventCounts.Sum(
+                        unread
+                            .EnumerateObject()
+                            .Select(one => KeyValuePair.Create(one.Name, one.Value.GetInt32()))
+                    )
+                    : EventCounts.None,
                 Key = Text(json, "key"),
                 Context = new()
                 {

@@ -47,6 +47,9 @@ internal sealed class WorkflowLocation(
     /// <summary>The pointer record. Null if there is none.</summary>
     public KvEntry? Pointer { get; private set; }
 
+    /// <summary>The record in the directory that names the current run. Null if there is none.</summary>
+    public KvEntry? Claim => Home == Directory ? _atHome : Pointer;
+
     public byte[] PointerKey => WorkflowKeys.PointerOf(function.Function, id);
 
     /// <summary>Returns whether a layout can have workflows outside the partition of their id.</summary>
@@ -207,12 +210,12 @@ internal sealed class WorkflowLocation(
     }
 
     /// <summary>Adds the writes that assign the id to a run to a commit for the directory.</summary>
-    public Commit Assign(Commit commit, Workflow run)
+    public Commit Assign(Commit commit, Workflow run, uint? claimEpoch = null)
     {
         var isHere = run.HomeIn(layout) == Directory;
         if (isHere)
         {
-            commit.Put(_statusKey, WorkflowJson.Write(run), KeyArea.System);
+            commit.Put(_statusKey, WorkflowJson.Write(run, claimEpoch), KeyArea.System);
         }
         else if (_inDirectory is not null)
         {
@@ -221,7 +224,7 @@ internal sealed class WorkflowLocation(
 
         if (!isHere)
         {
-            commit.Put(PointerKey, PointerTo(run), KeyArea.System);
+            commit.Put(PointerKey, PointerTo(run, claimEpoch), KeyArea.System);
         }
         else if (Pointer is not null)
         {
@@ -253,8 +256,8 @@ internal sealed class WorkflowLocation(
     public bool IsLeftBehindBy(Workflow run) =>
         IsStored && Home != Directory && Home != run.HomeIn(layout);
 
-    public static byte[] PointerTo(Workflow run) =>
-        WorkflowJson.Write(run with { Result = null, Error = null, StackTrace = null });
+    public static byte[] PointerTo(Workflow run, uint? claimEpoch = null) =>
+        WorkflowJson.Write(run with { Result = null, Error = null, StackTrace = null }, claimEpoch);
 
     private void Remove(Commit commit, bool withHistory)
     {

@@ -54,6 +54,49 @@ internal sealed class JoinedWorkflows(
         return id;
     }
 
+    public async ValueTask StartOrRaiseAsync(
+        string function,
+        string id,
+        ReadOnlyMemory<byte> input,
+        string name,
+        ReadOnlyMemory<byte> data = default,
+        WorkflowOptions? options = null,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        if (!Joins(out var run))
+        {
+            await InScope(workflows)
+                .StartOrRaiseAsync(function, id, input, name, data, options, ct);
+            return;
+        }
+
+        var (address, batch) = (NodeWorkflows.AddressOf(function), new KvBatch());
+        var raised = WorkflowMessage.Event(function, id, name, data.ToArray());
+        if (run is null)
+        {
+            options = StartingEvents.OptionsOf(id, options);
+            var restart = await workflows.Starter.CreateAsync(function, input, options, ct);
+            batch.Add(StartingEvents.Combine(restart, raised));
+        }
+        else
+        {
+            WorkflowMessage.EnsureDeployed(Commits.Catalog, address);
+            batch.Add(
+                await new WorkflowSender(run.Host, run.Call).CombineAsync(
+                    function,
+                    input.ToArray(),
+                    raised,
+                    options,
+                    () => run.CancellationToken
+                )
+            );
+        }
+
+        await SendAsync(run, address.App, batch, ct);
+    }
+
     public ValueTask<bool> TryStartAsync(
         string function,
         ReadOnlyMemory<byte> input,
@@ -166,7 +209,16 @@ internal sealed class JoinedWorkflows(
         message = message.WithId(id);
         var batch = new KvBatch();
         var workflow = await workflows.FindStoredAsync(function, id, ct);
-        if (workflow is { HasEnded: false })
+        if (
+            run is null
+            && await FindRestartAsync(function, id) is { } restart
+            && StartingEvents.CanCombine(restart, message)
+        )
+        {
+            // The outbox delivers a start in a commit of its own, so the commit cannot combine the pair.
+            message = StartingEvents.Combine(restart, message);
+        }
+        else if (workflow is { HasEnded: false })
         {
             message = WorkflowMessage.InFlowOf(
                 workflow,
@@ -190,6 +242,15 @@ internal sealed class JoinedWorkflows(
         await SendAsync(run, message.Target.App, batch, ct);
         return true;
     }
+
+    /// <summary>Returns the restart in the outbox that covers the next event to an id, or null.</summary>
+    private async ValueTask<Message?> FindRestartAsync(FunctionAddress address, string id) =>
+        Commits.Catalog.Plugins.Find<StartingEvents>()!.CombinesPairs
+            ? (await ReadOutboxAsync(OutboxEntry.OrderOf(address, id)))
+                .Select(one => one.Message)
+                .Where(one => one.Options.OrderingKey == id && one.Target == address)
+                .Aggregate(default(Message), StartingEvents.Follow)
+            : null;
 
     private ValueTask<bool> HasPendingAsync(FunctionAddress address, string id, bool orInputs)
     {

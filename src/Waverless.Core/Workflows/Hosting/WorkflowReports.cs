@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
@@ -15,6 +16,8 @@ internal sealed partial class WorkflowReports
     private readonly Meter _meter;
     private readonly Counter<long> _ended;
     private readonly Counter<long> _stepFailures;
+    private readonly Counter<long> _unread;
+    private readonly ConcurrentDictionary<(FunctionAddress, string), bool> _fenced = new();
 
     public WorkflowReports(IMeterFactory meters, MetricLabels labels, ILoggerFactory loggers)
     {
@@ -26,12 +29,20 @@ internal sealed partial class WorkflowReports
             "{workflow}",
             "Workflows that have ended."
         );
+        _unread = _meter.CreateCounter<long>(
+            WaverlessTelemetry.WorkflowUnreadEvents,
+            "{event}",
+            "Events that no run of their workflow has read."
+        );
         _stepFailures = _meter.CreateCounter<long>(
             WaverlessTelemetry.WorkflowStepFailures,
             "{attempt}",
             "Failed attempts of workflow steps."
         );
     }
+
+    /// <summary>Level of the log entries about unread events.</summary>
+    public LogLevel UnreadLevel { get; init; } = LogLevel.Warning;
 
     /// <summary>Registers the gauge of the workflows that need attention.</summary>
     public void ObserveStuck(Func<IEnumerable<(FunctionAddress Function, long Count)>> count) =>
@@ -54,6 +65,66 @@ internal sealed partial class WorkflowReports
 
     public void CountStepFailure(FunctionAddress function) =>
         _stepFailures.Add(1, TagsOf(_labels.Function(function)));
+
+    public void ReportUnread(
+        FunctionAddress function,
+        string workflow,
+        IReadOnlyDictionary<string, int> events
+    )
+    {
+        if (events.Count > 0)
+        {
+            _unread.Add(events.Values.Sum(), TagsOf(_labels.Function(function)));
+            var names = string.Join(", ", events.Select(one => $"'{one.Key}' ({one.Value})"));
+            LogUnread(UnreadLevel, function, workflow, names);
+        }
+    }
+
+    public void ReportLate(FunctionAddress function, string workflow, string name)
+    {
+        _unread.Add(1, TagsOf(_labels.Function(function)));
+        LogLate(UnreadLevel, function, workflow, name);
+    }
+
+    /// <summary>Logs once for each function and node that runs cannot use the host's level.</summary>
+    public void ReportEarlierRule(FunctionAddress function, string reason)
+    {
+        if (_fenced.TryAdd((function, reason), true))
+        {
+            LogEarlierRule(function, reason);
+        }
+    }
+
+    [LoggerMessage(
+        EventId = 1910,
+        Message = "Workflow '{Workflow}' of {Function} ended without reading these events: {Events}. Check their "
+            + "names. StartOrRaiseAsync passes an unread event to a new run."
+    )]
+    private partial void LogUnread(
+        LogLevel level,
+        FunctionAddress function,
+        string workflow,
+        string events
+    );
+
+    [LoggerMessage(
+        EventId = 1911,
+        Message = "The event '{Name}' was discarded, because workflow '{Workflow}' of {Function} was not running. "
+            + "To start a run in this case, use StartOrRaiseAsync."
+    )]
+    private partial void LogLate(
+        LogLevel level,
+        FunctionAddress function,
+        string workflow,
+        string name
+    );
+
+    [LoggerMessage(
+        1912,
+        LogLevel.Warning,
+        "New workflows of {Function} follow the rules of 'Waverless:Defaults' 1.2 until they end. {Reason}"
+    )]
+    private partial void LogEarlierRule(FunctionAddress function, string reason);
 
     [LoggerMessage(1900, LogLevel.Error, "Workflow '{Workflow}' of {Function} failed: {Error}")]
     public partial void LogFailed(FunctionAddress function, string workflow, string error);

@@ -80,6 +80,9 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
     /// </summary>
     public ReadOnlyMemory<byte>? NextInput { get; private set; }
 
+    /// <summary>Number of events that wait for the code, by name.</summary>
+    public abstract IEnumerable<KeyValuePair<string, int>> UnreadCounts { get; }
+
     /// <summary>Events and cancellations that the workflow's code has not received.</summary>
     public IEnumerable<HistoryItem> Unread =>
         KeptEvents

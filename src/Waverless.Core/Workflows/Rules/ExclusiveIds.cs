@@ -10,7 +10,7 @@ namespace Waverless.Workflows;
 /// To recognize the starts that were queued behind it, even after its run has expired, the first start copies
 /// the marker of the last one. The copy is deleted with the marker.
 /// </remarks>
-internal sealed class ExclusiveIds : IIdRules
+internal class ExclusiveIds : IIdRules
 {
     public bool Refuses(string conflict) => true;
 
@@ -25,11 +25,16 @@ internal sealed class ExclusiveIds : IIdRules
             ? WorkflowSender.FindAsync(host, target, request, cancellation())
             : new(known);
 
-    // Both signs are needed, because turns also write the record, and clocks can jump.
-    public bool PrecedesRun(TurnContext turn, Workflow run, ulong? revision) =>
+    public virtual bool MarksClaims => true;
+
+    // A queued start needs no mark, because the earlier events have left the queue when the start runs.
+    // The revisions of different layouts cannot be compared.
+    public virtual bool PrecedesRun(TurnContext turn, Workflow run, KvEntry? claim) =>
         turn.Input.Kind == WorkflowInputKind.Event
-        && revision > turn.Host.EventRevision
-        && turn.Event.CreatedMs + StoreClock.SkewMaxMs < run.CreatedAt.ToUnixTimeMilliseconds();
+        && claim is { } record
+        && record.Number > turn.Host.EventRevision
+        && WorkflowJson.Read(turn.Address, turn.Id, record.Value)?.ClaimEpoch
+            == turn.Host.Function.App.Partitions.Epoch;
 
     public void RecordStart(TurnContext turn, KvEntry marker)
     {

@@ -22,8 +22,11 @@ internal interface IIdRules : IPlugin
     /// <summary>Returns whether the turn's event was already waiting when a run took its id.</summary>
     /// <param name="turn">The turn.</param>
     /// <param name="run">The run that has the id.</param>
-    /// <param name="revision">Revision of the run's status or pointer in the turn's partition.</param>
-    bool PrecedesRun(TurnContext turn, Workflow run, ulong? revision);
+    /// <param name="claim">The run's status or pointer in the turn's partition.</param>
+    bool PrecedesRun(TurnContext turn, Workflow run, KvEntry? claim);
+
+    /// <summary>Whether a start from host code stores <see cref="Workflow.ClaimEpoch"/>.</summary>
+    bool MarksClaims { get; }
 
     /// <summary>Records that the turn's start precedes the start with the given marker.</summary>
     void RecordStart(TurnContext turn, KvEntry marker);

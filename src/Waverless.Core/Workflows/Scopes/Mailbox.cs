@@ -4,6 +4,7 @@ namespace Waverless.Workflows;
 internal sealed class Mailbox(OpenSteps open, List<HistoryItem> history)
 {
     private readonly Dictionary<string, Topic> _topics = [];
+    private readonly HashSet<string> _unreadNames = [];
 
     // Topics that may have both an event and a wait, by the position of their oldest event.
     private readonly PriorityQueue<Topic, int> _due = new();
@@ -16,11 +17,15 @@ internal sealed class Mailbox(OpenSteps open, List<HistoryItem> history)
     public IEnumerable<HistoryItem> Unread =>
         _topics.Values.SelectMany(topic => topic.Events).Order().Select(at => history[at]);
 
+    public IEnumerable<KeyValuePair<string, int>> Counts =>
+        _unreadNames.Select(name => KeyValuePair.Create(name, _topics[name].Events.Count));
+
     /// <summary>Adds the event at a position of the history.</summary>
     public void AddEvent(int position)
     {
         var topic = TopicOf(history[position].Name);
         topic.Events.Enqueue(position);
+        _unreadNames.Add(history[position].Name);
         Schedule(topic);
     }
 
@@ -47,6 +52,11 @@ internal sealed class Mailbox(OpenSteps open, List<HistoryItem> history)
             }
 
             var raised = history[topic.Events.Dequeue()];
+            if (topic.Events.Count == 0)
+            {
+                _unreadNames.Remove(raised.Name);
+            }
+
             Schedule(topic);
             if (wait.Accepts(raised))
             {

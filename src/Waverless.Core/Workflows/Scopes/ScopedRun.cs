@@ -34,6 +34,8 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
 
     public override bool IsCancelled => _finishing is not null;
 
+    public override IEnumerable<KeyValuePair<string, int>> UnreadCounts => _mailbox?.Counts ?? [];
+
     protected override bool IsCancellationRequested => _isRequested;
 
     protected override IEnumerable<HistoryItem> KeptEvents => _mailbox?.Unread ?? [];

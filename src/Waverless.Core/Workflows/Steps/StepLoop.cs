@@ -23,6 +23,9 @@ internal sealed class StepLoop(
 
     private RunningSteps Running => progress.Running;
 
+    private bool IsHistoryFull =>
+        Math.Max(run.Cursor.Bytes, journal.Records.Bytes) >= WorkflowLimits.HistoryBytesMax;
+
     /// <summary>Whether other steps run, and no held input is stored where a result would wait.</summary>
     private bool CanRepeatAlone => Running.Count > 0 && run.HeldFrom is null;
 
@@ -344,11 +347,23 @@ internal sealed class StepLoop(
             {
                 progress.Termination = waiting.Record.Payload;
             }
+            else if (message.CarriesEvent)
+            {
+                // An event that overtook a cancellation would be discarded by that cancellation.
+                _hasWaitingRestart |= _hasLateCancellation || IsHistoryFull;
+                if (!_hasWaitingRestart)
+                {
+                    await progress.AcceptAsync(
+                        RunSuccession.ToEvent(journal, turn.NowMs, message, waiting.Record),
+                        waiting
+                    );
+                }
+            }
             else if (
                 message.Restarts && (_hasLateCancellation || journal.SinceCancellation() is not [])
             )
             {
-                _hasWaitingRestart = run.StopsSingleSteps;
+                _hasWaitingRestart |= run.StopsSingleSteps;
             }
             else if (
                 message.Restarts
@@ -386,8 +401,7 @@ internal sealed class StepLoop(
         var isUsable = message.Kind switch
         {
             WorkflowInputKind.Cancel => run.CanBeCancelled,
-            _ when Math.Max(run.Cursor.Bytes, journal.Records.Bytes)
-                    >= WorkflowLimits.HistoryBytesMax => false,
+            _ when IsHistoryFull => false,
             WorkflowInputKind.Event => !_hasWaitingRestart,
             WorkflowInputKind.Result or WorkflowInputKind.Failure => run.Open.Contains(
                 message.Step

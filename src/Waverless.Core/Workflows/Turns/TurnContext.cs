@@ -93,12 +93,22 @@ internal sealed class TurnContext
         );
 
     /// <summary>Returns the first item of a history, which records the host's behaviors.</summary>
-    public HistoryItem StartWith(ReadOnlyMemory<byte> input) =>
-        HistoryItem.Start(
+    public HistoryItem StartWith(ReadOnlyMemory<byte> input)
+    {
+        var start = HistoryItem.Start(
             NowMs,
             InputType is null ? input : KeyCopies.FillInput(Function, InputType, input),
             Host.Behaviors
         );
+        if (start.IsScoped && Host.Formats.FindBelow(FormatLevel.Mailbox) is { } node)
+        {
+            // The workflow's partition can move to that node, which could not continue the run.
+            Host.Reports.ReportEarlierRule(Address, node.Reason);
+            return start with { IsScoped = false };
+        }
+
+        return start;
+    }
 
     public long NowMs => Now.ToUnixTimeMilliseconds();
 

@@ -13,6 +13,7 @@ internal static class TurnInputs
     public static bool CanAffect(TurnContext turn, Workflow? status) =>
         turn.Input.Kind switch
         {
+            _ when turn.Input.CarriesEvent => true,
             WorkflowInputKind.Start
                 when status is { IsReserved: true, HasEnded: false }
                     && (

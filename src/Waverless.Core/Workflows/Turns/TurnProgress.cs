@@ -51,7 +51,7 @@ internal sealed class TurnProgress(
                 message.Record.PartitionKey
             )
                 is { } conflict
-            && turn.IdRules.Refuses(conflict)
+            && (input.CarriesEvent || turn.IdRules.Refuses(conflict))
         );
 
     /// <summary>
@@ -105,7 +105,7 @@ internal sealed class TurnProgress(
     }
 
     /// <summary>Passes the outcome of a step, or the input of a waiting message, to the code.</summary>
-    public ValueTask AcceptAsync(HistoryItem item, PendingEvent? message)
+    public async ValueTask AcceptAsync(HistoryItem item, PendingEvent? message)
     {
         Remember(new Input(journal.History.Count, item, message));
         journal.MustSave = true;
@@ -114,9 +114,18 @@ internal sealed class TurnProgress(
             _taken.Add(journal.History.Count, message);
             (_seen ??= []).Add(message.Id);
             journal.IsStatusOutdated = true;
+            if (item.NextStart is not null)
+            {
+                await TurnRouter.ClearMarkerAsync(
+                    turn,
+                    restarts: true,
+                    message.Record,
+                    message.Position.Revision
+                );
+            }
         }
 
-        return DeliverAsync(item);
+        await DeliverAsync(item);
     }
 
     /// <summary>Keeps the result of a step that ended after a failed commit for the next attempt.</summary>
@@ -184,7 +193,7 @@ internal sealed class TurnProgress(
                 turn.Outbox.Discard(item.Step);
             }
 
-            if (!turn.Outbox.TryRelease(item, isForced: journal.Saved == first))
+            if (!turn.Outbox.TryRelease(item, isForced: isHeld || journal.Saved == first))
             {
                 break;
             }
@@ -251,7 +260,16 @@ internal sealed class TurnProgress(
             journal.PutUnfinished(run);
         }
 
+        var unsaved = journal is { HasUnsaved: true, Records.Waiting: [] }
+            ? FindUnsavedEvents()
+            : [];
+        unsaved.ForEach(item => journal.Records.AppendWaiting(turn.Cause, item));
         journal.Records.WriteTo(turn.Outbox.Batch.Commit);
+        if (unsaved is not [])
+        {
+            journal.Records.RemoveWaiting();
+        }
+
         await turn.CommitBatchAsync(step);
         turn.Outbox.ResetSize();
         _completed.ForEach(message => message.IsConsumed = true);
@@ -270,6 +288,21 @@ internal sealed class TurnProgress(
         );
         _completed.Add(message);
     }
+
+    /// <summary>
+    /// Returns the events that a crash after a checkpoint would lose, because they do not fit into the
+    /// checkpoint and no message delivers them again.
+    /// </summary>
+    private List<HistoryItem> FindUnsavedEvents() =>
+        [
+            .. journal
+                .History.Skip(journal.Saved)
+                .Where(
+                    (item, index) =>
+                        item.Kind == HistoryKind.Raised
+                        && !_taken.ContainsKey(journal.Saved + index)
+                ),
+        ];
 
     private void Forget(HistoryItem[] calls, long step) =>
         journal.Status = journal.Status with

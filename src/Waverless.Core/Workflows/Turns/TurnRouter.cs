@@ -58,7 +58,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         if (
             KeyConflicts.Find(turn.Host.Function, status, turn.Input, turn.Outbox.StartKey)
                 is not { } conflict
-            || !(isRequired || turn.IdRules.Refuses(conflict))
+            || !(isRequired || turn.Input.CarriesEvent || turn.IdRules.Refuses(conflict))
         )
         {
             return;
@@ -286,11 +286,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
     private bool Precedes(WorkflowLocation found) =>
         found.Status is { } run
         && Here == found.Directory
-        && turn.IdRules.PrecedesRun(
-            turn,
-            run,
-            found.Home == Here ? found.StatusRevision : found.Pointer?.Number
-        );
+        && turn.IdRules.PrecedesRun(turn, run, found.Claim);
 
     /// <summary>Updates the records of the id. Returns false if they must be read again.</summary>
     private async ValueTask<bool> PrepareAsync(Workflow? local, Commit claim)

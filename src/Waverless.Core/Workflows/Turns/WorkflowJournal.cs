@@ -64,6 +64,9 @@ internal sealed class WorkflowJournal(
             ? ended + turn.Host.Records.Retention - turn.Now
             : null;
 
+    public void CountUnread(WorkflowRun run) =>
+        Status = Status with { UnreadEvents = UnreadOf(run) };
+
     public void PutUnfinished(WorkflowRun run) =>
         Put(
             Status with
@@ -72,6 +75,7 @@ internal sealed class WorkflowJournal(
                     ? WorkflowState.Running
                     : WorkflowState.NeedsAttention,
                 Error = run.BlockedReason,
+                UnreadEvents = UnreadOf(run),
                 StackTrace = run.Bug is { } bug ? ToStored(StackTraces.Of(bug)) : null,
                 WaitsFor = run.BlockedReason is null
                     ? [.. run.Open.All.Take(10).Select(step => step.ToString())]
@@ -279,4 +283,8 @@ internal sealed class WorkflowJournal(
             cache.Put(turn.Id, loaded);
         }
     }
+
+    // Code that has stopped before the end of its history has not seen all events.
+    private IReadOnlyDictionary<string, int> UnreadOf(WorkflowRun run) =>
+        run.DivergedAt == run.HeldFrom ? EventCounts.Sum(run.UnreadCounts) : Status.UnreadEvents;
 }

@@ -55,8 +55,15 @@ internal sealed class WorkflowLifecycle(
             }
 
             journal.PutUnfinished(run);
+            return;
         }
-        else if (run.Result is not { } result)
+
+        var succession = new RunSuccession(journal, run);
+        journal.Status = journal.Status with
+        {
+            UnreadEvents = EventCounts.Sum(EventCounts.In(succession.Left)),
+        };
+        if (run.Result is not { } result)
         {
             var state = run.IsCancelled ? WorkflowState.Cancelled : WorkflowState.Failed;
             End(
@@ -68,16 +75,27 @@ internal sealed class WorkflowLifecycle(
         }
         else if (run.NextInput is { } next)
         {
-            ContinueAsNew(run, next);
+            // A cancellation that the code has not received must not discard the events that followed it.
+            ContinueAsNew(
+                run,
+                next,
+                succession.Carried is [{ NextStart: not null }, ..]
+                    ? succession.Left.Concat(succession.Carried)
+                    : run.Unread
+            );
         }
         else
         {
             End(WorkflowState.Succeeded, null, result);
         }
 
-        if (HasEnded && journal.SinceCancellation().Find(IsRestart) is { } restart)
+        if (HasEnded)
         {
-            Restart(run, restart);
+            succession.KeepAbandoned(turn, journal.Status);
+            if (succession.Start is { } start)
+            {
+                Restart(run, start, succession.Events);
+            }
         }
     }
 
@@ -87,7 +105,11 @@ internal sealed class WorkflowLifecycle(
     /// </summary>
     public async ValueTask<bool> TryPostponeRestartAsync()
     {
-        if (!turn.Input.Restarts || journal.Records.HasRecorded(turn.Cause))
+        if (
+            !turn.Input.Restarts
+            || turn.Input.CarriesEvent
+            || journal.Records.HasRecorded(turn.Cause)
+        )
         {
             return false;
         }
@@ -96,7 +118,7 @@ internal sealed class WorkflowLifecycle(
         var later = journal.Status.WaitsFor is [WorkflowRecords.Restarting]
             ? []
             : journal.SinceCancellation();
-        if (later is not [] && !later.Exists(IsRestart))
+        if (later is not [] && !later.Exists(RunSuccession.IsRestart))
         {
             return await turn.StopRules.TryRestartAfterCleanupAsync(
                 turn,
@@ -230,6 +252,7 @@ internal sealed class WorkflowLifecycle(
         {
             State = WorkflowState.Running,
             EndedAt = null,
+            UnreadEvents = EventCounts.None,
             Result = null,
             StackTrace = null,
             RefusedSteps = [],
@@ -296,6 +319,9 @@ internal sealed class WorkflowLifecycle(
                 Result = result,
                 WaitsFor = [],
                 EarlierCalls = [],
+                UnreadEvents = EventCounts.Sum(
+                    journal.Status.UnreadEvents.Concat(EventCounts.In(journal.Records.Waiting))
+                ),
                 HasLateStop =
                     state is WorkflowState.Succeeded or WorkflowState.Failed
                     && turn.StopRules.HasLateStop(journal),
@@ -336,7 +362,11 @@ internal sealed class WorkflowLifecycle(
         }
     }
 
-    private void ContinueAsNew(WorkflowRun run, ReadOnlyMemory<byte> input)
+    private void ContinueAsNew(
+        WorkflowRun run,
+        ReadOnlyMemory<byte> input,
+        IEnumerable<HistoryItem> unread
+    )
     {
         var open = turn.StopRules.CallsToCarry(journal);
         if (open.Length > WorkflowLimits.EarlierCallsMax)
@@ -356,12 +386,13 @@ internal sealed class WorkflowLifecycle(
             Continuations = journal.Status.Continuations + 1,
             EarlierCalls = open,
         };
-        BeginAgain(run, status, input, run.Unread);
+        BeginAgain(run, status, input, unread);
     }
 
     private void ReportEnd(Workflow ended, string? error)
     {
         turn.Host.Reports.CountEnd(turn.Address, ended.State.ToString());
+        turn.Host.Reports.ReportUnread(turn.Address, turn.LocalId, ended.UnreadEvents);
 
         // A cancelled workflow has a stack trace only if its code or a compensation has failed.
         if (ended is { State: WorkflowState.Failed } or { StackTrace: not null })
@@ -374,22 +405,17 @@ internal sealed class WorkflowLifecycle(
         }
     }
 
-    private static bool IsRestart(HistoryItem item) => item.Name == HistoryItem.Restart;
-
     /// <summary>Replaces the ended run in the same commit, so that no request finds the id ended.</summary>
-    private void Restart(WorkflowRun run, HistoryItem restart)
+    private void Restart(WorkflowRun run, NextStart start, IEnumerable<HistoryItem> events)
     {
-        var kept = WorkflowJson.Read(turn.Address, turn.Id, Encoding.UTF8.GetBytes(restart.Type!));
+        var kept = RunSuccession.StatusOf(turn, start);
         var status = journal.Status.Restarted(turn.Now) with
         {
             Key = journal.Status.Key,
             Anchor = journal.Status.Anchor,
-            Context = kept!.Context,
+            Context = kept.Context,
         };
-        var events = run
-            .Unread.SkipWhile(item => !ReferenceEquals(item, restart))
-            .Where(item => item.Kind == HistoryKind.Raised && !IsRestart(item));
-        BeginAgain(run, status, restart.Data, events, kept.CreatedAt - turn.Now);
+        BeginAgain(run, status, start.Input, events, kept.CreatedAt - turn.Now);
         HasEnded = false;
     }
 
@@ -408,7 +434,12 @@ internal sealed class WorkflowLifecycle(
             journal.Records.AppendWaiting(turn.Cause, item);
         }
 
-        status = status with { LastStep = run.Cursor.LastStep, WaitsFor = [] };
+        status = status with
+        {
+            LastStep = run.Cursor.LastStep,
+            WaitsFor = [],
+            UnreadEvents = EventCounts.None,
+        };
         if (isDelayed)
         {
             var start = turn.Outbox.ToSelf(WorkflowMessage.StartOf(status.CreatedAt), delay, input);

@@ -33,6 +33,9 @@ internal sealed class WorkflowTimers(TurnContext turn, WorkflowJournal journal)
     private string Birth =>
         journal.Status.CreatedAt.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture);
 
+    /// <summary>Time after a timeout in which a message that is sent can still win.</summary>
+    private int GraceMs => turn.Host.Behaviors.ExactWorkflowEvents ? 0 : LateMsMax;
+
     // The timers of earlier releases have no name.
     public bool IsOfEarlierWorkflow(WorkflowInput timer, EventRecord record) =>
         timer.Name.Length > 0
@@ -55,14 +58,14 @@ internal sealed class WorkflowTimers(TurnContext turn, WorkflowJournal journal)
 
     /// <summary>Returns the end of the first wait that was due before a message was sent, or null.</summary>
     public HistoryItem? FindOverdue(WorkflowRun run, WorkflowInput message, EventRecord record) =>
-        message.Kind
+        (message.CarriesEvent ? WorkflowInputKind.Event : message.Kind)
             is WorkflowInputKind.Event
                 or WorkflowInputKind.Result
                 or WorkflowInputKind.Failure
                 or WorkflowInputKind.Timer
         && run is { HasEnded: false, BlockedReason: null }
         && run.Open.NextWait is { } wait
-        && wait.DueMs < Math.Min(record.CreatedMs, turn.NowMs) - LateMsMax
+        && wait.DueMs < Math.Min(record.CreatedMs, turn.NowMs) - GraceMs
             ? new HistoryItem(HistoryKind.Fired, wait.Number, turn.NowMs)
             : null;
 

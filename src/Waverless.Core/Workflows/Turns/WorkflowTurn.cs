@@ -65,6 +65,7 @@ internal sealed class WorkflowTurn(
                 status = await TurnRouter.RouteAsync(turn, status);
                 if (status is null)
                 {
+                    await LateEvents.ReportAsync(turn, stored);
                     var isUndecided =
                         turn.Input.Restarts
                         && turn.Outbox.Batch.Messages.Any(one => one.Target == turn.Address);
@@ -88,7 +89,7 @@ internal sealed class WorkflowTurn(
                 !TurnInputs.CanAffect(turn, status)
                 || (
                     status is { WaitsFor: ["start"] }
-                    && turn.IdRules.PrecedesRun(turn, status, stored?.Number)
+                    && turn.IdRules.PrecedesRun(turn, status, stored)
                 )
                 || (
                     precedesStatus
@@ -102,6 +103,7 @@ internal sealed class WorkflowTurn(
                 )
             )
             {
+                await LateEvents.ReportAsync(turn, stored);
                 if (turn.Outbox.Batch.Commit.OperationCount > 0)
                 {
                     await turn.Function.CommitAsync(turn.Outbox.Batch);
@@ -115,8 +117,16 @@ internal sealed class WorkflowTurn(
                 turn.SetContextOf(status);
             }
 
-            ContextRule.ApplyCulture(turn.Call.Context.Baggage);
             (journal, var loaded) = await LoadAsync(turn, status, definition.Cache, store);
+            if (RunSuccession.Joins(turn, journal))
+            {
+                // The marker of a start must not outlive a message that becomes a dead letter.
+                var isFull = journal.Records.Bytes >= WorkflowLimits.StoredBytesMax;
+                await (isFull ? turn.CommitBatchAsync(step: null) : default);
+                turn.SetContextOf(journal.Status);
+            }
+
+            ContextRule.ApplyCulture(turn.Call.Context.Baggage);
             journal.Status = await TurnRouter.FollowParentAsync(turn, journal.Status);
             var timers = new WorkflowTimers(turn, journal);
             var lifecycle = new WorkflowLifecycle(turn, journal, timers);
@@ -308,6 +318,7 @@ internal sealed class WorkflowTurn(
         await progress.SaveAllAsync();
         if (progress.Termination is { } reason)
         {
+            journal.CountUnread(run);
             await lifecycle.TerminateAsync(reason);
             return null;
         }
@@ -352,7 +363,7 @@ internal sealed class WorkflowTurn(
 
         switch (turn.Input.Kind)
         {
-            case WorkflowInputKind.Start:
+            case WorkflowInputKind.Start when !RunSuccession.Joins(turn, journal):
                 return Start(inputs);
             case WorkflowInputKind.Announce:
                 lifecycle.Announce();
@@ -375,12 +386,9 @@ internal sealed class WorkflowTurn(
                 return false;
         }
 
-        var received = TurnInputs.ToHistoryItem(
-            journal,
-            turn.NowMs,
-            turn.Input,
-            turn.Event.Payload
-        );
+        var received = turn.Input.CarriesEvent
+            ? RunSuccession.ToEvent(journal, turn.NowMs, turn.Input, turn.Event)
+            : TurnInputs.ToHistoryItem(journal, turn.NowMs, turn.Input, turn.Event.Payload);
         if (journal.Status.HasEnded || !journal.HasStarted)
         {
             // The workflow is not running, so store the input for later. A workflow that has not
@@ -435,6 +443,12 @@ internal sealed class WorkflowTurn(
         }
 
         inputs.Insert(0, turn.StartWith(turn.Event.Payload));
+        if (turn.Input.CarriesEvent)
+        {
+            var raised = RunSuccession.ToEvent(journal, turn.NowMs, turn.Input, turn.Event);
+            inputs.Add(RunSuccession.MarkUsed(raised));
+        }
+
         return true;
     }
 

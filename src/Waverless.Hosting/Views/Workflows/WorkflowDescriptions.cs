@@ -32,6 +32,8 @@ internal static class WorkflowDescriptions
             State = NameOf(workflow.State),
             PartitionKey = workflow.PartitionKey,
             WaitsFor = workflow.WaitsFor.Count > 0 ? [.. workflow.WaitsFor] : null,
+            UnreadEvents = workflow.UnreadEvents.Count > 0 ? new(workflow.UnreadEvents) : null,
+            RefusedSteps = workflow.RefusedSteps.Count > 0 ? [.. workflow.RefusedSteps] : null,
             Steps = workflow.Steps,
             Continuations = workflow.Continuations,
             CreatedAt = workflow.CreatedAt,

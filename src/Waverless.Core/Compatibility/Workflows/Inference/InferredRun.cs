@@ -31,6 +31,8 @@ internal sealed class InferredRun : WorkflowRun
     public override Predicate<long>? CleanupCalls =>
         Cleanup.Places.IsAvailable ? Cleanup.Places.IsUnderWay : null;
 
+    public override IEnumerable<KeyValuePair<string, int>> UnreadCounts => _events.Counts;
+
     protected override bool IsCancellationRequested => Cancellation.IsRequested;
 
     protected override IEnumerable<HistoryItem> KeptEvents => _events.All;

@@ -14,6 +14,9 @@ internal readonly struct UnreadEvents()
             .OrderBy(one => one.Position)
             .Select(one => one.Item);
 
+    public IEnumerable<KeyValuePair<string, int>> Counts =>
+        _byName.Select(one => KeyValuePair.Create(one.Key, one.Value.Count));
+
     public void Add(int position, HistoryItem raised)
     {
         if (!_byName.TryGetValue(raised.Name, out var events))
@@ -31,6 +34,11 @@ internal readonly struct UnreadEvents()
             _byName.TryGetValue(wait.Item.Name, out var events) && events.TryDequeue(out var next)
         )
         {
+            if (events.Count == 0)
+            {
+                _byName.Remove(wait.Item.Name);
+            }
+
             if (wait.Accepts(next.Item))
             {
                 return next.Item;

@@ -846,6 +846,8 @@ export interface Workflow {
   state: 'running' | 'needsAttention' | 'succeeded' | 'failed' | 'cancelled' | 'terminated';
   partitionKey?: string;
   waitsFor?: string[];
+  unreadEvents?: Record<string, number>;
+  refusedSteps?: string[];
   steps: number;
   continuations: number;
   createdAt: string;
@@ -864,6 +866,8 @@ export interface WorkflowDetail {
   state: 'running' | 'needsAttention' | 'succeeded' | 'failed' | 'cancelled' | 'terminated';
   partitionKey?: string;
   waitsFor?: string[];
+  unreadEvents?: Record<string, number>;
+  refusedSteps?: string[];
   steps: number;
   continuations: number;
   createdAt: string;

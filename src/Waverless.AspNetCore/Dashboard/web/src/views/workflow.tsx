@@ -84,6 +84,14 @@ export function WorkflowDetail(props: {
               [data.tenant ? 'Tenant' : 'Partition key', data.partitionKey],
               ['State', <State workflow={data} />],
               ['Waits for', data.waitsFor?.join(', ')],
+              [
+                'Unread events',
+                data.unreadEvents &&
+                  Object.entries(data.unreadEvents)
+                    .map(([name, count]) => `${name} (${String(count)})`)
+                    .join(', '),
+              ],
+              ['Refused steps', data.refusedSteps?.join(', ')],
               ['Created', <When time={data.createdAt} />],
               ['Ended', data.endedAt && <When time={data.endedAt} />],
             ]}

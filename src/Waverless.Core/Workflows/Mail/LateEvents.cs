@@ -1,0 +1,47 @@
+using Waverless.Kv;
+
+namespace Waverless.Workflows;
+
+/// <summary>Reports the events that arrive when their id has no open run.</summary>
+internal static class LateEvents
+{
+    /// <summary>Reports the message of a turn that passes no input on, if the message is an event.</summary>
+    /// <param name="turn">The turn.</param>
+    /// <param name="stored">The status record in the turn's partition. Null if there is none.</param>
+    public static async ValueTask ReportAsync(TurnContext turn, KvEntry? stored)
+    {
+        if (
+            turn.Input is not { Kind: WorkflowInputKind.Event, Name: var name }
+            || turn.Outbox.Batch.Messages.Any(one => one.ForwardedFromMs is not null)
+        )
+        {
+            return;
+        }
+
+        turn.Host.OnCommitted(() => turn.Host.Reports.ReportLate(turn.Address, turn.LocalId, name));
+        if (
+            stored is not { } entry
+            || WorkflowJson.Read(turn.Address, turn.Id, entry.Value) is not { HasEnded: true } ended
+            || ended.LastLateEvent == turn.Cause
+        )
+        {
+            return;
+        }
+
+        // Host code can replace the status at any time, and that must not fail the turn.
+        var status = ended with
+        {
+            UnreadEvents = EventCounts.Sum(ended.UnreadEvents.Append(new(name, 1))),
+            LastLateEvent = turn.Cause,
+        };
+        var commit = new Commit();
+        commit.RequireRevision(entry.Key.Span, entry.Number, KeyArea.System);
+        commit.PutFor(
+            entry.Key.Span,
+            WorkflowJson.Write(status),
+            Math.Max(1, entry.DeadlineMs - turn.NowMs),
+            KeyArea.System
+        );
+        await turn.Host.TryCommitAsync(turn.Call.Home, commit);
+    }
+}
