@@ -50,18 +50,49 @@ public sealed partial class LayerTests
             ])
         );
 
+    [Fact]
+    public void Only_one_adapter_uses_the_inference_of_clean_up()
+    {
+        const string Inference = Core + "Compatibility/Workflows/Inference/";
+
+        // Other files cannot name a type of the inference, because they lack its namespace.
+        var files = Repository
+            .CSharp("src/")
+            .Select(file => (Path: file, Text: Repository.Text(file)))
+            .Where(file =>
+                file.Path.Contains("/Workflows/", StringComparison.Ordinal)
+                || file.Text.Contains("Compatibility", StringComparison.Ordinal)
+            );
+
+        Assert.Equal(
+            ["WorkflowAdapters uses InferredRuns"],
+            UpwardUses(files, path => path.StartsWith(Inference, StringComparison.Ordinal) ? 1 : 0)
+        );
+    }
+
     private static List<string> UpwardUses(IEnumerable<(string Path, string Text)> files)
     {
         var layers = Layers;
-        var layerOf = files.ToDictionary(
-            file => CSharpSyntaxTree.ParseText(file.Text, path: file.Path),
-            file =>
-                FolderOf(file.Path) is "Nodes"
+        return UpwardUses(
+            files,
+            path =>
+                FolderOf(path) is "Nodes"
                     ? layers.Length
                     : Math.Min(
-                        Array.IndexOf(layers, FolderOf(file.Path)),
+                        Array.IndexOf(layers, FolderOf(path)),
                         Array.IndexOf(layers, "Runtime")
                     )
+        );
+    }
+
+    private static List<string> UpwardUses(
+        IEnumerable<(string Path, string Text)> files,
+        Func<string, int> layerOfPath
+    )
+    {
+        var layerOf = files.ToDictionary(
+            file => CSharpSyntaxTree.ParseText(file.Text, path: file.Path),
+            file => layerOfPath(file.Path)
         );
         var runtime = MetadataReference.CreateFromFile(typeof(object).Assembly.Location);
         var compilation = CSharpCompilation.Create("Core", layerOf.Keys, [runtime]);
