@@ -61,6 +61,7 @@ internal sealed class NodeLifetime(
         {
             node.StartEvents();
             replays?.Start();
+            HostAdapters.CreateWorkflowRetry(node)?.Start();
             settings.CheckFeatures(node.Catalog);
         }
     }

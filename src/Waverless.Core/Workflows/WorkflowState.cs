@@ -7,8 +7,8 @@ public enum WorkflowState
     Running = 0,
 
     /// <summary>
-    /// The code no longer matches the history. To continue the workflow, deploy matching code or call
-    /// <see cref="IWorkflows.RetryAsync"/>.
+    /// The code no longer matches the history or, at level 1.3, has thrown an unexpected exception. To
+    /// continue the workflow, deploy corrected code or call <see cref="IWorkflows.RetryAsync"/>.
     /// </summary>
     NeedsAttention = 1,
 

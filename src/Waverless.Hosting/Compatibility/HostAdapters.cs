@@ -46,4 +46,8 @@ internal static class HostAdapters
     /// <summary>Returns null before 1.2, where a start replays no workflows.</summary>
     public static ReplayCheck? CreateReplayCheck(Node node) =>
         node.Parts.Settings.Behaviors.StrictReplay ? new(node, node.Parts.Time) : null;
+
+    /// <summary>Returns null before 1.3, where a stuck workflow waits for its next check.</summary>
+    public static StuckWorkflowRetry? CreateWorkflowRetry(Node node) =>
+        node.Parts.Settings.Behaviors.ScopedWorkflows ? new(node, node.Parts.Time) : null;
 }

@@ -32,15 +32,17 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
         (string Id, ulong Revision, InvocationResult Result)
     > _last = [];
 
-    private IEnumerable<PartitionId> Unscanned =>
+    private IEnumerable<PartitionId> Unscanned => PartitionsOf(node).Except(_scanned);
+
+    /// <summary>Returns the partitions of all apps that have workflows.</summary>
+    public static IEnumerable<PartitionId> PartitionsOf(Node node) =>
         node
             .Catalog.Current.Apps.Values.Where(app =>
                 app.Manifest.Functions.Any(one => one.IsWorkflow)
             )
             .SelectMany(app =>
                 Enumerable.Range(0, app.Partitions.Count).Select(n => app.Partitions.IdOf(n))
-            )
-            .Except(_scanned);
+            );
 
     public void Start()
     {

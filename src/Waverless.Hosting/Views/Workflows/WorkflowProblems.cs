@@ -62,7 +62,9 @@ internal sealed class WorkflowProblems(
                 string.Join(" ", alerts.Select(alert => $"{alert.Text[..^1]} ({alert.Count})."))
             )
             {
-                Impact = "These workflows do not continue by themselves.",
+                Impact = worst.IsError
+                    ? "Stuck workflows keep their events, but run no steps until their code is fixed."
+                    : "These workflows do not continue by themselves.",
                 Fix =
                     $"Run 'waverless workflows list --state {(worst.IsError ? Stuck : Failed)}', "
                     + "remove the cause, and retry the workflows.",
