@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
+using LogEntry = System.Action<string, int, int, string, System.Exception?>;
 
 /// <summary>
 /// Runs in the processes of released tests, and adds the release's settings to hosts that read no
@@ -13,6 +14,13 @@ internal sealed class StartupHook
     /// <summary>The environment variable with the settings, which spaces separate.</summary>
     public const string Variable = "RELEASE_SETTINGS";
 
+    private const string LogObserver = "Waverless.LogObserver";
+
+    /// <summary>The warning about inferred clean-up, which no released test can have declared.</summary>
+    private const int CleanupInferred = 1920;
+
+    private volatile bool _isFiltered;
+
     public static void Initialize() => DiagnosticListener.AllListeners.Subscribe(new StartupHook());
 
     public void OnNext(DiagnosticListener value)
@@ -20,6 +28,7 @@ internal sealed class StartupHook
         if (value.Name == "Microsoft.Extensions.Hosting")
         {
             value.Subscribe(this);
+            AllowNewWarnings();
         }
     }
 
@@ -27,9 +36,8 @@ internal sealed class StartupHook
         (value.Value as IHostBuilder)?.ConfigureAppConfiguration(
             (host, configuration) =>
                 configuration.AddInMemoryCollection(
-                    Environment
-                        .GetEnvironmentVariable(Variable)!
-                        .Split(' ')
+                    (Environment.GetEnvironmentVariable(Variable) ?? "")
+                        .Split(' ', StringSplitOptions.RemoveEmptyEntries)
                         .Select(setting => setting.Split('='))
                         .Where(pair => host.Configuration[pair[0]] is null)
                         .ToDictionary(pair => pair[0], string? (pair) => pair[1])
@@ -39,4 +47,26 @@ internal sealed class StartupHook
     public void OnCompleted() { }
 
     public void OnError(Exception error) { }
+
+    // A module initializer sets the observer after this hook has been initialized.
+    private void AllowNewWarnings()
+    {
+        if (!_isFiltered && AppContext.GetData(LogObserver) is Func<LogEntry> create)
+        {
+            Func<LogEntry> filter = () =>
+            {
+                var add = create();
+                return (category, level, id, text, exception) =>
+                    (id == CleanupInferred ? null : add)?.Invoke(
+                        category,
+                        level,
+                        id,
+                        text,
+                        exception
+                    );
+            };
+            AppContext.SetData(LogObserver, filter);
+            _isFiltered = true;
+        }
+    }
 }

@@ -28,6 +28,9 @@ internal abstract class WatchedRun
 {
     private static readonly AsyncLocal<WatchedRun?> Running = new(OnChanged);
 
+    /// <summary>The invocation of the calling code. Null if there is none.</summary>
+    public static WatchedRun? Current => Running.Value;
+
     /// <summary>
     /// Separates the rest of an <c>async</c> method from the invocation that has called the method. Loops
     /// that serve all functions call this first, so that they never wait for one function's processors.
@@ -56,6 +59,9 @@ internal abstract class WatchedRun
 
     /// <summary>Ends the invocation. Tasks that the function has left behind are not tracked.</summary>
     public abstract void End();
+
+    /// <summary>Stops the function's waits for a thread of this invocation that will not return.</summary>
+    public abstract void Abandon();
 
     /// <summary>Called before the current thread runs the function's code. May block the thread.</summary>
     protected abstract void Enter();

@@ -143,7 +143,8 @@ internal sealed class FunctionThreads(EventThreads node, TimeSpan timeout) : IFu
         {
             // The delay grows quickly, so that long computations do not spread over many threads.
             var delay = StarvationDelay * (1 << (2 * Math.Min(this[ThreadUse.ComputingLong], 8)));
-            SetUse(thread, thread.Computed > delay ? ThreadUse.ComputingLong : ThreadUse.Computing);
+            var isLong = thread.Computed > delay || run.IsAbandoned;
+            SetUse(thread, isLong ? ThreadUse.ComputingLong : ThreadUse.Computing);
         }
     }
 
@@ -276,8 +277,12 @@ internal sealed class FunctionThreads(EventThreads node, TimeSpan timeout) : IFu
 
         public FunctionThreads Function => function;
 
+        public bool IsAbandoned { get; private set; }
+
         /// <summary>Time for which the invocation was seen computing.</summary>
         public TimeSpan Computed { get; set; }
+
+        public override void Abandon() => _hasEnded = IsAbandoned = true;
 
         public override void End()
         {

@@ -84,11 +84,6 @@ internal sealed partial class TestRun
 
     private static IEnumerable<(string Name, string Value)> Variables(string[] settings)
     {
-        if (settings.Length == 0)
-        {
-            yield break;
-        }
-
         yield return ("DOTNET_STARTUP_HOOKS", typeof(StartupHook).Assembly.Location);
         yield return (StartupHook.Variable, string.Join(' ', settings));
         foreach (var pair in settings.Select(setting => setting.Split('=')))

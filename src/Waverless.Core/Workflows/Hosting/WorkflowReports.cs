@@ -168,6 +168,24 @@ internal sealed partial class WorkflowReports
     [LoggerMessage(1905, LogLevel.Warning, "Workflow '{Workflow}' of {Function}: {Problem}")]
     public partial void LogProblem(FunctionAddress function, string workflow, string problem);
 
+    [LoggerMessage(
+        1920,
+        LogLevel.Warning,
+        "The node has run the code of {Function} with default results to infer its clean-up, which can "
+            + "repeat or skip work. Put the clean-up into 'flow.Cleanup', and then set 'Waverless:Defaults' "
+            + "to '1.3'. See docs/reference/upgrade.md. This warning appears once for each function."
+    )]
+    public partial void LogInferred(FunctionAddress function);
+
+    [LoggerMessage(
+        1921,
+        LogLevel.Error,
+        "The code of workflow '{Workflow}' of {Function} did not return while it ran with default results, "
+            + "and was abandoned. Its thread can use a processor until the process ends. Make its loops end "
+            + "for the results 0 and null. Workflows that begin at level 1.3 receive no such results."
+    )]
+    public partial void LogEndlessTrial(FunctionAddress function, string workflow);
+
     private static TagList TagsOf(FunctionLabels labels) =>
         new() { { "app", labels.App }, { "function", labels.Function } };
 }

@@ -10,4 +10,11 @@ internal interface IEarlierRuns : IPlugin
     /// <param name="code">The code without a context.</param>
     /// <param name="isDry">Whether the run only compares the code with the history.</param>
     WorkflowRun Create(RunSetup setup, WorkflowContext flow, WorkflowCode code, bool isDry);
+
+    /// <summary>Runs the part of a turn that can resume the code of such a workflow.</summary>
+    ValueTask<LoadedWorkflow?> ContinueAsync(
+        TurnContext turn,
+        WorkflowJournal journal,
+        Func<ValueTask<LoadedWorkflow?>> work
+    );
 }

@@ -77,6 +77,11 @@ internal sealed class TurnContext
     /// <summary>Whether the message is a cancellation or termination, or one waits behind it.</summary>
     public bool IsUrgent => Host.Source?.Event.Chain?.Stops > 0;
 
+    /// <summary>Whether the message is a termination, or one waits behind it.</summary>
+    public bool IsTerminating => Host.Source?.Event.Chain?.Terminations > 0;
+
+    public RunningSteps Running => field ??= new();
+
     /// <summary>Whether an earlier attempt for the message may have started steps.</summary>
     public bool MayHaveRun =>
         Host.Source is var (lane, pending)

@@ -28,7 +28,7 @@ internal sealed class TurnProgress(
     public bool IsRepeated { get; } =
         turn.MayHaveRun && turn.Input.Kind != WorkflowInputKind.Cancel;
 
-    public RunningSteps Running { get; } = new();
+    public RunningSteps Running { get; } = turn.Running;
 
     /// <summary>Reason of a termination that has arrived. Null if there is none.</summary>
     public ReadOnlyMemory<byte>? Termination { get; set; }

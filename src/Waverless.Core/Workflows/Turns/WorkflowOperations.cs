@@ -18,6 +18,8 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
 
     public WorkflowRun Run => run;
 
+    public TurnContext Context => turn;
+
     public Invocation Invocation => turn.Call;
 
     /// <summary>Whether the workflow's code is repeating what it has done before.</summary>

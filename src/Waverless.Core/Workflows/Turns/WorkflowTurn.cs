@@ -135,13 +135,9 @@ internal sealed class WorkflowTurn(
                 return await journal.CommitAsync(definition.Cache, loaded);
             }
 
-            loaded = await new WorkflowTurn(
-                turn,
-                definition,
-                journal,
-                timers,
-                lifecycle
-            ).ContinueAsync(loaded);
+            var next = new WorkflowTurn(turn, definition, journal, timers, lifecycle);
+            var earlier = turn.Host.Catalog.Plugins.Find<IEarlierRuns>()!;
+            loaded = await earlier.ContinueAsync(turn, journal, () => next.ContinueAsync(loaded));
             await (
                 lifecycle.HasEnded ? TurnRouter.ReleasePointerAsync(turn, journal.Status) : default
             );
@@ -258,10 +254,7 @@ internal sealed class WorkflowTurn(
             return loaded;
         }
 
-        if (
-            turn.Host.Source?.Event.Chain?.Terminations > 0
-            || (EndsBeforeStart && (!turn.MayHaveRun || turn.IsPaused))
-        )
+        if (turn.IsTerminating || (EndsBeforeStart && (!turn.MayHaveRun || turn.IsPaused)))
         {
             // A waiting message ends the workflow. The inputs remain for a retry.
             lifecycle.Keep(inputs);

@@ -10,6 +10,7 @@ internal sealed class InferredRun : WorkflowRun
     private readonly ObservingScheduler _scheduler;
     private readonly UnreadEvents _events = new();
     private bool _resumesBranches;
+    private bool _isAbandoned;
 
     public InferredRun(RunSetup setup)
         : base(setup, new ObservingScheduler())
@@ -56,6 +57,9 @@ internal sealed class InferredRun : WorkflowRun
 
     /// <summary>Whether the run only shows what its code would do.</summary>
     public bool IsTrial { get; init; }
+
+    /// <summary>Runs the code of a trial under a <see cref="TrialWatch"/>. Null for other runs.</summary>
+    public Action<Action>? Watch { get; init; }
 
     /// <summary>
     /// Whether code that continues after the cancellation is stopped. Histories of earlier releases
@@ -116,6 +120,32 @@ internal sealed class InferredRun : WorkflowRun
 
     /// <param name="first">Code of a trial that uses the scheduler before the remaining items.</param>
     public void Advance(Action? first)
+    {
+        if (Watch is null)
+        {
+            Replay(first);
+
+            // The code can have caught the exception of its trial.
+            ThrowIfAbandoned();
+        }
+        else
+        {
+            Watch(() => Replay(first));
+        }
+    }
+
+    /// <summary>Stops the code, because a trial has returned after the end of its turn.</summary>
+    public void Abandon() => (_isAbandoned, BlockedReason) = (true, "The invocation has ended.");
+
+    public void ThrowIfAbandoned()
+    {
+        if (_isAbandoned)
+        {
+            throw new InvalidOperationException(BlockedReason);
+        }
+    }
+
+    private void Replay(Action? first)
     {
         using var diversion = Setup.DivertsPool ? PoolDiversion.Begin() : null;
         first?.Invoke();
