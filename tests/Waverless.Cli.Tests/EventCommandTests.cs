@@ -72,6 +72,8 @@ public sealed class EventCommandTests(ToolNode node) : IClassFixture<ToolNode>
         Assert.Equal("sent", (await RunAsync("raise", Approve, id, "decision", "\"yes\"")).Trim());
         var workflows = node.Services.GetRequiredService<IWorkflows>();
         await workflows.WaitAsync(Approve, id);
+        var asked = await node.Tool.RunAsync("workflows", "request", Approve, id, "state");
+        Assert.Contains("has no reply", asked.Ends(ExitCode.Failed).Error);
 
         var shown = await RunAsync("show", Approve, id);
         Assert.Contains("tea: yes", shown, StringComparison.Ordinal);

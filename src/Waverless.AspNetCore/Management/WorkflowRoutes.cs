@@ -46,6 +46,7 @@ internal sealed class WorkflowRoutes(NodeAccess node)
         );
         Route(OfFunction, Post, StartAsync);
         Route(One + "/events/{name}", Post, RaiseAsync);
+        Route(One + "/requests/{name}", Post, RequestAsync);
         Route(One + "/retry", Post, RetryAsync);
         Route(
             One + "/cancel",
@@ -117,6 +118,16 @@ internal sealed class WorkflowRoutes(NodeAccess node)
             ct
         );
     }
+
+    private async ValueTask<ViewResponse> RequestAsync(HttpContext context, CancellationToken ct) =>
+        await Responses.RequestAsync(
+            FunctionOf(context),
+            Value(context, "id"),
+            Value(context, "name"),
+            await ReadBodyAsync(context, ct),
+            context.Request.Query["requestId"],
+            ct
+        );
 
     private async ValueTask<ViewResponse> RetryAsync(HttpContext context, CancellationToken ct)
     {

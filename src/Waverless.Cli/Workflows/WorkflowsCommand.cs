@@ -58,6 +58,7 @@ internal static class WorkflowsCommand
             CreateShow(),
             CreateStart(),
             CreateRaise(),
+            CreateRequest(),
             CreateCancel(),
             CreateTerminate(),
             CreateRetry(),
@@ -175,6 +176,51 @@ internal static class WorkflowsCommand
                 using var body = await run.ReadInputAsync(run.GetOptional(data), ct);
                 var path = $"events/{Uri.EscapeDataString(run.Get(name))}";
                 await ChangeAsync(run, path, QueryText.None, body, "sent", ct);
+            }
+        );
+    }
+
+    private static ToolCommand CreateRequest()
+    {
+        var name = new Argument<string>("name") { Description = "The name of the request" };
+        var data = new Argument<string?>("data")
+        {
+            Description = "The data of the request, as JSON",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var requestId = new Option<string?>("--request-id")
+        {
+            Description = "Makes the command safe to repeat",
+            HelpName = "TEXT",
+        };
+        return new ToolCommand(
+            "request",
+            "Sends a request to a workflow and prints its reply",
+            "waverless workflows request shop/cart cart-7 add 3"
+        )
+        {
+            Function,
+            Id,
+            name,
+            data,
+            InputOption.File,
+            requestId,
+        }.WithAction(
+            async (run, ct) =>
+            {
+                using var body = await run.ReadInputAsync(run.GetOptional(data), ct);
+                var response = await run.Node.PostAsync<WorkflowReplyResult>(
+                    $"{PathOf(run)}/requests/{Uri.EscapeDataString(run.Get(name))}",
+                    QueryText.Of(("requestId", run.Get(requestId))),
+                    body,
+                    ct
+                );
+                if (response.Value is { Failure: { } code, Error: var error })
+                {
+                    throw new ToolException(ExitCode.Failed, code, error ?? "");
+                }
+
+                run.Output.PrintResponse(response, response.Value.Reply?.ToString() ?? "null");
             }
         );
     }

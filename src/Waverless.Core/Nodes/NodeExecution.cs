@@ -173,6 +173,7 @@ internal sealed class NodeExecution
                         Reports = Workflows,
                         Rules = node.Rules,
                         StepQueues = steps,
+                        Waits = writes.Jobs,
                     }
             )
         );

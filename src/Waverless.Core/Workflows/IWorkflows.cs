@@ -143,6 +143,30 @@ public interface IWorkflows
     /// <exception cref="StorageException">The node that owns the workflow cannot be reached.</exception>
     ValueTask<bool> CancelAsync(string function, string id, CancellationToken ct = default);
 
+    /// <summary>Sends a request to a workflow, and waits for its reply.</summary>
+    /// <remarks>The workflow receives the request with <c>WaitForRequest</c>.</remarks>
+    /// <param name="function">Function with the workflow's code.</param>
+    /// <param name="id">Id of the workflow.</param>
+    /// <param name="name">Name of the request.</param>
+    /// <param name="data">Data of the request as JSON. With the request id, at most 1 MiB.</param>
+    /// <param name="requestId">
+    /// The workflow receives each id once, and all calls with the id get the same reply. Null for a new id.
+    /// </param>
+    /// <param name="ct">Cancels the wait, but not the request.</param>
+    /// <exception cref="WorkflowRequestFailedException">The request was refused, or has no reply.</exception>
+    /// <exception cref="ArgumentException">The name, the data or the request id is invalid.</exception>
+    /// <exception cref="InvalidOperationException">The calling code has a transaction.</exception>
+    /// <exception cref="KvWriteException">The store rejected the request.</exception>
+    /// <exception cref="StorageException">The workflow cannot be reached, or this host stops.</exception>
+    ValueTask<ReadOnlyMemory<byte>> RequestReplyAsync(
+        string function,
+        string id,
+        string name,
+        ReadOnlyMemory<byte> data = default,
+        string? requestId = null,
+        CancellationToken ct = default
+    ) => throw new NotSupportedException($"{GetType().Name} does not implement RequestReplyAsync.");
+
     /// <summary>Ends a workflow without running its code or its compensations.</summary>
     /// <param name="function">Function with the workflow's code.</param>
     /// <param name="id">Id of the workflow.</param>

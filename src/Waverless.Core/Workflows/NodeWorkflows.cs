@@ -267,6 +267,20 @@ internal sealed class NodeWorkflows(
         return SendAsync(Control(function, id, WorkflowInputKind.Cancel), ct);
     }
 
+    public ValueTask<ReadOnlyMemory<byte>> RequestReplyAsync(
+        string function,
+        string id,
+        string name,
+        ReadOnlyMemory<byte> data = default,
+        string? requestId = null,
+        CancellationToken ct = default
+    )
+    {
+        using var outside = CallerContext.Suspend();
+        var request = RequestEvent.Create(name, requestId ?? jobs.NewKey(), data.Span);
+        return new RequestCall(this, commits.Engine, AddressOf(function), request, ct).RunAsync(id);
+    }
+
     public ValueTask<bool> TerminateAsync(
         string function,
         string id,

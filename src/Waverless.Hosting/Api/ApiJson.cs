@@ -185,6 +185,7 @@ internal static class ApiJsonWarmup
 [JsonSerializable(typeof(VersionList))]
 [JsonSerializable(typeof(WaitingList))]
 [JsonSerializable(typeof(WorkflowChangeResult))]
+[JsonSerializable(typeof(WorkflowReplyResult))]
 [JsonSerializable(typeof(WorkflowDetail))]
 [JsonSerializable(typeof(WorkflowList))]
 [JsonSerializable(typeof(WorkflowStartResult))]

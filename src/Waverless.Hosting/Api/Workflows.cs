@@ -57,3 +57,10 @@ internal sealed record WorkflowStartResult(string Id);
 
 /// <param name="Accepted">False if the workflow had already ended.</param>
 internal sealed record WorkflowChangeResult(bool Accepted);
+
+/// <summary>The reply to a request, or the reason why there is none.</summary>
+internal sealed record WorkflowReplyResult(
+    UserData? Reply,
+    [property: AllowedValues("refused", "invalid", "unanswered")] string? Failure,
+    string? Error
+);

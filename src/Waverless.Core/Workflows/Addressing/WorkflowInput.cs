@@ -81,6 +81,8 @@ internal sealed record WorkflowInput(
     /// <summary>Whether the message can create a workflow.</summary>
     public bool IsStart => Kind is WorkflowInputKind.Start or WorkflowInputKind.Announce;
 
+    public bool IsRequest => Kind == WorkflowInputKind.Event && RequestEvent.IsName(Name);
+
     /// <summary>Whether the message is a cancellation or termination.</summary>
     public bool Stops => Kind is WorkflowInputKind.Cancel or WorkflowInputKind.Terminate;
 

@@ -196,6 +196,67 @@ public sealed class WorkflowHandle<T>
         return true;
     }
 
+    /// <summary>Sends a request to the workflow, and waits for its reply.</summary>
+    /// <typeparam name="TData">Type of the data.</typeparam>
+    /// <typeparam name="TReply">Type of the reply.</typeparam>
+    /// <param name="name">Name of the request.</param>
+    /// <param name="data">Data of the request.</param>
+    /// <param name="dataType">JSON metadata of the data.</param>
+    /// <param name="replyType">JSON metadata of the reply.</param>
+    /// <param name="requestId">Makes the call safe to repeat. Null for a new id.</param>
+    /// <param name="ct">Cancels the wait, but not the request.</param>
+    /// <exception cref="WorkflowRequestFailedException">The request was refused, or has no reply.</exception>
+    /// <exception cref="InvalidOperationException">Called from a function, or in a transaction.</exception>
+    public async Task<TReply> RequestReplyAsync<TData, TReply>(
+        string name,
+        TData data,
+        JsonTypeInfo<TData> dataType,
+        JsonTypeInfo<TReply> replyType,
+        string? requestId = null,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        EnsureMayRequest();
+        return await Workflows.RequestReplyAsync(
+            _function,
+            Id,
+            name,
+            data,
+            dataType,
+            replyType,
+            requestId,
+            ct
+        );
+    }
+
+    /// <inheritdoc cref="RequestReplyAsync{TData, TReply}"/>
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    public async Task<TReply> RequestReplyAsync<TReply>(
+        string name,
+        object? data = null,
+        string? requestId = null,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        EnsureMayRequest();
+        return await Workflows.RequestReplyAsync<TReply>(_function, Id, name, data, requestId, ct);
+    }
+
+    private void EnsureMayRequest()
+    {
+        EnsureSameTenant();
+        if (_caller.Context is { } context)
+        {
+            throw new InvalidOperationException(
+                $"'{context.Address}' cannot wait for a reply through a client, which sends only when the "
+                    + "function commits. Use IWorkflows.OutsideTransaction() with a request id."
+            );
+        }
+    }
+
     // The id alone would select the workflow that the other tenant has under the same id.
     private void EnsureSameTenant()
     {

@@ -168,6 +168,11 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// <summary>Whether the item is the error of an attempt of a step, or of a call.</summary>
     public bool IsError => Kind is HistoryKind.Failed or HistoryKind.Retrying;
 
+    public bool IsRequest => Kind == HistoryKind.Raised && RequestEvent.IsName(Name);
+
+    /// <summary>Id of the request that the item answers. Null for other items.</summary>
+    public string? RepliesTo => Kind == HistoryKind.Write ? Type : null;
+
     public bool IsDeferral => Kind == HistoryKind.Retrying && Name == Deferral;
 
     /// <summary>Stack trace of an error. Null if there is none.</summary>
@@ -232,9 +237,11 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
             HistoryKind.Step => $"step '{name}'",
             HistoryKind.Call => $"call of '{name}'",
             HistoryKind.Sleep => "pause",
+            HistoryKind.Wait when RequestEvent.IsName(name) =>
+                $"wait for the request '{name[..^RequestEvent.Suffix.Length]}'",
             HistoryKind.Wait => $"wait for the event '{name}'",
             HistoryKind.Change => $"change '{name}'",
-            HistoryKind.Write => "write",
+            HistoryKind.Write => name is "" ? "write" : $"write '{name}'",
             HistoryKind.Version => $"version {name}",
             HistoryKind.Raised => $"event '{name}'",
             _ => kind.ToString(),

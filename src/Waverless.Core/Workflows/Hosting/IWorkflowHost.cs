@@ -59,6 +59,9 @@ internal interface IWorkflowHost
     /// <summary>Runs an action after the invocation's final commit, if that commit succeeds.</summary>
     void OnCommitted(Action action);
 
+    /// <inheritdoc cref="JobRuns.NotifyChanged"/>
+    void Signal(JobId id);
+
     /// <summary>Converts a failure of the store to the error of the invocation.</summary>
     InvocationRefusedException ToException(StorageException failure);
 

@@ -165,6 +165,19 @@ internal sealed class JoinedWorkflows(
             ? SignalAsync(run, WorkflowMessage.Control(function, id, WorkflowInputKind.Cancel), ct)
             : InScope(workflows).CancelAsync(function, id, ct);
 
+    public ValueTask<ReadOnlyMemory<byte>> RequestReplyAsync(
+        string function,
+        string id,
+        string name,
+        ReadOnlyMemory<byte> data = default,
+        string? requestId = null,
+        CancellationToken ct = default
+    )
+    {
+        RefuseIfJoined("wait for the reply of a workflow");
+        return InScope(workflows).RequestReplyAsync(function, id, name, data, requestId, ct);
+    }
+
     public ValueTask<bool> TerminateAsync(
         string function,
         string id,

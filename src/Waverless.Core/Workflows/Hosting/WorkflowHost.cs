@@ -94,6 +94,10 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node)
         _committed += action;
     }
 
+    public required JobRuns Waits { get; init; }
+
+    public void Signal(JobId id) => Waits.NotifyChanged(id);
+
     public void Committed(PartitionId home) => _committed?.Invoke();
 
     public DeployedFunction Function => run.Function;

@@ -10,8 +10,9 @@ internal static class LateEvents
     /// <param name="stored">The status record in the turn's partition. Null if there is none.</param>
     public static async ValueTask ReportAsync(TurnContext turn, KvEntry? stored)
     {
+        // The caller of a request gets an error instead.
         if (
-            turn.Input is not { Kind: WorkflowInputKind.Event, Name: var name }
+            turn.Input is not { Kind: WorkflowInputKind.Event, IsRequest: false, Name: var name }
             || turn.Outbox.Batch.Messages.Any(one => one.ForwardedFromMs is not null)
         )
         {

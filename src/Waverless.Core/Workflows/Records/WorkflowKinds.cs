@@ -17,6 +17,7 @@ internal static class WorkflowKinds
             new PointerKind(),
             new StartKind(),
             new AttemptKind(),
+            new RequestRecords(),
             new WorkflowDirectory(),
             new DeliveredStarts(starts),
         ];

@@ -164,6 +164,9 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
     /// <inheritdoc cref="RunCleanup(Func{Task})"/>
     public abstract Task<T> RunCleanup<T>(Func<Task<T>> code);
 
+    /// <summary>Ends a wait for a call if the calling code is cancelled and the call is not.</summary>
+    public virtual void CancelWithScope(TaskCompletionSource<bool> wait, OpenStep call) { }
+
     public virtual void ContinueAsNew(ReadOnlyMemory<byte> input) => NextInput = input;
 
     /// <summary>Sets <see cref="OpenStep.IsNeeded"/> for the stopping steps that lack it.</summary>

@@ -7,6 +7,7 @@ internal sealed class CancellationScope
     private readonly CancellationScope _counter;
     private List<CancellationScope>? _branches;
     private HashSet<OpenStep>? _steps;
+    private List<Action>? _watchers;
     private (int Inputs, int Count) _refused;
 
     /// <param name="parent">Null for a run or a clean-up, which no outer cancellation reaches.</param>
@@ -30,6 +31,18 @@ internal sealed class CancellationScope
         (_steps ??= []).Add(step);
     }
 
+    public void WhenCancelled(Action watcher)
+    {
+        if (IsCancelled)
+        {
+            watcher();
+        }
+        else
+        {
+            (_watchers ??= []).Add(watcher);
+        }
+    }
+
     public void Remove(OpenStep step) => _steps!.Remove(step);
 
     /// <summary>Cancels the scope and its branches. Returns their open steps, oldest first.</summary>
@@ -39,6 +52,8 @@ internal sealed class CancellationScope
         for (Stack<CancellationScope> left = new([this]); left.TryPop(out var scope); )
         {
             scope.IsCancelled = true;
+            scope._watchers?.ForEach(watcher => watcher());
+            scope._watchers = null;
             scope._branches?.ForEach(left.Push);
             steps.AddRange(scope._steps ?? []);
         }

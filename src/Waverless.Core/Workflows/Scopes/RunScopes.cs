@@ -137,6 +137,28 @@ internal sealed class RunScopes(WorkflowRun run)
         }
     }
 
+    /// <inheritdoc cref="WorkflowRun.CancelWithScope"/>
+    public void Watch(TaskCompletionSource<bool> wait, OpenStep call)
+    {
+        var scope = Current;
+        if (scope.IsCancelled && scope.CountRefusal(run.Cursor.Inputs) > WorkflowLimits.StepsMax)
+        {
+            return;
+        }
+
+        // The check is posted, because the same cancellation may reach the call's scope later.
+        scope.WhenCancelled(() => run.Scheduler.Post(_ => TurnScheduler.Continue(Check), null));
+
+        void Check()
+        {
+            if (!call.IsStopping && !wait.Task.IsCompleted)
+            {
+                Interruptions += Root.IsCancelled ? 1 : 0;
+                wait.SetCanceled(new(canceled: true));
+            }
+        }
+    }
+
     private void Stop(OpenStep step)
     {
         if (step.IsWait)

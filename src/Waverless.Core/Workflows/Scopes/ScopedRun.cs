@@ -180,6 +180,9 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
         return await (Task<T>)ended;
     }
 
+    public override void CancelWithScope(TaskCompletionSource<bool> wait, OpenStep call) =>
+        Scopes.Watch(wait, call);
+
     public override void ContinueAsNew(ReadOnlyMemory<byte> input)
     {
         EnsureOwnCode();

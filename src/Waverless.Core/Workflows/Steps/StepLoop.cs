@@ -309,6 +309,7 @@ internal sealed class StepLoop(
                 waiting.IsConsumed
                 || WorkflowInput.Of(waiting.Record) is not { } message
                 || !progress.TryMarkSeen(waiting, message)
+                || await RequestAdmission.IsRepeatedAsync(turn, journal, message, waiting.Record)
             )
             {
                 continue;

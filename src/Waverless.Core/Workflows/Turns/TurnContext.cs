@@ -15,6 +15,7 @@ namespace Waverless.Workflows;
 internal sealed class TurnContext
 {
     private List<StepScope>? _scopes;
+    private List<(string Request, long Step)>? _signals;
 
     public TurnContext(FunctionContext context, WorkflowInput input)
     {
@@ -190,5 +191,30 @@ internal sealed class TurnContext
         using var use = Function.UseHost();
         await Host.CheckpointAsync(Outbox.Batch, step?.ChangedRows, step?.Store);
         Outbox.Batch.Clear();
+        SignalCallers();
     }
+
+    /// <summary>Resumes a request's callers after the commit of a step, or with 0 of the turn.</summary>
+    public void SignalAfterCommit(string request, long step = 0)
+    {
+        if (_signals is null)
+        {
+            Host.OnCommitted(() => SignalCallers(isFinal: true));
+        }
+
+        (_signals ??= []).Add((request, step));
+    }
+
+    private void SignalCallers(bool isFinal = false) =>
+        _signals?.RemoveAll(signal =>
+        {
+            var isDue = isFinal || (signal.Step != 0 && !Outbox.Holds(signal.Step));
+            if (isDue)
+            {
+                var id = RequestOutcome.SignalOf(Id, signal.Request);
+                Host.Signal(WorkflowInput.SignalOf(Address.Function, id, Call.Home));
+            }
+
+            return isDue;
+        });
 }

@@ -16,6 +16,9 @@ internal sealed class WorkflowLifecycle(
     /// <summary>Whether this turn has ended the workflow.</summary>
     public bool HasEnded { get; private set; }
 
+    /// <summary>Null unless this turn has ended a history.</summary>
+    public UnansweredRequests? Unanswered { get; private set; }
+
     /// <summary>The context that a run inherits from this turn's start.</summary>
     public WorkContext StartContext =>
         turn.Call.Inherited.For(journal.Status.Key).Lasting with
@@ -330,6 +333,7 @@ internal sealed class WorkflowLifecycle(
         );
         journal.Records.Rewrite();
         var ended = journal.Status;
+        Unanswered = UnansweredRequests.Find(journal);
         turn.Host.OnCommitted(() => ReportEnd(ended, error));
         HasEnded = true;
         if (journal.Status.Parent is not { } parent)
@@ -386,6 +390,7 @@ internal sealed class WorkflowLifecycle(
             Continuations = journal.Status.Continuations + 1,
             EarlierCalls = open,
         };
+        Unanswered = UnansweredRequests.Find(journal);
         BeginAgain(run, status, input, unread);
     }
 

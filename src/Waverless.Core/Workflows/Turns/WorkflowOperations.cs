@@ -106,7 +106,15 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
     /// <summary>Calls a function with a value that is serialized by its run-time type.</summary>
     [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
     [RequiresDynamicCode(WebJson.ReflectionWarning)]
-    public Task<InvocationResult> CallUntyped(string function, object? input, JsonTypeInfo? output)
+    public Task<InvocationResult> CallUntyped(
+        string function,
+        object? input,
+        JsonTypeInfo? output
+    ) => Call(function, WriteInput(function, input), new(input, WebJson.TypeOf(input)), output);
+
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    public byte[] WriteInput(string function, object? input)
     {
         var json = run.Serializer.Write(input);
         if (
@@ -119,7 +127,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
             );
         }
 
-        return Call(function, json, new(input, WebJson.TypeOf(input)), output);
+        return json;
     }
 
     public Task<InvocationResult> Call(
@@ -145,7 +153,12 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         var ended = await TurnScheduler.ContinueInline(
             BeginCall(function, payload.ToArray(), isJson).Ended
         );
-        var result = WorkflowJson.ResultOf(ended!.Data, ended.Type);
+        return ResponseOf(function, ended!);
+    }
+
+    public static InvocationResult ResponseOf(string function, HistoryItem ended)
+    {
+        var result = WorkflowJson.ResultOf(ended.Data, ended.Type);
         if (
             result.ContentType == WebJson.MediaType
             && result.Body.Span.EndsWith(ScriptMarks.Computed)
@@ -240,11 +253,40 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         Write(batch, start: null);
     }
 
-    private void Write(KvBatch batch, string? start)
+    /// <summary>Adds the outcome of a request to the next commit.</summary>
+    public void Reply(RequestEvent request, Func<Workflow, RequestOutcome> outcome) =>
+        run.Begin(
+            HistoryKind.Write,
+            request.Name + RequestEvent.ReplySuffix,
+            item =>
+            {
+                var (batch, id) = (new KvBatch(), request.Id);
+                outcome(journal.Status)
+                    .WriteTo(batch.Commit, journal.Status, id, turn.Host.Records.Retention);
+                turn.Outbox.Hold(item.Step, batch);
+                turn.SignalAfterCommit(id, item.Step);
+                journal.MustSave = true;
+                return item with { Type = id };
+            }
+        );
+
+    /// <summary>Sends a message to a child, as a write with a name.</summary>
+    public void SignalChild(HistoryItem call, string name, WorkflowInput input, byte[] data)
+    {
+        var batch = new KvBatch();
+        if (call.Child is not null)
+        {
+            batch.Add(WorkflowOutbox.ToChild(call, input, data));
+        }
+
+        Write(batch, start: name, name);
+    }
+
+    private void Write(KvBatch batch, string? start, string name = "")
     {
         var step = run.Begin(
             HistoryKind.Write,
-            "",
+            name,
             item =>
             {
                 var copy = new KvBatch();
@@ -278,7 +320,8 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
     /// <param name="function">Address of the function, or the name of one in the same app.</param>
     /// <param name="payload">Input of the function.</param>
     /// <param name="isJson">Whether the input is JSON.</param>
-    private OpenStep BeginCall(string function, byte[] payload, bool isJson)
+    /// <param name="needsChild">Whether the call fails unless the function is a workflow.</param>
+    public OpenStep BeginCall(string function, byte[] payload, bool isJson, bool needsChild = false)
     {
         var target = TargetOf(function);
         return run.Begin(
@@ -289,6 +332,16 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                 var isWorkflow =
                     turn.Host.Catalog.TryFind(target.App, target.Function, out var found)
                     && found.Manifest.IsWorkflow;
+                if (needsChild && !isWorkflow && found is not null)
+                {
+                    var text = $"'{target}' is not a workflow. Use Call instead of StartChild.";
+                    return item with
+                    {
+                        Type = HistoryItem.Rejected,
+                        Data = Encoding.UTF8.GetBytes(text),
+                    };
+                }
+
                 var child = isWorkflow ? ChildId(item.Step) : null;
                 var batch = new KvBatch();
                 var message = turn.Outbox.MessageOf(target, payload, isJson, item.Step, child);

@@ -82,20 +82,22 @@ internal sealed class WorkflowOutbox(FunctionAddress address, PartitionId partit
         HistoryItem call,
         WorkflowInputKind kind,
         ReadOnlyMemory<byte> reason
+    ) => _effects.GetValueOrDefault(call.Step, Batch).Add(ToChild(call, new(kind), reason));
+
+    public static Message ToChild(
+        HistoryItem call,
+        WorkflowInput input,
+        ReadOnlyMemory<byte> payload
     ) =>
-        _effects
-            .GetValueOrDefault(call.Step, Batch)
-            .Add(
-                new Message(
-                    FunctionAddress.Parse(call.Name),
-                    reason,
-                    new MessageOptions { OrderingKey = call.Child }
-                )
-                {
-                    Request = new WorkflowInput(kind).Encode(),
-                    IsUndeclared = true,
-                }
-            );
+        new(
+            FunctionAddress.Parse(call.Name),
+            payload,
+            new MessageOptions { OrderingKey = call.Child }
+        )
+        {
+            Request = input.Encode(),
+            IsUndeclared = true,
+        };
 
     public void SendSelf(
         WorkflowInput message,

@@ -31,6 +31,7 @@ internal sealed class WorkflowTurn(
     )
     {
         definition.Cache.Watch(turn.Host.Rules.Lockouts);
+        RequestAdmission.Watch(turn);
         WorkflowJournal? journal = null;
         try
         {
@@ -138,6 +139,7 @@ internal sealed class WorkflowTurn(
             var next = new WorkflowTurn(turn, definition, journal, timers, lifecycle);
             var earlier = turn.Host.Catalog.Plugins.Find<IEarlierRuns>()!;
             loaded = await earlier.ContinueAsync(turn, journal, () => next.ContinueAsync(loaded));
+            await (lifecycle.Unanswered?.FailAsync(turn, journal) ?? default);
             await (
                 lifecycle.HasEnded ? TurnRouter.ReleasePointerAsync(turn, journal.Status) : default
             );
@@ -249,7 +251,7 @@ internal sealed class WorkflowTurn(
             turn.RevokeFrom(journal, firstStep);
         }
 
-        if (!Receive(out var inputs))
+        if (await RequestAdmission.TryDropAsync(turn, journal) || !Receive(out var inputs))
         {
             return loaded;
         }

@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.Cluster.Views;
 using Waverless.Hosting.Api;
+using Waverless.Invocations;
 using Waverless.Nodes;
 using Waverless.Tenancy;
 using Waverless.Workflows;
@@ -106,6 +107,55 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
         return isChanged || await workflows.FindAsync(function, id, ct) is not null
             ? ApiJson.ResponseOf(new WorkflowChangeResult(isChanged))
             : Missing(function, id);
+    }
+
+    /// <summary>Sends a request, and returns its outcome without sensitive values.</summary>
+    public async ValueTask<ViewResponse> RequestAsync(
+        string function,
+        string id,
+        string name,
+        ReadOnlyMemory<byte> data,
+        string? requestId,
+        CancellationToken ct
+    )
+    {
+        InvocationResult? reply = null;
+        WorkflowRequestFailedException? failure = null;
+        try
+        {
+            reply = InvocationResult.Completed(
+                await workflows.RequestReplyAsync(function, id, name, data, requestId, ct)
+            );
+        }
+        catch (WorkflowRequestFailedException failed)
+        {
+            failure = failed;
+        }
+
+        if (
+            failure?.Reason == WorkflowRequestFailure.NotFound
+            || await workflows.FindAsync(function, id, ct) is not { } workflow
+        )
+        {
+            return Missing(function, id);
+        }
+
+        var (shown, _) = WorkflowMask.Apply(
+            node.Catalog,
+            workflow with
+            {
+                Result = reply,
+                Error = failure?.Message,
+            },
+            await node.Workflows.ReadStepsAsync(workflow, ct)
+        );
+        return ApiJson.ResponseOf(
+            new WorkflowReplyResult(
+                shown.Result is { } result ? UserData.Of(result.Body) : null,
+                failure?.Reason.ToString().ToLowerInvariant(),
+                shown.Error
+            )
+        );
     }
 
     /// <summary>Runs a workflow again with <see cref="IWorkflows.RetryAsync"/>.</summary>

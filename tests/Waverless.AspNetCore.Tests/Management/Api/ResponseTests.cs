@@ -155,6 +155,8 @@ public sealed class ResponseTests
 
         Assert.Equal("tea: True", shown.GetProperty("result").GetString());
         Assert.Equal("decision", shown.GetProperty("history")[1].GetProperty("name").GetString());
+        var asked = await CallAsync(client, "POST", $"{Path}/one/requests/state");
+        Assert.Equal("unanswered", asked.GetProperty("failure").GetString());
         var list = await GetAsync(client, "workflows?app=shop&state=succeeded");
         Assert.Equal(1, list.GetProperty("workflows").GetArrayLength());
         foreach (var change in (string[])["cancel", "terminate?reason=late"])
