@@ -7,6 +7,7 @@ using Npgsql;
 using Waverless.Hosting;
 using Waverless.Runtime;
 using Waverless.Storage.Postgres.Sql;
+using Waverless.Workflows;
 
 namespace Waverless.EntityFrameworkCore;
 
@@ -28,6 +29,10 @@ internal sealed class ContextJoiner<TContext>
     {
         var database = FunctionDatabase.Of(scope);
         var run = SeparateWrites.Run;
+        if (run is { Call.Function.IsWorkflow: true })
+        {
+            scope.GetService<ScopeReuse>()?.Forbid();
+        }
 
         // Nested scopes join like their other services. The scope of a filter outlives the run.
         if (
@@ -70,6 +75,7 @@ internal sealed class ContextJoiner<TContext>
                 ofRun?.SaveBeforeCommit(new ContextChanges(own, transactions, ofRun));
             }
 
+            scope.GetService<ScopeReuse>()?.Add(() => TryReset(own));
             return own;
         }
 
@@ -98,6 +104,14 @@ internal sealed class ContextJoiner<TContext>
             context.Dispose();
             throw;
         }
+    }
+
+    /// <summary>A waiting workflow must keep neither outdated entities nor a connection.</summary>
+    private static bool TryReset(TContext context)
+    {
+        context.ChangeTracker.Clear();
+        return !context.Database.IsRelational()
+            || context.Database.GetDbConnection().State == System.Data.ConnectionState.Closed;
     }
 
     private static InvalidOperationException WithoutPostgres() =>

@@ -393,6 +393,10 @@ internal sealed class Node : IAsyncDisposable
         }
 
         _writes.Jobs.EndWaits();
+        if (Catalog.Plugins.Find<KeptScopes>()!.StopAsync() is { IsCompleted: false } disposing)
+        {
+            await WaitForCancelledAsync(disposing);
+        }
     }
 
     private async Task StopOnceAsync(CancellationToken ct)

@@ -162,6 +162,7 @@ internal sealed class NodeExecution
         var plugins = node.Catalog.Plugins;
         plugins.Add(
             new JobResults(writes.Jobs, events.Jobs) { Queue = writes.JobQueue },
+            new KeptScopes(node.Tasks),
             new WorkflowHosts(
                 (run, hosts) =>
                     new WorkflowHost(run, hosts)

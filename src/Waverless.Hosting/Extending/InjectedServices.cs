@@ -24,7 +24,17 @@ internal sealed class InjectedServices(Node node, IEnumerable<FunctionRegistrati
     public static void Add(IServiceCollection services)
     {
         services.AddSingleton<InjectedServices>();
-        services.TryAddScoped(_ => JoinedService.Current!);
+        services.TryAddScoped(_ => new ScopeReuse());
+        services.TryAddScoped(scope =>
+        {
+            var context = JoinedService.Current;
+            if (context is { Call.Function.IsWorkflow: true })
+            {
+                scope.GetRequiredService<ScopeReuse>().Forbid();
+            }
+
+            return context!;
+        });
         services.AddSingleton<IJobs>(provider => Of(provider).Jobs());
         services.AddSingleton<IWorkflows>(provider => Of(provider).Workflows());
         services.AddKeyedSingleton<IKvStore>(

@@ -70,9 +70,11 @@ public sealed class ReplayPartTests
         compensations.Add(() => Task.CompletedTask);
         cursor.MoveNext();
 
-        Assert.Throws<InvocationRefusedException>(compensations.EnsureWithinLimits);
+        Assert.Throws<InvocationRefusedException>(() =>
+            compensations.EnsureWithinLimits(RunLimits.Earlier)
+        );
         Assert.Single(compensations.Unwind("failed"));
-        compensations.EnsureWithinLimits();
+        compensations.EnsureWithinLimits(RunLimits.Earlier);
     }
 
     [Fact]

@@ -266,6 +266,47 @@ public sealed class CompletedContextTests : IDisposable
     }
 
     [FullRunFact]
+    public async Task The_context_of_a_long_workflow_forgets_its_entities_while_the_workflow_waits()
+    {
+        var runs = 0;
+        await using var host = await _shop.StartAsync(w =>
+            w.UseDefaults("1.3")
+                .AddWorkflow(
+                    "shop/flow",
+                    async (WorkflowContext flow, int _) =>
+                    {
+                        runs++;
+                        var db = flow.Services.GetRequiredService<ShopDb>();
+                        for (var step = 0; step < WorkflowCache.HistoryItemsMin; step++)
+                        {
+                            await flow.Step("fill", () => Task.CompletedTask);
+                        }
+
+                        await flow.Step(
+                            "track",
+                            () => Task.FromResult(db.Attach(new Order(1, "tea")).State)
+                        );
+                        await flow.WaitForEvent("go");
+                        return await flow.Step(
+                            "count",
+                            async () =>
+                                db.ChangeTracker.Entries().Count() + await db.Orders.CountAsync()
+                        );
+                    }
+                )
+        );
+        var workflows = host.Services.GetRequiredService<IWorkflows>();
+
+        var id = await workflows.StartAsync("shop/flow", 0);
+        await Eventually.HoldsAsync(async () =>
+            (await workflows.FindAsync("shop/flow", id))!.Steps > 0
+        );
+        await workflows.RaiseEventAsync("shop/flow", id, "go");
+
+        Assert.Equal(("0", 1), ((await workflows.WaitAsync("shop/flow", id))!.Result?.Text, runs));
+    }
+
+    [FullRunFact]
     public async Task Conflicts_and_faults_in_the_test_host_duplicate_no_rows()
     {
         var runs = 0;

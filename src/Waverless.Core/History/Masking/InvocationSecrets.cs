@@ -31,10 +31,11 @@ internal sealed class InvocationSecrets
 
     // Null if there are too many values.
     private readonly List<string>? _values;
+    private readonly List<string> _distinct;
 
     public InvocationSecrets(IEnumerable<string> values)
     {
-        var distinct = Searchable(values).ToList();
+        var distinct = _distinct = Searchable(values).ToList();
         _values =
             distinct.Count > ValuesMax
                 ? null
@@ -93,6 +94,12 @@ internal sealed class InvocationSecrets
         SensitiveInput.Collect(fields, call, payload, catalog, found);
         return new InvocationSecrets(found) { Fields = own, Added = added };
     }
+
+    /// <summary>Returns an object that also masks further values.</summary>
+    public InvocationSecrets With(List<string> values) =>
+        _values is null || Searchable(values).All(_distinct.Contains)
+            ? this
+            : new(_distinct.Concat(values));
 
     /// <summary>Masks the sensitive values in a string.</summary>
     public string Mask(string text) =>

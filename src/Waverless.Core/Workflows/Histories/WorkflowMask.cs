@@ -49,7 +49,7 @@ internal static class WorkflowMask
     }
 
     /// <summary>Returns the sensitive values in the steps of a workflow.</summary>
-    public static InvocationSecrets SecretsOf(
+    public static List<string> ValuesOf(
         CatalogSnapshot catalog,
         FunctionAddress function,
         IEnumerable<WorkflowStep> steps
@@ -62,7 +62,7 @@ internal static class WorkflowMask
             MaskPayloads(catalog, own, step, values);
         }
 
-        return new InvocationSecrets(values);
+        return values;
     }
 
     private static WorkflowStep MaskPayloads(

@@ -38,6 +38,12 @@ internal sealed class WorkflowRecords(string function, string id)
     /// <summary>Inputs that are held back because the workflow's code cannot run at present.</summary>
     public List<HistoryItem> Waiting { get; } = [];
 
+    /// <summary>Number of stored items that are not waiting.</summary>
+    public int ReceivedCount { get; private set; }
+
+    /// <summary>Number of characters in the stack traces of the waiting inputs.</summary>
+    public long WaitingTraceChars { get; private set; }
+
     /// <summary>Size of all records in bytes.</summary>
     public long Bytes { get; private set; }
 
@@ -119,6 +125,7 @@ internal sealed class WorkflowRecords(string function, string id)
     {
         Append(cause, input, isWaiting: true);
         Waiting.Add(input);
+        WaitingTraceChars += input.StackTrace?.Length ?? 0;
     }
 
     /// <summary>Removes the records with inputs that the workflow has not received yet.</summary>
@@ -162,6 +169,7 @@ internal sealed class WorkflowRecords(string function, string id)
     private void Add(ReadOnlyMemory<byte> stored, List<HistoryItem> history)
     {
         var items = stored.Span is [_, not 0, ..] ? Waiting : history;
+        var known = Waiting.Count;
         _records.Add(
             HistoryRecord.Decode(stored, items, _causes)
                 ?? throw new InvocationRefusedException(
@@ -170,6 +178,8 @@ internal sealed class WorkflowRecords(string function, string id)
                 )
         );
         Bytes += stored.Length;
+        ReceivedCount = history.Count;
+        WaitingTraceChars += Waiting.Skip(known).Sum(item => item.StackTrace?.Length ?? 0);
         _stored = _unchanged = _records.Count;
     }
 
@@ -188,6 +198,7 @@ internal sealed class WorkflowRecords(string function, string id)
         last.Append(cause, item);
         Bytes += last.Bytes.Length - before;
         _causes.Add(cause);
+        ReceivedCount += isWaiting ? 0 : 1;
         _unchanged = Math.Min(_unchanged, _records.Count - 1);
     }
 
@@ -201,6 +212,7 @@ internal sealed class WorkflowRecords(string function, string id)
         _records.RemoveRange(first, _records.Count - first);
         _unchanged = Math.Min(_unchanged, first);
         Waiting.Clear();
+        (ReceivedCount, WaitingTraceChars) = (first == 0 ? 0 : ReceivedCount, 0);
     }
 
     private byte[] KeyOf(int number)

@@ -10,10 +10,10 @@ internal sealed class WorkflowTimeline
 
     private readonly List<WorkflowStep> _steps = [];
 
-    // _stepIndexes maps each step number to its index in _steps. _waits lists the steps that are
-    // still waiting for an event.
+    // _stepIndexes maps each step number to its index in _steps. _waits has the indexes of the waits
+    // for each event, from the newest to the oldest. Some of them have timed out.
     private readonly Dictionary<long, int> _stepIndexes = [];
-    private readonly List<(int Place, int After)> _waits = [];
+    private readonly Dictionary<string, PriorityQueue<int, (int, int)>> _waits = [];
 
     // For each event name, the number of events that have arrived but that no step has consumed yet.
     private readonly Dictionary<string, int> _unread = new(StringComparer.Ordinal);
@@ -48,7 +48,6 @@ internal sealed class WorkflowTimeline
         else if (_stepIndexes.TryGetValue(item.Step, out var place))
         {
             _steps[place] = With(_steps[place], item);
-            _waits.RemoveAll(wait => wait.Place == place);
         }
 
         foreach (var (kind, name) in item.Refused)
@@ -67,8 +66,22 @@ internal sealed class WorkflowTimeline
         }
         else
         {
-            _waits.Add((_steps.Count - 1, _inputs));
+            var waits = _waits.GetValueOrDefault(wait.Name) ?? (_waits[wait.Name] = new());
+            waits.Enqueue(_steps.Count - 1, (-_inputs, _steps.Count));
         }
+    }
+
+    private int? TakeWait(string name)
+    {
+        while (_waits.TryGetValue(name, out var waits) && waits.TryDequeue(out var place, out _))
+        {
+            if (_steps[place].EndedAt is null)
+            {
+                return place;
+            }
+        }
+
+        return null;
     }
 
     /// <summary>
@@ -79,11 +92,9 @@ internal sealed class WorkflowTimeline
     {
         if (input is { Kind: HistoryKind.Raised, Type: not HistoryItem.Rejected })
         {
-            if (_waits.FindAll(wait => _steps[wait.Place].Name == input.Name) is [_, ..] waits)
+            if (TakeWait(input.Name) is { } newest)
             {
-                var newest = waits.MaxBy(wait => wait.After);
-                _waits.Remove(newest);
-                End(newest.Place, input);
+                End(newest, input);
             }
             else
             {

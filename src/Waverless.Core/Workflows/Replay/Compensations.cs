@@ -32,7 +32,7 @@ internal sealed class Compensations(ReplayCursor cursor)
     {
         Cause = error;
         Undone = _firstUndone is { } first ? new(first, cursor.LastBegun) : null;
-        _undoneFromBytes = Math.Max(cursor.Bytes, WorkflowLimits.HistoryBytesMax);
+        _undoneFromBytes = cursor.Bytes;
         while (_pending is { Count: > 0 })
         {
             yield return _pending.Pop();
@@ -40,14 +40,15 @@ internal sealed class Compensations(ReplayCursor cursor)
     }
 
     /// <summary>Throws if the history has no room for another step.</summary>
-    public void EnsureWithinLimits()
+    public void EnsureWithinLimits(RunLimits limits, bool isCleanup = false)
     {
-        var (stepsMax, bytesMax) = Cause is null
-            ? (WorkflowLimits.StepsMax, WorkflowLimits.HistoryBytesMax)
-            : (
-                WorkflowLimits.StepsMax + WorkflowLimits.CompensationStepsMax,
-                _undoneFromBytes + WorkflowLimits.CompensationBytesMax
-            );
+        var (stepsMax, bytesMax) =
+            Cause is null && !isCleanup
+                ? (limits.StepsMax, limits.BytesMax)
+                : (
+                    limits.StepsMax + limits.CleanupStepsMax,
+                    Math.Max(_undoneFromBytes, limits.BytesMax) + limits.CleanupBytesMax
+                );
         if (cursor.Steps >= stepsMax || cursor.Bytes >= bytesMax)
         {
             throw new InvocationRefusedException(

@@ -185,6 +185,9 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
         BlockedReason ??= reason;
     }
 
+    protected virtual void EnsureWithinLimits() =>
+        Compensations.EnsureWithinLimits(RunLimits.Earlier);
+
     protected string Record(Exception failure) => (_failures ??= new()).Record(failure);
 
     /// <summary>Stops the workflow because its code does not match the recorded history.</summary>
@@ -209,7 +212,7 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
     {
         // Check the history limits even for recorded steps. If the first run exceeded a limit here, a
         // replay must throw the same exception.
-        Compensations.EnsureWithinLimits();
+        EnsureWithinLimits();
         var item = kind == HistoryKind.Change ? Cursor.Next : Cursor.SkipChanges();
         if (item is null)
         {

@@ -13,6 +13,7 @@ internal sealed class CancellationScope
     /// <param name="parent">Null for a run or a clean-up, which no outer cancellation reaches.</param>
     public CancellationScope(CancellationScope? parent)
     {
+        Top = parent?.Top ?? this;
         IsCancelled = parent is { IsCancelled: true };
         _counter = IsCancelled ? parent!._counter : this;
         if (parent is { IsCancelled: false })
@@ -20,6 +21,9 @@ internal sealed class CancellationScope
             (parent._branches ??= []).Add(this);
         }
     }
+
+    /// <summary>The run or the clean-up that the scope belongs to.</summary>
+    public CancellationScope Top { get; }
 
     public bool IsCancelled { get; private set; }
 

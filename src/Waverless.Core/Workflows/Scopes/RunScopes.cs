@@ -108,7 +108,7 @@ internal sealed class RunScopes(WorkflowRun run)
         var step = OpenStep.Unrecorded(kind);
 
         // No history could hold more steps, so this is a loop that swallows each exception. It stays here.
-        if (Current.CountRefusal(run.Cursor.Inputs) > WorkflowLimits.StepsMax)
+        if (Current.CountRefusal(run.Cursor.Inputs) > WorkflowLimits.ScopedStepsMax)
         {
             return step;
         }

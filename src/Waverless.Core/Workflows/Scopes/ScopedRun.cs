@@ -214,6 +214,9 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
         }
     }
 
+    protected override void EnsureWithinLimits() =>
+        Compensations.EnsureWithinLimits(RunLimits.Scoped, Scopes.Current.Top != Scopes.Root);
+
     private void EnsureOwnCode()
     {
         if (Scopes.HasEscaped)

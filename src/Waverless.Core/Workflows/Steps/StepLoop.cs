@@ -17,6 +17,9 @@ internal sealed class StepLoop(
     TurnProgress progress
 )
 {
+    /// <summary>Room in the history below which each message needs its own turn.</summary>
+    private const int ReserveBytes = WorkflowLimits.StoredBytesMax - WorkflowLimits.HistoryBytesMax;
+
     private bool _hasWaitingCancellation;
     private bool _hasWaitingRestart;
     private bool _hasLateCancellation;
@@ -24,7 +27,7 @@ internal sealed class StepLoop(
     private RunningSteps Running => progress.Running;
 
     private bool IsHistoryFull =>
-        Math.Max(run.Cursor.Bytes, journal.Records.Bytes) >= WorkflowLimits.HistoryBytesMax;
+        Math.Max(run.Cursor.Bytes, journal.Records.Bytes) >= journal.StoredBytesMax - ReserveBytes;
 
     /// <summary>Whether other steps run, and no held input is stored where a result would wait.</summary>
     private bool CanRepeatAlone => Running.Count > 0 && run.HeldFrom is null;
@@ -165,7 +168,11 @@ internal sealed class StepLoop(
             outcome = outcome with { Type = journal.ToStored(StackTraces.Of(thrown)) };
         }
 
-        outcome = TurnInputs.LimitOutcome(outcome, run.Cursor.Bytes, turn.NowMs);
+        outcome = TurnInputs.LimitOutcome(
+            outcome,
+            journal.StoredBytesMax - run.Cursor.Bytes,
+            turn.NowMs
+        );
         var isStopped = run.StopsSingleSteps
             ? run.Open.Find(outcome.Step)?.IsNeeded == false
             : run.StopsAllSteps;
@@ -302,6 +309,7 @@ internal sealed class StepLoop(
         // Timers come last, because their place in the queue is that of the commit that set them.
         foreach (
             var waiting in lane.Watch(running, Running.OnMessage)
+                .Where(one => !one.IsConsumed && !progress.HasSeen(one))
                 .OrderBy(one => one.State == EventState.Delayed)
         )
         {

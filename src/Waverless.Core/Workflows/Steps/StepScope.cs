@@ -9,7 +9,7 @@ namespace Waverless.Workflows;
 
 /// <summary>
 /// The dependency injection scope for one attempt of a workflow step, or for the workflow's own code
-/// during one invocation. The scope is created on first use. Thread-safe.
+/// while it is in memory. The scope is created on first use. Thread-safe.
 /// </summary>
 /// <param name="context">The invocation.</param>
 /// <param name="isOfStep">
@@ -160,6 +160,20 @@ internal sealed class StepScope(
             }
 
             return result;
+        }
+    }
+
+    /// <summary>Prepares the services for another turn. Returns false if they cannot stay.</summary>
+    public bool TryReset()
+    {
+        try
+        {
+            return _scope?.ServiceProvider.GetService<ScopeReuse>()?.TryReset() != false;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // The host or a service is disposed.
+            return false;
         }
     }
 

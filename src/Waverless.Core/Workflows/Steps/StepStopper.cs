@@ -103,7 +103,7 @@ internal sealed class StepStopper(
                 WorkflowInputKind.Cancel,
                 default
             );
-            journal.Revoke(revoked, journal.FindOpenCalls());
+            journal.Revoke(revoked);
             turn.Outbox.SendSelf(WorkflowMessage.Sweep, TimeSpan.FromSeconds(1));
         }
 

@@ -17,6 +17,9 @@ internal sealed class TurnContext
     private List<StepScope>? _scopes;
     private List<(string Request, long Step)>? _signals;
 
+    // The run that the last scope belongs to.
+    private object? _lastRun;
+
     public TurnContext(FunctionContext context, WorkflowInput input)
     {
         (Function, Input) = (context, input);
@@ -51,7 +54,7 @@ internal sealed class TurnContext
     /// <summary>Id of the message, which the history records with the items of this turn.</summary>
     public string Cause { get; }
 
-    /// <summary>Whether the workflow's own code has a service that ends with this turn.</summary>
+    /// <summary>Whether the workflow's own code has a service that ends with its scope.</summary>
     public bool UsesScope { get; private set; }
 
     /// <summary>Limit groups for which steps wait after the turn. Null if the code has not run.</summary>
@@ -159,11 +162,27 @@ internal sealed class TurnContext
                 : status.Context
         );
 
-    /// <summary>Creates the scope of one run of the code. A trial must not change real services.</summary>
-    public StepScope CreateScope()
+    /// <summary>Returns the scope of one run of the code. A trial must not change real services.</summary>
+    public StepScope OpenScope(object run)
     {
-        (_scopes ??= []).Add(new(Function, isOfStep: false));
-        return _scopes[^1];
+        if (_lastRun != run)
+        {
+            (_scopes ??= []).Add(new(Function, isOfStep: false));
+            _lastRun = run;
+        }
+
+        return _scopes![^1];
+    }
+
+    /// <summary>Takes the scope that a run has from an earlier turn.</summary>
+    public void AdoptScope(object run, StepScope scope) =>
+        (_scopes, _lastRun, UsesScope) = ([scope], run, true);
+
+    /// <summary>Lets the scope of a run outlast this turn. Null if the scope must end.</summary>
+    public StepScope? TryPassScope(object run, KeptScopes owner)
+    {
+        var scope = OpenScope(run);
+        return scope.TryReset() && owner.TryKeep(scope) && _scopes!.Remove(scope) ? scope : null;
     }
 
     /// <summary>Returns the scope from which the workflow's own code gets a service.</summary>

@@ -42,6 +42,19 @@ internal static class TurnInputs
             _ => status is { HasEnded: false },
         };
 
+    /// <summary>Returns whether the message has a new input that the code cannot receive now.</summary>
+    public static bool IsOnlyStored(TurnContext turn, WorkflowJournal journal) =>
+        (journal.AwaitsRecheck || journal.Status.HasEnded || !journal.HasStarted)
+        && (
+            turn.Input.Kind
+                is WorkflowInputKind.Result
+                    or WorkflowInputKind.Failure
+                    or WorkflowInputKind.Event
+                    or WorkflowInputKind.Timer
+            || (turn.Input.CarriesEvent && journal.AwaitsRecheck)
+        )
+        && !journal.Records.HasRecorded(turn.Cause);
+
     /// <summary>Returns the status of a workflow that the turn's message creates.</summary>
     public static Workflow NewStatus(TurnContext turn) =>
         new()
@@ -77,13 +90,13 @@ internal static class TurnInputs
             WorkflowInputKind.Cancel => HistoryKind.Cancelled,
             _ => null,
         };
-        if (kind == HistoryKind.Raised && journal.Records.Bytes >= WorkflowLimits.StoredBytesMax)
+        if (kind == HistoryKind.Raised && journal.Records.Bytes >= journal.StoredBytesMax)
         {
             throw new InvocationRefusedException(
                 InvocationStatus.TooLarge,
                 $"The event '{message.Name}' was not passed to the workflow '{journal.Status.Id}', "
                     + $"because its history is {journal.Records.Bytes} bytes long "
-                    + $"(limit: {WorkflowLimits.StoredBytesMax}). The "
+                    + $"(limit: {journal.StoredBytesMax}). The "
                     + "workflow must receive its events and call ContinueAsNew."
             );
         }
@@ -100,7 +113,7 @@ internal static class TurnInputs
                             : null,
                     Data = payload,
                 },
-                journal.Records.Bytes,
+                journal.StoredBytesMax - journal.Records.Bytes,
                 nowMs
             )
             : null;
@@ -110,19 +123,18 @@ internal static class TurnInputs
     /// Replaces a step's outcome with a short error if the history is full. This can happen only
     /// with parallel or retried steps.
     /// </summary>
-    public static HistoryItem LimitOutcome(HistoryItem outcome, long historyBytes, long nowMs)
+    public static HistoryItem LimitOutcome(HistoryItem outcome, long bytesLeft, long nowMs)
     {
         const string Full = "The history of the workflow is full. Call ContinueAsNew earlier.";
         var isLong = outcome.Kind == HistoryKind.Retrying || outcome.Data.Length > Full.Length;
-        return outcome.Step != 0 && isLong && historyBytes >= WorkflowLimits.StoredBytesMax
+        return outcome.Step != 0 && isLong && bytesLeft <= 0
             ? HistoryItem.Failure(outcome.Step, nowMs, Full)
             : outcome;
     }
 
     private static bool HasRoomForStackTrace(WorkflowJournal journal) =>
-        journal
-            .History.Concat(journal.Records.Waiting)
-            .Sum(item => (long)(item.StackTrace?.Length ?? 0)) < WorkflowLimits.StackTraceCharsMax;
+        journal.Lookup.StackTraceChars + journal.Records.WaitingTraceChars
+        < WorkflowLimits.StackTraceCharsMax;
 
     /// <summary>
     /// Returns whether a delayed start belongs to a workflow that was ended during the delay, and whose

@@ -36,6 +36,8 @@ internal sealed class TurnProgress(
     public bool IsEnding =>
         run.HasEnded || run.BlockedReason is not null || Termination is not null;
 
+    public bool HasSeen(PendingEvent message) => _seen?.Contains(message.Id) == true;
+
     /// <summary>
     /// Marks a waiting message as seen. Returns false if the message was seen or recorded before, or if its
     /// own turn will refuse its partition key.

@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Kv.Transfer;
 
 namespace Waverless.Workflows;
@@ -11,6 +12,31 @@ internal sealed record LoadedWorkflow(
     WorkflowRun Run,
     WorkflowContext Context
 );
+
+/// <summary>What a turn leaves in memory.</summary>
+/// <param name="Function">Name under which the workflow is stored.</param>
+/// <param name="Cause">Id of the turn's message.</param>
+/// <param name="Records">The stored history.</param>
+/// <param name="History">The items that the code has received.</param>
+internal sealed record CachedWorkflow(
+    FunctionAddress Function,
+    string Cause,
+    WorkflowRecords Records,
+    List<HistoryItem> History
+)
+{
+    /// <summary>Null if the code must be replayed.</summary>
+    public LoadedWorkflow? Code { get; init; }
+
+    /// <summary>Null if the code has only singletons.</summary>
+    public (KeptScopes Owner, StepScope Scope)? Services { get; init; }
+
+    public HistoryLookup? Lookup { get; init; }
+
+    public bool AwaitsRecheck { get; init; }
+
+    public void Release() => Services?.Owner.Release(Services.Value.Scope);
+}
 
 /// <summary>
 /// Keeps a function's recently active workflows in memory if their histories are long. Without the
@@ -32,11 +58,14 @@ internal sealed class WorkflowCache(int cachedFrom = WorkflowCache.HistoryItemsM
     /// <summary>Maximum size of all histories in bytes.</summary>
     public const int BytesMax = 32 * 1024 * 1024;
 
+    /// <summary>The same at level 1.3, whose histories can be longer.</summary>
+    public const int ScopedBytesMax = 128 * 1024 * 1024;
+
     private readonly Dictionary<
         string,
-        LinkedListNode<(string Id, LoadedWorkflow Workflow)>
+        LinkedListNode<(string Id, CachedWorkflow Workflow)>
     > _byId = new(StringComparer.Ordinal);
-    private readonly LinkedList<(string Id, LoadedWorkflow Workflow)> _byAge = [];
+    private readonly LinkedList<(string Id, CachedWorkflow Workflow)> _byAge = [];
     private readonly Lock _lock = new();
     private long _bytes;
     private Lockouts? _watched;
@@ -50,14 +79,14 @@ internal sealed class WorkflowCache(int cachedFrom = WorkflowCache.HistoryItemsM
             {
                 lock (_lock)
                 {
-                    _byId.Keys.ToList().ForEach(id => Take(id));
+                    _byId.Keys.ToList().ForEach(id => Take(id)!.Release());
                 }
             };
         }
     }
 
     /// <summary>Removes a workflow and returns it. Null if it is not in memory.</summary>
-    public LoadedWorkflow? Take(string id)
+    public CachedWorkflow? Take(string id)
     {
         lock (_lock)
         {
@@ -72,25 +101,20 @@ internal sealed class WorkflowCache(int cachedFrom = WorkflowCache.HistoryItemsM
         }
     }
 
-    /// <summary>
-    /// Adds a workflow to the cache if its history is long enough. Evicts the oldest entries if the
-    /// cache is full.
-    /// </summary>
-    public void Put(string id, LoadedWorkflow workflow)
-    {
-        if (workflow.Run.History.Count < cachedFrom)
-        {
-            return;
-        }
+    /// <summary>Returns whether a history has enough items to be kept.</summary>
+    public bool Accepts(int items) => items >= cachedFrom;
 
+    /// <summary>Adds a workflow, and evicts the oldest entries if the cache is full.</summary>
+    public void Put(string id, CachedWorkflow workflow, int bytesMax)
+    {
         lock (_lock)
         {
-            Take(id);
+            Take(id)?.Release();
             _byId.Add(id, _byAge.AddLast((id, workflow)));
             _bytes += workflow.Records.Bytes;
-            while (_byId.Count > WorkflowsMax || _bytes > BytesMax)
+            while (_byId.Count > WorkflowsMax || _bytes > bytesMax)
             {
-                Take(_byAge.First!.Value.Id);
+                Take(_byAge.First!.Value.Id)!.Release();
             }
         }
     }

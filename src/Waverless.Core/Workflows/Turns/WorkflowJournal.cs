@@ -19,6 +19,8 @@ internal sealed class WorkflowJournal(
     /// <summary>Number of revoked ranges that the status keeps from earlier histories.</summary>
     private const int EarlierRangesMax = 16;
 
+    private const int LookupItemsMin = 64;
+
     private static readonly TimeSpan OneMillisecond = TimeSpan.FromMilliseconds(1);
 
     // Error of the workflow before this turn, which was already logged.
@@ -30,6 +32,25 @@ internal sealed class WorkflowJournal(
     public WorkflowRecords Records => records;
 
     public List<HistoryItem> History { get; } = history;
+
+    /// <summary>Whether the run has begun with the rules of level 1.3.</summary>
+    public bool IsScoped => History is [{ IsScoped: true }, ..];
+
+    /// <summary>Size at which the history is full. The last commit must hold the whole history.</summary>
+    public int StoredBytesMax =>
+        (
+            IsScoped && turn.Host.Behaviors.LongTransactions ? RunLimits.Scoped : RunLimits.Earlier
+        ).StoredBytesMax;
+
+    /// <summary>Null until a turn has needed <see cref="Lookup"/>.</summary>
+    public HistoryLookup? KnownLookup { get; set; }
+
+    public HistoryLookup Lookup => KnownLookup = (KnownLookup ?? new(History)).Update();
+
+    /// <summary>Whether this node's code has failed to continue the history, and would fail again.</summary>
+    public bool AwaitsRecheck { get; set; }
+
+    public bool IsTruncated { get; private set; }
 
     /// <summary>Number of history items that were already added to the records.</summary>
     public int Saved { get; private set; } = history.Count;
@@ -48,9 +69,18 @@ internal sealed class WorkflowJournal(
     /// <summary>The last cancellation and the items after it. Empty if there is no cancellation.</summary>
     public List<HistoryItem> SinceCancellation()
     {
-        var items = Records.Waiting is [] ? History : [.. History, .. Records.Waiting];
-        var last = items.FindLastIndex(item => item.Kind == HistoryKind.Cancelled);
-        return last < 0 ? [] : items[last..];
+        var last = Records.Waiting.FindLastIndex(item => item.Kind == HistoryKind.Cancelled);
+        if (last >= 0)
+        {
+            return Records.Waiting[last..];
+        }
+
+        // Each workflow asks at its end, and a short history is not worth a lookup.
+        last =
+            History.Count < LookupItemsMin
+                ? History.FindLastIndex(item => item.Kind == HistoryKind.Cancelled)
+                : Lookup.CancelledAt;
+        return last < 0 ? [] : [.. History.Skip(last), .. Records.Waiting];
     }
 
     /// <summary>Whether the workflow has a new timer, which must run while the steps do.</summary>
@@ -129,11 +159,36 @@ internal sealed class WorkflowJournal(
         );
         Status = Status with { LastStep = lastStep };
         History.RemoveRange(count, History.Count - count);
+        (KnownLookup, IsTruncated) = (null, true);
     }
 
     /// <summary>Returns the calls of the child workflows that have not responded.</summary>
     public IEnumerable<HistoryItem> FindOpenChildren() =>
         FindOpenCalls().Where(call => call.Child is not null);
+
+    /// <summary>Revokes some calls without reading all the others.</summary>
+    public void Revoke(List<HistoryItem> calls)
+    {
+        // A range has served its purpose when all its calls have responded.
+        Status = Status with
+        {
+            Revoked = Array.FindAll(
+                Status.Revoked ?? [],
+                range =>
+                    !IsScoped
+                    || range.First <= Status.LastStep
+                    || Lookup.FindNextOpenCall(range.First)?.Step <= range.Last
+            ),
+        };
+
+        // The next open call is enough to end a range.
+        var next = calls
+            .Select(call => call.Step)
+            .Concat(Status.Revoked.Select(range => range.Last))
+            .Select(step => Lookup.FindNextOpenCall(step + 1))
+            .OfType<HistoryItem>();
+        Revoke(calls, FindEarlierCalls().Concat(calls).Concat(next));
+    }
 
     /// <summary>Adds open calls to the revoked steps, and removes the calls from their queues.</summary>
     /// <param name="calls">The calls.</param>
@@ -166,7 +221,13 @@ internal sealed class WorkflowJournal(
     /// <summary>Removes calls from their queues. Null for all revoked calls without a response.</summary>
     public void Sweep(IEnumerable<HistoryItem>? calls = null)
     {
-        calls ??= FindOpenCalls().Where(call => Status.HasRevoked(call.Step));
+        calls ??= FindEarlierCalls()
+            .Where(call => Status.HasRevoked(call.Step))
+            .Concat(
+                (Status.Revoked ?? []).SelectMany(range =>
+                    Lookup.FindOpenCalls(range.First, range.Last)
+                )
+            );
         foreach (var call in calls.Where(call => call.Child is null).DistinctBy(call => call.Name))
         {
             var target = FunctionAddress.Parse(call.Name);
@@ -209,12 +270,7 @@ internal sealed class WorkflowJournal(
     /// <summary>
     /// Ends this turn of the workflow. The node commits the buffered writes after the invocation returns.
     /// </summary>
-    /// <param name="cache">Workflows that are in memory.</param>
-    /// <param name="loaded">The workflow, if it can stay in memory. Otherwise null.</param>
-    public async ValueTask<InvocationResult> CommitAsync(
-        WorkflowCache cache,
-        LoadedWorkflow? loaded
-    )
+    public async ValueTask<InvocationResult> CommitAsync()
     {
         using var use = turn.Function.UseHost();
         var lifetime = Lifetime;
@@ -222,17 +278,17 @@ internal sealed class WorkflowJournal(
             turn.Outbox.Batch.Commit,
             lifetime < OneMillisecond ? OneMillisecond : lifetime
         );
-        CacheIfReusable(cache, loaded);
         if (
             Status is { State: WorkflowState.NeedsAttention, Error: { } reason }
             && reason != _earlierError
         )
         {
+            var masked = Secrets().Mask(reason);
             turn.Host.OnCommitted(() =>
                 turn.Host.Reports.LogStuck(
                     turn.Address,
                     turn.LocalId,
-                    Secrets().Mask(reason) + (Status.StackTrace is { } trace ? $"\n{trace}" : "")
+                    masked + (Status.StackTrace is { } trace ? $"\n{trace}" : "")
                 )
             );
         }
@@ -253,36 +309,13 @@ internal sealed class WorkflowJournal(
     /// <summary>Returns a stack trace without sensitive values, and within the size limit.</summary>
     public string ToStored(string stackTrace) => StackTraces.Truncate(Secrets().Mask(stackTrace));
 
-    public InvocationSecrets Secrets() =>
-        WorkflowMask.SecretsOf(turn.Host.Catalog, turn.Address, WorkflowTimeline.Of(History));
+    public InvocationSecrets Secrets() => Lookup.SecretsOf(turn.Host.Catalog, turn.Address);
 
-    public IEnumerable<HistoryItem> FindOpenCalls()
-    {
-        var ended = History.Where(item => !item.IsStep).Select(item => item.Step).ToHashSet();
-        return Status
-            .EarlierCalls.Concat(History)
-            .Where(call =>
-                call is { Kind: HistoryKind.Call, IsRejected: false } && !ended.Contains(call.Step)
-            );
-    }
+    public IEnumerable<HistoryItem> FindOpenCalls() =>
+        [.. FindEarlierCalls(), .. Lookup.FindOpenCalls()];
 
-    /// <summary>
-    /// Caches a workflow in memory if a later turn can resume the workflow without a replay.
-    /// </summary>
-    private void CacheIfReusable(WorkflowCache cache, LoadedWorkflow? loaded)
-    {
-        // A workflow is not cached if its code has resolved scoped services outside a step. They are
-        // disposed when the turn ends, so the code must be replayed to resolve them again.
-        if (
-            loaded is { Run: { HasEnded: false, BlockedReason: null }, Records.Waiting: [] }
-            && !turn.UsesScope
-            && !Status.HasEnded
-        )
-        {
-            loaded.Context.Turn = null;
-            cache.Put(turn.Id, loaded);
-        }
-    }
+    private IEnumerable<HistoryItem> FindEarlierCalls() =>
+        Status.EarlierCalls.Where(call => !Lookup.HasEnded(call));
 
     // Code that has stopped before the end of its history has not seen all events.
     private IReadOnlyDictionary<string, int> UnreadOf(WorkflowRun run) =>

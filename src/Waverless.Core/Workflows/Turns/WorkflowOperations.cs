@@ -40,7 +40,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
 
     /// <inheritdoc cref="TurnContext.ScopeOf"/>
     public IServiceProvider ScopeOf(Type? type) =>
-        turn.ScopeOf(type, _scope ??= turn.CreateScope());
+        turn.ScopeOf(type, _scope ??= turn.OpenScope(run));
 
     /// <summary>
     /// Returns the bytes from which an id or random numbers are derived. The seed is different for

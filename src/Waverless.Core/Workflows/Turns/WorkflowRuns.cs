@@ -38,11 +38,9 @@ internal static class WorkflowRuns
     )
     {
         var (known, reports) = (journal.Status.RefusedSteps, turn.Host.Reports);
-        foreach (var warning in notes.Warnings)
+        foreach (var warning in notes.Warnings.Select(text => journal.Secrets().Mask(text)))
         {
-            turn.Host.OnCommitted(() =>
-                reports.LogProblem(turn.Address, turn.LocalId, journal.Secrets().Mask(warning))
-            );
+            turn.Host.OnCommitted(() => reports.LogProblem(turn.Address, turn.LocalId, warning));
         }
 
         notes.Warnings = [];

@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Waverless.Workflows;
 
-/// <summary>The services of a workflow's own code. The turns of the workflow have separate scopes.</summary>
+/// <summary>The services of a workflow's own code. Each replay has a scope of its own.</summary>
 internal sealed class WorkflowServices(WorkflowContext flow) : IKeyedServiceProvider
 {
     public object? GetService(Type serviceType) =>

@@ -29,6 +29,9 @@ internal sealed class WorkflowTimers(TurnContext turn, WorkflowJournal journal)
     // Steps that had ended before they were saved, so that they never got a message.
     private HashSet<long>? _unscheduled;
 
+    // The timers that searches have passed, by their step.
+    private Dictionary<long, EventPosition>? _found;
+
     /// <summary>Tells this workflow's timers from those of earlier workflows with the same id.</summary>
     private string Birth =>
         journal.Status.CreatedAt.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture);
@@ -78,7 +81,7 @@ internal sealed class WorkflowTimers(TurnContext turn, WorkflowJournal journal)
     /// end when the message arrives, even if the clock was set back.
     /// </remarks>
     public TimeSpan? TimeLeft(WorkflowInput timer) =>
-        journal.History.FindLast(item => item.IsStep && item.Step == timer.Step) is { } step
+        journal.Lookup.FindStep(timer.Step) is { } step
         && step.DueMs - step.TimeMs > MessageLimits.DelayMax.TotalMilliseconds
         && step.DueMs > turn.NowMs + ClockSkewMsMax
             ? TimeSpan.FromMilliseconds(step.DueMs - turn.NowMs)
@@ -171,6 +174,11 @@ internal sealed class WorkflowTimers(TurnContext turn, WorkflowJournal journal)
             limit *= 4
         )
         {
+            if (Known() is not null)
+            {
+                break;
+            }
+
             var page = await turn.Host.Engine.ReadEventsAsync(
                 turn.Call.Home,
                 query,
@@ -185,10 +193,9 @@ internal sealed class WorkflowTimers(TurnContext turn, WorkflowJournal journal)
                     EventRecord.Decode(stored.Record.Span) is { } record
                     && record.OrderingKey.Span.SequenceEqual(turn.Event.OrderingKey.Span)
                     && WorkflowInput.Of(record) is { Kind: WorkflowInputKind.Timer } timer
-                    && timer.Step == step
                 )
                 {
-                    return stored.Position;
+                    (_found ??= []).TryAdd(timer.Step, stored.Position);
                 }
             }
 
@@ -198,6 +205,9 @@ internal sealed class WorkflowTimers(TurnContext turn, WorkflowJournal journal)
             }
         }
 
-        return null;
+        return Known();
+
+        EventPosition? Known() =>
+            _found?.TryGetValue(step, out var at) == true && at.DueMs >= dueMs ? at : null;
     }
 }

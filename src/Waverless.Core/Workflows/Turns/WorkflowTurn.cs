@@ -32,6 +32,7 @@ internal sealed class WorkflowTurn(
     {
         definition.Cache.Watch(turn.Host.Rules.Lockouts);
         RequestAdmission.Watch(turn);
+        var memory = new TurnMemory(turn, definition.Cache);
         WorkflowJournal? journal = null;
         try
         {
@@ -118,11 +119,11 @@ internal sealed class WorkflowTurn(
                 turn.SetContextOf(status);
             }
 
-            (journal, var loaded) = await LoadAsync(turn, status, definition.Cache, store);
+            (journal, var loaded) = await memory.LoadAsync(status, store);
             if (RunSuccession.Joins(turn, journal))
             {
                 // The marker of a start must not outlive a message that becomes a dead letter.
-                var isFull = journal.Records.Bytes >= WorkflowLimits.StoredBytesMax;
+                var isFull = journal.Records.Bytes >= journal.StoredBytesMax;
                 await (isFull ? turn.CommitBatchAsync(step: null) : default);
                 turn.SetContextOf(journal.Status);
             }
@@ -133,7 +134,7 @@ internal sealed class WorkflowTurn(
             var lifecycle = new WorkflowLifecycle(turn, journal, timers);
             if (status is { HasEnded: false } && await lifecycle.TryPostponeRestartAsync())
             {
-                return await journal.CommitAsync(definition.Cache, loaded);
+                return await memory.CommitAsync(loaded);
             }
 
             var next = new WorkflowTurn(turn, definition, journal, timers, lifecycle);
@@ -143,7 +144,7 @@ internal sealed class WorkflowTurn(
             await (
                 lifecycle.HasEnded ? TurnRouter.ReleasePointerAsync(turn, journal.Status) : default
             );
-            return await journal.CommitAsync(definition.Cache, loaded);
+            return await memory.CommitAsync(loaded);
         }
         catch (StorageException failure)
         {
@@ -168,6 +169,7 @@ internal sealed class WorkflowTurn(
             if (journal is not null)
             {
                 turn.Host.MaskLines(journal.Secrets);
+                memory.Return();
             }
         }
     }
@@ -185,36 +187,6 @@ internal sealed class WorkflowTurn(
                 Encoding.UTF8.GetBytes(error)
             );
         }
-    }
-
-    /// <summary>Loads the history. The cached workflow is null if the history came from the store.</summary>
-    private static async ValueTask<(WorkflowJournal, LoadedWorkflow?)> LoadAsync(
-        TurnContext turn,
-        Workflow? status,
-        WorkflowCache cache,
-        RecordReader store
-    )
-    {
-        var loaded =
-            cache.Take(turn.Id) is { } cached
-            && cached.Context.Function == turn.Address
-            && turn.Input.Kind != WorkflowInputKind.Rewind
-            && await cached.Records.AreStoredAsync(store, turn.StoppingToken)
-                ? cached
-                : null;
-        var records = loaded?.Records ?? new WorkflowRecords(turn.Address.Function, turn.Id);
-        var history = loaded?.Run.History ?? await records.LoadAsync(store, turn.StoppingToken);
-        var journal = new WorkflowJournal(
-            turn,
-            status ?? TurnInputs.NewStatus(turn),
-            records,
-            history
-        );
-
-        // Stores the workflow's status before the first step starts, so that callers can find the
-        // workflow while that step runs.
-        journal.MustSave = journal.IsStatusOutdated = status is null;
-        return (journal, loaded);
     }
 
     /// <summary>Handles the message. Returns the workflow if it can stay in memory, or null.</summary>
@@ -271,6 +243,7 @@ internal sealed class WorkflowTurn(
         }
 
         var run = loaded.Run;
+        journal.AwaitsRecheck = run.HeldFrom is not null;
         if (run.BlockedReason is not null)
         {
             lifecycle.Block(run, inputs);
@@ -331,7 +304,11 @@ internal sealed class WorkflowTurn(
 
         await timers.DeleteTimeoutsAsync();
         lifecycle.Conclude(run, isPaused);
-        return isPaused ? null : loaded;
+
+        // Only a replay makes an interrupted step ready again.
+        var isIntact =
+            journal.IsScoped && !run.HasStepsToStop && !turn.StoppingToken.IsCancellationRequested;
+        return isPaused && !isIntact ? null : loaded;
     }
 
     /// <summary>Processes this turn's message. Returns whether the workflow's code must run.</summary>
@@ -339,7 +316,8 @@ internal sealed class WorkflowTurn(
     /// <exception cref="InvocationRefusedException">The history has no room for an event.</exception>
     private bool Receive(out List<HistoryItem> inputs)
     {
-        inputs = [.. journal.Records.Waiting];
+        var onlyStores = TurnInputs.IsOnlyStored(turn, journal);
+        inputs = onlyStores ? [] : [.. journal.Records.Waiting];
         if (
             inputs.Count > 0
             && journal is { Status.State: WorkflowState.Running, History.Count: > 0 }
@@ -384,7 +362,7 @@ internal sealed class WorkflowTurn(
         var received = turn.Input.CarriesEvent
             ? RunSuccession.ToEvent(journal, turn.NowMs, turn.Input, turn.Event)
             : TurnInputs.ToHistoryItem(journal, turn.NowMs, turn.Input, turn.Event.Payload);
-        if (journal.Status.HasEnded || !journal.HasStarted)
+        if (onlyStores || journal.Status.HasEnded || !journal.HasStarted)
         {
             // The workflow is not running, so store the input for later. A workflow that has not
             // started receives the input when it starts. A workflow that has ended needs the input if
