@@ -11,6 +11,7 @@ internal sealed class HistoryLookup(List<HistoryItem> history)
 
     // Steps of earlier histories for which this history has an input.
     private readonly HashSet<long> _endedEarlier = [];
+    private HashSet<string>? _requests;
     private int _count;
     private HistoryItem? _last;
     private CollectedSecrets? _secrets;
@@ -35,6 +36,8 @@ internal sealed class HistoryLookup(List<HistoryItem> history)
 
         return this;
     }
+
+    public bool HasRequest(string id) => _requests?.Contains(id) == true;
 
     public HistoryItem? FindStep(long step) => _steps.GetValueOrDefault(step);
 
@@ -88,6 +91,10 @@ internal sealed class HistoryLookup(List<HistoryItem> history)
             {
                 _openCalls.Add(item.Step);
             }
+        }
+        else if (item.IsRequest)
+        {
+            (_requests ??= []).Add(new RequestEvent(item.Name, item.Data).Id);
         }
         else if (item.Kind == HistoryKind.Cancelled)
         {

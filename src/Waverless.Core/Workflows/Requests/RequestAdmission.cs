@@ -43,7 +43,7 @@ internal static class RequestAdmission
         var cause =
             isRecorded && journal.History.Exists(item => item.RepliesTo == id)
                 ? "its reply has expired. To keep replies longer, raise 'Waverless:JobRetention'."
-            : !isRecorded && journal.Records.Bytes >= WorkflowLimits.StoredBytesMax
+            : !isRecorded && journal.Records.Bytes >= journal.StoredBytesMax
                 ? "the history is full. The workflow must receive its events and call ContinueAsNew."
             : null;
         if (cause is not null)
@@ -73,6 +73,6 @@ internal static class RequestAdmission
     {
         var header = request.Header;
         bool Matches(HistoryItem item) => item.IsRequest && item.Data.Span.StartsWith(header.Span);
-        return journal.History.Exists(Matches) || journal.Records.Waiting.Exists(Matches);
+        return journal.Lookup.HasRequest(request.Id) || journal.Records.Waiting.Exists(Matches);
     }
 }

@@ -141,7 +141,10 @@ internal sealed class RunScopes(WorkflowRun run)
     public void Watch(TaskCompletionSource<bool> wait, OpenStep call)
     {
         var scope = Current;
-        if (scope.IsCancelled && scope.CountRefusal(run.Cursor.Inputs) > WorkflowLimits.StepsMax)
+        if (
+            scope.IsCancelled
+            && scope.CountRefusal(run.Cursor.Inputs) > WorkflowLimits.ScopedStepsMax
+        )
         {
             return;
         }

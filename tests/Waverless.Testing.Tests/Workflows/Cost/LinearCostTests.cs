@@ -32,11 +32,11 @@ public sealed class LinearCostTests
     [InlineData("open children")]
     [InlineData("events")]
     [InlineData("failures")]
-    [InlineData("slow steps")]
     [InlineData("parallel races")]
     [InlineData("terminated")]
     [InlineData("cancelled")]
     [InlineData("held")]
+    [InlineData("slow steps")]
     [ExpectsLog(LogId.WorkflowStuck)]
     public Task Long_histories_of_all_shapes_have_a_linear_cost(string shape) =>
         CompareAsync(shape, 100);
@@ -68,7 +68,8 @@ public sealed class LinearCostTests
         );
         var before = GC.GetTotalAllocatedBytes();
         _passes = 0;
-        var id = await host.BeginAsync();
+        var id = await host.Workflows.StartAsync(FlowHost.Function, "", ct: Ct);
+        await host.AdvanceAsync(shape == "slow steps" ? rounds * Minute : TimeSpan.Zero);
         for (var round = 0; round < rounds && shape is "events" or "held"; round++)
         {
             await host.RaiseAsync(id, "next");
