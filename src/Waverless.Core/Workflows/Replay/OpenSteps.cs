@@ -126,11 +126,13 @@ internal sealed class OpenSteps
     /// Waits for the steps that the code has begun since its last input. They have not started, and would
     /// never run if the workflow ended now.
     /// </summary>
-    public Task FinishNewStepsAsync(int inputs) =>
+    /// <param name="inputs">Number of inputs so far.</param>
+    /// <param name="place">The <see cref="OpenStep.Place"/> of the steps. Null for any.</param>
+    public Task FinishNewStepsAsync(int inputs, object? place = null) =>
         Task.WhenAll(
             _ready
                 .Values.Where(step =>
-                    step.InputsAtStart == inputs && step is { IsStopping: false, IsCleanup: false }
+                    step.InputsAtStart == inputs && step is { IsStopping: false, IsCleanup: false } && (place is null || step.Place == place)
                 )
                 .Select(step => step.Ended)
         );

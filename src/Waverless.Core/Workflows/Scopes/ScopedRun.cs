@@ -400,7 +400,7 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
             Scheduler.When(code, () => _codeEnded.TrySetResult(code));
             await await _codeEnded.Task;
             await (
-                Open.HasReadySteps ? Open.FinishNewStepsAsync(Cursor.Inputs) : Task.CompletedTask
+                Open.HasReadySteps ? Open.FinishNewStepsAsync(Cursor.Inputs, Scopes.Root) : Task.CompletedTask
             );
             ReceiveAbandonment();
 
