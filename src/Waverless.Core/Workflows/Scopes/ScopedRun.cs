@@ -319,7 +319,7 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
             case (HistoryKind.Fired, { IsWait: false } step):
                 Open.Retry(step);
                 break;
-            case (HistoryKind.Failed, { IsStopping: true } step):
+            case (_, { IsStopping: true } step) when item.Kind == HistoryKind.Failed || WorkflowJson.ResultOf(default, item.Type).HttpStatus >= 400:
                 Scopes.Throw(step);
                 break;
             case (_, { } step):
