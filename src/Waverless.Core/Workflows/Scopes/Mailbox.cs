@@ -10,9 +10,6 @@ internal sealed class Mailbox(OpenSteps open, List<HistoryItem> history)
     private readonly PriorityQueue<Topic, int> _due = new();
     private int _delivered;
 
-    /// <summary>Whether an open wait may still receive an event before the next input.</summary>
-    public bool MayDeliver => _due.Count > 0;
-
     /// <summary>The unread events in the order of their arrival.</summary>
     public IEnumerable<HistoryItem> Unread =>
         _topics.Values.SelectMany(topic => topic.Events).Order().Select(at => history[at]);

@@ -29,12 +29,10 @@ internal sealed class ScopedRace(ScopedRun run)
             {
                 run.Scheduler.When(task, () => OnEnded(index));
             }
-            else if (
-                index > 0
-                && !_outer.IsCancelled
-                && run.TryRunAfterEvents(() => OnEnded(index))
-            )
+            else if (index > 0 && !_outer.IsCancelled)
             {
+                // An earlier branch wins if its event has arrived.
+                run.RunAfterEvents(() => OnEnded(index));
                 break;
             }
             else

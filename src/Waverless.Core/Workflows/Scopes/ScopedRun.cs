@@ -193,17 +193,8 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
         );
     }
 
-    /// <summary>Lets the events that have arrived precede an action. False if none can.</summary>
-    public bool TryRunAfterEvents(Action action)
-    {
-        if (_mailbox is not { MayDeliver: true })
-        {
-            return false;
-        }
-
-        (_afterEvents ??= []).Enqueue(action);
-        return true;
-    }
+    /// <summary>Lets the events that have arrived precede an action.</summary>
+    public void RunAfterEvents(Action action) => (_afterEvents ??= []).Enqueue(action);
 
     /// <summary>Handles an exception that no code can catch, such as that of a lost branch.</summary>
     public void OnUnawaited(Exception thrown, bool isCancelled)
@@ -237,7 +228,7 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
         catch (Exception thrown) when (thrown is not OutOfMemoryException)
         {
             // An async void method has thrown.
-            (_afterEvents ??= []).Enqueue(() => OnUnawaited(thrown, IsCancelled));
+            RunAfterEvents(() => OnUnawaited(thrown, IsCancelled));
         }
     }
 
