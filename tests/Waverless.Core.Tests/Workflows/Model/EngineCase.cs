@@ -36,18 +36,12 @@ internal sealed class EngineCase(int seed, CaseScript script)
     private readonly Dictionary<string, (string Id, Func<bool> HasEnded)> _runs = [];
     private readonly Dictionary<string, (int Boot, TaskCompletionSource<Move> End)> _attempts = [];
     private SimNode _node = null!;
-    private ILoadedApp _loaded = null!;
     private DateTimeOffset _start;
 
     private NodeWorkflows Workflows => _node.Node.Workflows;
 
     public CaseFacts Run()
     {
-        _sim.App("app")
-            .Answers("flow", f => Configure(f.Workflow()), TurnAsync)
-            .Answers("detached", f => f.Workflow(), call => _loaded.InvokeAsync(call.Invocation, call.Host, call.Cancellation))
-            .Answers("work", f => WithRetries(f.OnMessage()), WorkAsync)
-            .Function("note", f => f.OnMessage(), call => DeliverAsync(call.Text));
         _sim.Run(async () =>
         {
             await BootAsync();
@@ -97,10 +91,7 @@ internal sealed class EngineCase(int seed, CaseScript script)
         return function.Timeout(TimeSpan.FromMinutes(15)).Retry(CaseScript.AttemptsMax, delay, delay, RetryJitter.None);
     }
 
-    private static void Configure(FunctionBuilder workflow) =>
-        WithRetries(workflow).Sends("note").FailsOn<InvalidDataException>();
-
-    private static string TextOf(ReadOnlyMemory<byte> json) => Encoding.UTF8.GetString(json.Span).Trim('"');
+    private static string TextOf(ReadOnlySpan<byte> json) => Encoding.UTF8.GetString(json).Trim('"');
 
     private static InvocationResult ResultOf(int value) =>
         InvocationResult.Completed(JsonSerializer.SerializeToUtf8Bytes(value), "application/json");
@@ -109,16 +100,17 @@ internal sealed class EngineCase(int seed, CaseScript script)
     {
         // A run is always cached, cached when its history has grown, or replayed in each turn.
         int[] cachedFrom = [0, 12, int.MaxValue];
+        var turn = WorkflowFunction.Create(Function, RunAsync, null, cachedFrom[seed % cachedFrom.Length]).Bind(null).Handler;
         FunctionRegistration[] functions =
         [
-            WorkflowFunction.Create(Function, RunAsync, Configure, cachedFrom[seed % cachedFrom.Length]),
+            FunctionRegistration.ForContext(Function, context => TurnAsync(context, turn), f => WithRetries(f.Workflow()).Sends("note").FailsOn<InvalidDataException>()),
             WorkflowFunction.Create("app/detached", DetachedAsync, null),
+            FunctionRegistration.ForContext("app/work", WorkAsync, f => WithRetries(f.OnMessage())),
+            FunctionRegistration.ForContext("app/note", async context => { await DeliverAsync(context.Payload.Bytes); return InvocationResult.Completed(); }, f => f.OnMessage()),
         ];
-        _loaded = await new ManagedRuntime(functions, Services, _sim.Time, new CheckedLoggers().CreateLogger<ManagedRuntime>())
-            .LoadAsync(new ManagedFunctions(functions, _ => 1).Versions.Single(), default);
         _node?.Crash();
-        _node = _sim.Build();
-        await _node.StartAsync();
+        _node = _sim.Build(new ManagedRuntime(functions, Services, _sim.Time, new CheckedLoggers().CreateLogger<ManagedRuntime>()));
+        await _node.Node.StartAsync(new ManagedFunctions(functions, _ => 1).Versions, default);
     }
 
     private async Task ApplyAsync(Move? move)
@@ -165,10 +157,10 @@ internal sealed class EngineCase(int seed, CaseScript script)
         _sim.DelayAsync(Math.Max(0, milliseconds - (int)(_sim.Time.GetUtcNow() - _start).TotalMilliseconds));
 
     /// <summary>Delays the last commit of a child, so that children respond in the script's order.</summary>
-    private async ValueTask<InvocationResult> TurnAsync(ScriptCall call)
+    private async ValueTask<InvocationResult> TurnAsync(FunctionContext context, FunctionHandler turn)
     {
-        var result = await _loaded.InvokeAsync(call.Invocation, call.Host, call.Cancellation);
-        var id = TextOf(call.Invocation.Event?.OrderingKey ?? default);
+        var id = TextOf(context.Call.Event!.OrderingKey.Span);
+        var result = await turn(context);
         if (_runs.FirstOrDefault(run => run.Value.Id == id && run.Value.HasEnded()).Key is { } name)
         {
             await DelayUntilAsync(script.DueMs.GetValueOrDefault(name));
@@ -179,7 +171,7 @@ internal sealed class EngineCase(int seed, CaseScript script)
 
     private async Task<InvocationResult> RunAsync(WorkflowContext flow, ReadOnlyMemory<byte> input)
     {
-        var (name, run) = (TextOf(input), flow.Turn.Run);
+        var (name, run) = (TextOf(input.Span), flow.Turn.Run);
         _runs[name] = (flow.Id, () => run.HasEnded);
         var code = new ProgramCode(name, _fixedBugs, _facts.Observe);
         return ResultOf(await code.RunAsync(new EngineFlow(flow, this), script.Programs.GetValueOrDefault(name, [])));
@@ -187,15 +179,15 @@ internal sealed class EngineCase(int seed, CaseScript script)
 
     private async Task<InvocationResult> DetachedAsync(WorkflowContext flow, ReadOnlyMemory<byte> input)
     {
-        await flow.Step("note", () => DeliverAsync(TextOf(input)));
+        await flow.Step("note", () => DeliverAsync(input.Span));
         return InvocationResult.Completed();
     }
 
-    private async ValueTask<InvocationResult> WorkAsync(ScriptCall call)
+    private async ValueTask<InvocationResult> WorkAsync(FunctionContext context)
     {
         try
         {
-            return ResultOf(await AttemptAsync(call.Text.Trim('"'), call.Cancellation));
+            return ResultOf(await AttemptAsync(TextOf(context.Payload.Bytes), context.CancellationToken));
         }
         catch (StepFailedException failure)
         {
@@ -205,9 +197,9 @@ internal sealed class EngineCase(int seed, CaseScript script)
         }
     }
 
-    private Task DeliverAsync(string id)
+    private Task DeliverAsync(ReadOnlySpan<byte> id)
     {
-        _facts.AddDelivery(id);
+        _facts.AddDelivery(TextOf(id));
         return Task.CompletedTask;
     }
 }

@@ -5,7 +5,7 @@ using static Waverless.Workflows.Situation;
 namespace Waverless.Workflows;
 
 /// <summary>Compares the engine of level 1.3 with a reference model of its rules.</summary>
-[ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.WorkflowFailed, LogId.WorkflowStuck, LogId.StepRetried, 1904, 1905, 1910)]
+[ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter, LogId.WorkflowFailed, LogId.WorkflowStuck, LogId.StepRetried, 1904, 1905, 1910)]
 public sealed class ScopeModelTests(ITestOutputHelper output)
 {
     private const int DeepCases = 10_000;
