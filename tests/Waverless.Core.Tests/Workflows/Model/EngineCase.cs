@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
@@ -106,7 +107,7 @@ internal sealed class EngineCase(int seed, CaseScript script)
             FunctionRegistration.ForContext(Function, context => TurnAsync(context, turn), f => WithRetries(f.Workflow()).Sends("note").FailsOn<InvalidDataException>()),
             WorkflowFunction.Create("app/detached", DetachedAsync, null),
             FunctionRegistration.ForContext("app/work", WorkAsync, f => WithRetries(f.OnMessage())),
-            FunctionRegistration.ForContext("app/note", async context => { await DeliverAsync(context.Payload.Bytes); return InvocationResult.Completed(); }, f => f.OnMessage()),
+            FunctionRegistration.ForContext("app/note", async context => { await DeliverAsync(context.Payload.Bytes.ToArray()); return InvocationResult.Completed(); }, f => f.OnMessage()),
         ];
         _node?.Crash();
         _node = _sim.Build(new ManagedRuntime(functions, Services, _sim.Time, new CheckedLoggers().CreateLogger<ManagedRuntime>()));
@@ -187,7 +188,7 @@ internal sealed class EngineCase(int seed, CaseScript script)
     {
         try
         {
-            return ResultOf(await AttemptAsync(TextOf(context.Payload.Bytes), context.CancellationToken));
+            return ResultOf(await AttemptAsync(TextOf(context.Payload.Bytes.ToArray()), context.CancellationToken));
         }
         catch (StepFailedException failure)
         {

@@ -1,3 +1,4 @@
+using System.Text;
 using Waverless.Kv;
 
 namespace Waverless.Workflows;
@@ -22,7 +23,7 @@ internal sealed class EngineFlow(WorkflowContext flow, EngineCase host) : IProgr
     {
         if (statement.Kind == StatementKind.Write)
         {
-            flow.Write(new KvBatch().EnqueueText("app/note", id));
+            flow.Write(new KvBatch().Enqueue("app/note", Encoding.UTF8.GetBytes(id)));
         }
         else
         {

@@ -32,7 +32,7 @@ internal sealed class ModelCase(int seed, Situation? mutation = null)
     public ModelCase Predict()
     {
         var root = new RunModel(this, CaseScript.Root, new ProgramGenerator(Random).Generate(), null);
-        var cancelTick = Random.Next(4) == 0 ? 0 : Random.Next(1, Random.Next(2, 16));
+        var cancelTick = Random.Next(4) == 0 ? 0 : Random.Next(1, Random.Next(2, 24));
         root.Start();
         for (var move = new Move(MoveKind.Start, root.Name); move is not null; move = MakeMove(cancelTick))
         {
@@ -90,6 +90,7 @@ internal sealed class ModelCase(int seed, Situation? mutation = null)
                 Cover(Situation.Crash);
                 return new(MoveKind.Crash, "");
             case < 8:
+            case < 30 when seed % 5 == 0 && Facts.Tick < 8:
             case var _ when moves is []:
                 return target.Raise(Statement.EventNames[Random.Next(Statement.EventNames.Length)]);
             default:

@@ -15,6 +15,9 @@ internal sealed class ProgramGenerator(Random random)
         (CatchAll, 4), (CatchCancellation, 1), (CatchFailure, 1), (Finally, 4), (Cleanup, 2), (OnFailure, 4));
 
     private readonly int _size = random.Next(6, 40);
+
+    // Some situations need many operations of one kind.
+    private readonly StatementKind _frequent = random.GetItems([Step, Call, Wait], 1)[0];
     private int _count;
 
     public Statement[] Generate() => [.. Block(0), .. Block(0)];
@@ -34,7 +37,7 @@ internal sealed class ProgramGenerator(Random random)
         if (depth > DepthMax || _count > _size || random.Next(depth + 2) > 1)
         {
             // An endless loop is rare, because it throws 10,000 exceptions in each replay.
-            return random.Next(2_000) == 0 ? Create(EndlessRetry, [Create(Step)]) : Create(Pick(Simple));
+            return random.Next(500) == 0 ? Create(EndlessRetry, [Create(Step)]) : Create(random.Next(3) == 0 ? _frequent : Pick(Simple));
         }
 
         var kind = Pick(Compound);

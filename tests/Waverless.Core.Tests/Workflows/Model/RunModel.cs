@@ -247,7 +247,7 @@ _wasHeld |= IsHeld;
     {
         // The calls that wait for a retry would respond to a revocation in any order.
         canRetry &= work.IsStep || !_work.Exists(one => one is { IsStep: false, IsRunning: false, Child: null });
-        return model.Random.Next(work.IsStopped || work.Attempts > 1 ? 7 : 14) switch
+        return model.Random.Next(work.IsStopped || work.Attempts > 1 ? 7 : 20) switch
         {
             0 => new(MoveKind.Fail, work.Id),
             1 or 2 when canRetry => new(MoveKind.Throw, work.Id),
