@@ -133,6 +133,15 @@ internal sealed class TurnProgress(
     /// <summary>Keeps the result of a step that ended after a failed commit for the next attempt.</summary>
     public void Keep(HistoryItem result) => Remember(new Input(null, result, null));
 
+    /// <summary>Shows a corrected run as running before its next step begins.</summary>
+    public void EndHold()
+    {
+        if (run is ScopedRun && journal.Status.State == WorkflowState.NeedsAttention)
+        {
+            journal.MustSave = journal.IsStatusOutdated = true;
+        }
+    }
+
     /// <summary>Repeats the inputs that an earlier attempt could not commit.</summary>
     public async ValueTask RestoreProgressAsync()
     {

@@ -258,6 +258,7 @@ internal sealed class WorkflowTurn(
         }
 
         var progress = new TurnProgress(turn, journal, timers, run);
+        progress.EndHold();
         await progress.EndOverdueWaitsAsync();
         journal.Records.RemoveWaiting();
         foreach (var item in inputs)
