@@ -132,7 +132,9 @@ internal sealed class OpenSteps
         Task.WhenAll(
             _ready
                 .Values.Where(step =>
-                    step.InputsAtStart == inputs && step is { IsStopping: false, IsCleanup: false } && (place is null || step.Place == place)
+                    step.InputsAtStart == inputs
+                    && step is { IsStopping: false, IsCleanup: false }
+                    && (place is null || step.Place == place)
                 )
                 .Select(step => step.Ended)
         );

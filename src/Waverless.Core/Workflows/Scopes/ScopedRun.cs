@@ -310,7 +310,9 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
             case (HistoryKind.Fired, { IsWait: false } step):
                 Open.Retry(step);
                 break;
-            case (_, { IsStopping: true } step) when item.Kind == HistoryKind.Failed || WorkflowJson.ResultOf(default, item.Type).HttpStatus >= 400:
+            case (_, { IsStopping: true } step)
+                when item.Kind == HistoryKind.Failed
+                    || WorkflowJson.ResultOf(default, item.Type).HttpStatus >= 400:
                 Scopes.Throw(step);
                 break;
             case (_, { } step):
@@ -391,7 +393,9 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
             Scheduler.When(code, () => _codeEnded.TrySetResult(code));
             await await _codeEnded.Task;
             await (
-                Open.HasReadySteps ? Open.FinishNewStepsAsync(Cursor.Inputs, Scopes.Root) : Task.CompletedTask
+                Open.HasReadySteps
+                    ? Open.FinishNewStepsAsync(Cursor.Inputs, Scopes.Root)
+                    : Task.CompletedTask
             );
             ReceiveAbandonment();
 

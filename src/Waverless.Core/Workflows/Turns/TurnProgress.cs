@@ -26,7 +26,11 @@ internal sealed class TurnProgress(
 
     /// <summary>Whether the steps that are ready at first may already have taken effect.</summary>
     public bool IsRepeated { get; } =
-        turn.MayHaveRun && (turn.Input.Kind != WorkflowInputKind.Cancel || (run is ScopedRun && journal.Records.HasRecorded(turn.Cause)));
+        turn.MayHaveRun
+        && (
+            turn.Input.Kind != WorkflowInputKind.Cancel
+            || (run is ScopedRun && journal.Records.HasRecorded(turn.Cause))
+        );
 
     public RunningSteps Running { get; } = turn.Running;
 

@@ -26,7 +26,9 @@ internal sealed class CaseFacts
     public void AddInterruption(string id) => Observe($"{id} has a cancelled token");
 
     public void AddEnd(string run, int? result, IEnumerable<string> refused) =>
-        Observe($"{run} ends with [{result}], refused [{string.Join(", ", refused.Order(StringComparer.Ordinal))}]");
+        Observe(
+            $"{run} ends with [{result}], refused [{string.Join(", ", refused.Order(StringComparer.Ordinal))}]"
+        );
 
     public void SetState(string run, WorkflowState state)
     {
@@ -48,8 +50,16 @@ internal sealed class CaseFacts
         }
 
         var last = missing.Concat(surplus).Min(fact => fact.Tick);
-        var lines = script.Moves.Select((move, tick) => (Tick: tick, Text: $"{tick}: {move}"))
-            .Concat(All.Select(fact => (fact.Tick, Text: $"  {(missing.Contains(fact) ? "ONLY MODEL: " : "")}{fact.Text}")))
+        var lines = script
+            .Moves.Select((move, tick) => (Tick: tick, Text: $"{tick}: {move}"))
+            .Concat(
+                All.Select(fact =>
+                    (
+                        fact.Tick,
+                        Text: $"  {(missing.Contains(fact) ? "ONLY MODEL: " : "")}{fact.Text}"
+                    )
+                )
+            )
             .Concat(surplus.Select(fact => (fact.Tick, Text: $"  ONLY ENGINE: {fact.Text}")))
             .Where(line => line.Tick <= last)
             .OrderBy(line => line.Tick)

@@ -18,7 +18,8 @@ internal sealed record ModelOperation(Statement Statement, string Id, ScopeModel
 
     public bool HasLost { get; set; }
 
-    public static TaskCompletionSource<int> NewOutcome() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    public static TaskCompletionSource<int> NewOutcome() =>
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
 }
 
 /// <summary>Applies the rules of scopes to one pass through a program. Has no effects.</summary>
@@ -76,9 +77,15 @@ internal sealed class CodeModel(ModelCase model, bool isChild) : Synchronization
     private bool HasFailed => _outcome is WorkflowState.Failed or WorkflowState.Cancelled;
 
     public static void OnEnd(Task task, Action next) =>
-        _ = task.ContinueWith(_ => next(), default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        _ = task.ContinueWith(
+            _ => next(),
+            default,
+            TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default
+        );
 
-    public override void Post(SendOrPostCallback d, object? state) => _ready.Enqueue(() => d(state));
+    public override void Post(SendOrPostCallback d, object? state) =>
+        _ready.Enqueue(() => d(state));
 
     /// <summary>Applies an input, and runs the code until it waits.</summary>
     public void Receive(Action<CodeModel> input)
@@ -153,7 +160,13 @@ internal sealed class CodeModel(ModelCase model, bool isChild) : Synchronization
 
         Open.Remove(operation);
         var isStopped = Stopped.Remove(operation);
-        if (result is { } value && (!isStopped || model.Applies(operation.HasLost ? ResultOfLoser : ResultAfterCancellation)))
+        if (
+            result is { } value
+            && (
+                !isStopped
+                || model.Applies(operation.HasLost ? ResultOfLoser : ResultAfterCancellation)
+            )
+        )
         {
             operation.Outcome.SetResult(value);
         }
@@ -169,7 +182,9 @@ internal sealed class CodeModel(ModelCase model, bool isChild) : Synchronization
 
         if (_lastSteps.Contains(operation) && !_lastSteps.Exists(Open.Contains))
         {
-            _ready.Enqueue(() => Close(_lastSteps.TrueForAll(step => step.Outcome.Task.IsCompletedSuccessfully)));
+            _ready.Enqueue(() =>
+                Close(_lastSteps.TrueForAll(step => step.Outcome.Task.IsCompletedSuccessfully))
+            );
         }
     }
 
@@ -182,8 +197,14 @@ internal sealed class CodeModel(ModelCase model, bool isChild) : Synchronization
         }
 
         ReceiveRelease();
-        var holds = thrown is FormatException && _releasedAt != Inputs
-            && (CleanupFailures.Contains(thrown) ? model.Applies(BugInCleanup) : !isCancelled && model.Applies(BugInCode));
+        var holds =
+            thrown is FormatException
+            && _releasedAt != Inputs
+            && (
+                CleanupFailures.Contains(thrown)
+                    ? model.Applies(BugInCleanup)
+                    : !isCancelled && model.Applies(BugInCode)
+            );
         State = holds ? WorkflowState.NeedsAttention : State;
         return holds;
     }
@@ -213,7 +234,11 @@ internal sealed class CodeModel(ModelCase model, bool isChild) : Synchronization
         {
             // A return awaits the steps that have had no chance to begin.
             Result = code.Result;
-            _lastSteps = Open.FindAll(one => one is { Statement.IsStep: true, StoppedAt: null } && one.Scope == Scope && one.Input == Inputs);
+            _lastSteps = Open.FindAll(one =>
+                one is { Statement.IsStep: true, StoppedAt: null }
+                && one.Scope == Scope
+                && one.Input == Inputs
+            );
         }
 
         if (_lastSteps is [])
@@ -225,12 +250,29 @@ internal sealed class CodeModel(ModelCase model, bool isChild) : Synchronization
     private void Close(bool hasReturned)
     {
         ReceiveRelease();
-        var succeeds = hasReturned && (!_isCancelled || (isChild && !IsInterrupted ? model.Applies(UninterruptedChild) : !model.Applies(ReturnAfterCancellation)));
-        _outcome = succeeds ? WorkflowState.Succeeded : _isCancelled ? WorkflowState.Cancelled : WorkflowState.Failed;
+        var succeeds =
+            hasReturned
+            && (
+                !_isCancelled
+                || (
+                    isChild && !IsInterrupted
+                        ? model.Applies(UninterruptedChild)
+                        : !model.Applies(ReturnAfterCancellation)
+                )
+            );
+        _outcome =
+            succeeds ? WorkflowState.Succeeded
+            : _isCancelled ? WorkflowState.Cancelled
+            : WorkflowState.Failed;
         Scope.IsCancelled = true;
-        foreach (var operation in Open.FindAll(one => one.Scope.IsWithin(Scope) && one.StoppedAt is null))
+        foreach (
+            var operation in Open.FindAll(one => one.Scope.IsWithin(Scope) && one.StoppedAt is null)
+        )
         {
-            if (operation.Statement is { IsStep: true } or { IsWait: true } || !model.Applies(UnawaitedCall))
+            if (
+                operation.Statement is { IsStep: true } or { IsWait: true }
+                || !model.Applies(UnawaitedCall)
+            )
             {
                 Stop(operation, throwsNow: succeeds || operation.Statement.IsWait);
             }
@@ -239,7 +281,8 @@ internal sealed class CodeModel(ModelCase model, bool isChild) : Synchronization
 
     private bool TryDeliverEvent()
     {
-        var waits = Open.Where(one => one.Statement.Kind == StatementKind.Wait).ToLookup(one => one.Statement.EventName);
+        var waits = Open.Where(one => one.Statement.Kind == StatementKind.Wait)
+            .ToLookup(one => one.Statement.EventName);
         if (_mailbox.FindAll(one => waits.Contains(one.Name)) is [_, ..] events)
         {
             var raised = events.Count == 1 || model.Applies(SeveralEvents) ? events[0] : events[^1];
@@ -270,7 +313,10 @@ internal sealed class CodeModel(ModelCase model, bool isChild) : Synchronization
         }
         else if (HasFailed && Compensations is [_, ..])
         {
-            var undo = Compensations is [_] || model.Applies(SeveralCompensations) ? Compensations[^1] : Compensations[0];
+            var undo =
+                Compensations is [_] || model.Applies(SeveralCompensations)
+                    ? Compensations[^1]
+                    : Compensations[0];
             Compensations.Remove(undo);
             IsClosing = true;
             _ = CompensateAsync(undo);
@@ -284,12 +330,15 @@ internal sealed class CodeModel(ModelCase model, bool isChild) : Synchronization
     }
 
     private bool IsAwaitedAtEnd(ModelOperation operation) =>
-        operation.Statement is { IsWait: false, Kind: not StatementKind.Child } && (HasFailed || !operation.Scope.IsCancelled);
+        operation.Statement is { IsWait: false, Kind: not StatementKind.Child }
+        && (HasFailed || !operation.Scope.IsCancelled);
 
     private async Task CompensateAsync(Func<IProgramFlow, Task<int>> undo)
     {
         Task task = new ScopeModel(this, null).Cleanup(undo);
-        await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await task.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+        );
         HoldsFor(task, isCancelled: false);
     }
 }

@@ -29,7 +29,9 @@ internal sealed class EngineCase(int seed, CaseScript script)
         StrictWorkflowIds = true,
     };
 
-    private static readonly ServiceProvider Services = new ServiceCollection().AddSingleton(Behaviors).BuildServiceProvider();
+    private static readonly ServiceProvider Services = new ServiceCollection()
+        .AddSingleton(Behaviors)
+        .BuildServiceProvider();
 
     private readonly Sim _sim = new(seed) { Settings = new() { Behaviors = Behaviors } };
     private readonly CaseFacts _facts = new();
@@ -49,7 +51,12 @@ internal sealed class EngineCase(int seed, CaseScript script)
             _start = _sim.Time.GetUtcNow();
 
             // The idle ticks at the end would show a retry that must not happen.
-            for (; _facts.Tick < Math.Min(script.Moves.Count + CaseScript.RetryTicks, CaseScript.TicksMax); _facts.Tick++)
+            for (
+                ;
+                _facts.Tick
+                    < Math.Min(script.Moves.Count + CaseScript.RetryTicks, CaseScript.TicksMax);
+                _facts.Tick++
+            )
             {
                 await DelayUntilAsync(_facts.Tick * CaseScript.TickMs);
                 await ApplyAsync(script.Moves.ElementAtOrDefault(_facts.Tick));
@@ -60,7 +67,8 @@ internal sealed class EngineCase(int seed, CaseScript script)
         return _facts;
     }
 
-    public DateTimeOffset DueTimeOf(string wait) => _start.AddMilliseconds(script.DueMs.GetValueOrDefault(wait, int.MaxValue));
+    public DateTimeOffset DueTimeOf(string wait) =>
+        _start.AddMilliseconds(script.DueMs.GetValueOrDefault(wait, int.MaxValue));
 
     /// <summary>Runs an attempt of a step or call until a move ends the attempt.</summary>
     public async Task<int> AttemptAsync(string id, CancellationToken ct)
@@ -82,17 +90,24 @@ internal sealed class EngineCase(int seed, CaseScript script)
         {
             MoveKind.Return => end.Value,
             MoveKind.Fail => throw new StepFailedException(id),
-            _ => throw (ct.IsCancellationRequested ? new OperationCanceledException(ct) : new IOException(id)),
+            _ => throw (
+                ct.IsCancellationRequested
+                    ? new OperationCanceledException(ct)
+                    : new IOException(id)
+            ),
         };
     }
 
     private static FunctionBuilder WithRetries(FunctionBuilder function)
     {
         var delay = TimeSpan.FromMilliseconds(CaseScript.RetryTicks * CaseScript.TickMs);
-        return function.Timeout(TimeSpan.FromMinutes(15)).Retry(CaseScript.AttemptsMax, delay, delay, RetryJitter.None);
+        return function
+            .Timeout(TimeSpan.FromMinutes(15))
+            .Retry(CaseScript.AttemptsMax, delay, delay, RetryJitter.None);
     }
 
-    private static string TextOf(ReadOnlySpan<byte> json) => Encoding.UTF8.GetString(json).Trim('"');
+    private static string TextOf(ReadOnlySpan<byte> json) =>
+        Encoding.UTF8.GetString(json).Trim('"');
 
     private static InvocationResult ResultOf(int value) =>
         InvocationResult.Completed(JsonSerializer.SerializeToUtf8Bytes(value), "application/json");
@@ -101,16 +116,43 @@ internal sealed class EngineCase(int seed, CaseScript script)
     {
         // A run is always cached, cached when its history has grown, or replayed in each turn.
         int[] cachedFrom = [0, 12, int.MaxValue];
-        var turn = WorkflowFunction.Create(Function, RunAsync, null, cachedFrom[seed % cachedFrom.Length]).Bind(null).Handler;
+        var turn = WorkflowFunction
+            .Create(
+                Function,
+                RunAsync,
+                f => f.FailsOn<InvalidDataException>(),
+                cachedFrom[seed % cachedFrom.Length]
+            )
+            .Bind(null)
+            .Handler;
         FunctionRegistration[] functions =
         [
-            FunctionRegistration.ForContext(Function, context => TurnAsync(context, turn), f => WithRetries(f.Workflow()).Sends("note").FailsOn<InvalidDataException>()),
+            FunctionRegistration.ForContext(
+                Function,
+                context => TurnAsync(context, turn),
+                f => WithRetries(f.Workflow()).Sends("note")
+            ),
             WorkflowFunction.Create("app/detached", DetachedAsync, null),
             FunctionRegistration.ForContext("app/work", WorkAsync, f => WithRetries(f.OnMessage())),
-            FunctionRegistration.ForContext("app/note", async context => { await DeliverAsync(context.Payload.Bytes.ToArray()); return InvocationResult.Completed(); }, f => f.OnMessage()),
+            FunctionRegistration.ForContext(
+                "app/note",
+                async context =>
+                {
+                    await DeliverAsync(context.Payload.Bytes.ToArray());
+                    return InvocationResult.Completed();
+                },
+                f => f.OnMessage()
+            ),
         ];
         _node?.Crash();
-        _node = _sim.Build(new ManagedRuntime(functions, Services, _sim.Time, new CheckedLoggers().CreateLogger<ManagedRuntime>()));
+        _node = _sim.Build(
+            new ManagedRuntime(
+                functions,
+                Services,
+                _sim.Time,
+                new CheckedLoggers().CreateLogger<ManagedRuntime>()
+            )
+        );
         await _node.Node.StartAsync(new ManagedFunctions(functions, _ => 1).Versions, default);
     }
 
@@ -122,7 +164,9 @@ internal sealed class EngineCase(int seed, CaseScript script)
             case MoveKind.Start:
                 await Workflows.StartAsync(Function, move.Target);
                 break;
-            case MoveKind.Return or MoveKind.Throw or MoveKind.Fail when _attempts.Remove(move.Target, out var attempt):
+            case MoveKind.Return
+            or MoveKind.Throw
+            or MoveKind.Fail when _attempts.Remove(move.Target, out var attempt):
                 attempt.End.SetResult(move);
                 break;
             case MoveKind.Raise:
@@ -155,10 +199,15 @@ internal sealed class EngineCase(int seed, CaseScript script)
     }
 
     private Task DelayUntilAsync(int milliseconds) =>
-        _sim.DelayAsync(Math.Max(0, milliseconds - (int)(_sim.Time.GetUtcNow() - _start).TotalMilliseconds));
+        _sim.DelayAsync(
+            Math.Max(0, milliseconds - (int)(_sim.Time.GetUtcNow() - _start).TotalMilliseconds)
+        );
 
     /// <summary>Delays the last commit of a child, so that children respond in the script's order.</summary>
-    private async ValueTask<InvocationResult> TurnAsync(FunctionContext context, FunctionHandler turn)
+    private async ValueTask<InvocationResult> TurnAsync(
+        FunctionContext context,
+        FunctionHandler turn
+    )
     {
         var id = TextOf(context.Call.Event!.OrderingKey.Span);
         var result = await turn(context);
@@ -175,10 +224,18 @@ internal sealed class EngineCase(int seed, CaseScript script)
         var (name, run) = (TextOf(input.Span), flow.Turn.Run);
         _runs[name] = (flow.Id, () => run.HasEnded);
         var code = new ProgramCode(name, _fixedBugs, _facts.Observe);
-        return ResultOf(await code.RunAsync(new EngineFlow(flow, this), script.Programs.GetValueOrDefault(name, [])));
+        return ResultOf(
+            await code.RunAsync(
+                new EngineFlow(flow, this),
+                script.Programs.GetValueOrDefault(name, [])
+            )
+        );
     }
 
-    private async Task<InvocationResult> DetachedAsync(WorkflowContext flow, ReadOnlyMemory<byte> input)
+    private async Task<InvocationResult> DetachedAsync(
+        WorkflowContext flow,
+        ReadOnlyMemory<byte> input
+    )
     {
         await flow.Step("note", () => DeliverAsync(input.Span));
         return InvocationResult.Completed();
@@ -188,13 +245,21 @@ internal sealed class EngineCase(int seed, CaseScript script)
     {
         try
         {
-            return ResultOf(await AttemptAsync(TextOf(context.Payload.Bytes.ToArray()), context.CancellationToken));
+            return ResultOf(
+                await AttemptAsync(
+                    TextOf(context.Payload.Bytes.ToArray()),
+                    context.CancellationToken
+                )
+            );
         }
         catch (StepFailedException failure)
         {
             return seed % 2 == 0
                 ? InvocationResult.Fail(InvocationStatus.BadPayload, failure.Message)
-                : InvocationResult.Completed() with { Head = new(409, []) };
+                : InvocationResult.Completed() with
+                {
+                    Head = new(409, []),
+                };
         }
     }
 

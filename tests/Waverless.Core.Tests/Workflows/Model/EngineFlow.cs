@@ -12,11 +12,15 @@ internal sealed class EngineFlow(WorkflowContext flow, EngineCase host) : IProgr
             StatementKind.Call => flow.Call<int>("work", id),
             StatementKind.Child => flow.Call<int>("flow", id),
             StatementKind.Sleep => flow.SleepUntil(host.DueTimeOf(id)),
-            StatementKind.Wait => flow.WaitForEvent<int>(statement.EventName, host.DueTimeOf(id) - flow.Now),
+            StatementKind.Wait => flow.WaitForEvent<int>(
+                statement.EventName,
+                host.DueTimeOf(id) - flow.Now
+            ),
             _ => flow.Step(
                 $"{statement.Number}",
                 ct => host.AttemptAsync(id, ct),
-                new() { Interruptible = statement.Kind == StatementKind.InterruptibleStep }),
+                new() { Interruptible = statement.Kind == StatementKind.InterruptibleStep }
+            ),
         };
 
     public void Send(Statement statement, string id)

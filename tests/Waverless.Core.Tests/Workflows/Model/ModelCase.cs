@@ -31,10 +31,19 @@ internal sealed class ModelCase(int seed, Situation? mutation = null)
 
     public ModelCase Predict()
     {
-        var root = new RunModel(this, CaseScript.Root, new ProgramGenerator(Random).Generate(), null);
+        var root = new RunModel(
+            this,
+            CaseScript.Root,
+            new ProgramGenerator(Random).Generate(),
+            null
+        );
         var cancelTick = Random.Next(4) == 0 ? 0 : Random.Next(1, Random.Next(2, 24));
         root.Start();
-        for (var move = new Move(MoveKind.Start, root.Name); move is not null; move = MakeMove(cancelTick))
+        for (
+            var move = new Move(MoveKind.Start, root.Name);
+            move is not null;
+            move = MakeMove(cancelTick)
+        )
         {
             Script.Moves.Add(move);
             Settle();
@@ -55,7 +64,8 @@ internal sealed class ModelCase(int seed, Situation? mutation = null)
 
     public void Cover(Situation situation) => Covered.Add(situation);
 
-    public void Cover(Situation situation, bool occurs) => Covered.UnionWith(occurs ? [situation] : []);
+    public void Cover(Situation situation, bool occurs) =>
+        Covered.UnionWith(occurs ? [situation] : []);
 
     /// <summary>Counts a situation. Returns false if its rule is mutated.</summary>
     public bool Applies(Situation situation)

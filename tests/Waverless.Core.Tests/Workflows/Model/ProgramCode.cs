@@ -34,7 +34,12 @@ internal sealed class ProgramCode(string run, HashSet<string> fixedBugs, Action<
     public Action<Situation>? Cover { get; init; }
 
     /// <summary>Runs a block. Each statement receives the latest result, on which it can branch.</summary>
-    public async Task<int> RunAsync(IProgramFlow flow, Statement[] block, int last = 0, Exception? caught = null)
+    public async Task<int> RunAsync(
+        IProgramFlow flow,
+        Statement[] block,
+        int last = 0,
+        Exception? caught = null
+    )
     {
         foreach (var statement in block)
         {
@@ -65,10 +70,18 @@ internal sealed class ProgramCode(string run, HashSet<string> fixedBugs, Action<
         return $"{run}.{statement.Kind}{statement.Number}-{visit}";
     }
 
-    private Task Begin(IProgramFlow flow, Statement statement, string id, int last, Exception? caught)
+    private Task Begin(
+        IProgramFlow flow,
+        Statement statement,
+        string id,
+        int last,
+        Exception? caught
+    )
     {
         var blocks = Array.ConvertAll<Statement[], Func<IProgramFlow, Task<int>>>(
-            statement.Blocks, block => inner => RunAsync(inner, block, last, caught));
+            statement.Blocks,
+            block => inner => RunAsync(inner, block, last, caught)
+        );
         switch (statement.Kind)
         {
             case Step or InterruptibleStep or Call or Child or Sleep or Wait:
@@ -76,7 +89,15 @@ internal sealed class ProgramCode(string run, HashSet<string> fixedBugs, Action<
             case If:
                 return blocks[last % 2](flow);
             case Loop:
-                return RunAsync(flow, [.. Enumerable.Repeat(statement.Blocks[0], 2 + (last % 2)).SelectMany(one => one)], last);
+                return RunAsync(
+                    flow,
+                    [
+                        .. Enumerable
+                            .Repeat(statement.Blocks[0], 2 + (last % 2))
+                            .SelectMany(one => one),
+                    ],
+                    last
+                );
             case EndlessRetry:
                 return RetryAsync(flow, statement.Blocks[0][0], id);
             case WhenAll:
@@ -115,7 +136,8 @@ internal sealed class ProgramCode(string run, HashSet<string> fixedBugs, Action<
         return Task.FromResult(last);
     }
 
-    private static async Task<int> WhenAllAsync(Task<int>[] branches) => (await Task.WhenAll(branches)).Sum();
+    private static async Task<int> WhenAllAsync(Task<int>[] branches) =>
+        (await Task.WhenAll(branches)).Sum();
 
     private static async Task RetryAsync(IProgramFlow flow, Statement step, string id)
     {
@@ -125,7 +147,9 @@ internal sealed class ProgramCode(string run, HashSet<string> fixedBugs, Action<
         {
             attempt = flow.Request(step, $"{id}-{++rounds}");
             await attempt.ConfigureAwait(
-                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                ConfigureAwaitOptions.SuppressThrowing
+                    | ConfigureAwaitOptions.ContinueOnCapturedContext
+            );
         } while (!attempt.IsCompletedSuccessfully);
     }
 
@@ -136,7 +160,14 @@ internal sealed class ProgramCode(string run, HashSet<string> fixedBugs, Action<
             return await RunAsync(flow, statement.Blocks[0], last);
         }
         catch (Exception failure)
-            when ((statement.Kind, failure) is (CatchAll, _) or (CatchCancellation, OperationCanceledException) or (CatchFailure, StepFailedException))
+            when ((statement.Kind, failure)
+                    is
+                        (CatchAll, _)
+                        or
+                        (CatchCancellation, OperationCanceledException)
+                        or
+                        (CatchFailure, StepFailedException)
+            )
         {
             var result = await RunAsync(flow, statement.Blocks[1][..^1], last, failure);
             CoverHandler(result == last ? null : failure, Situation.HandlerBranchesOnNewResult);

@@ -47,7 +47,15 @@ internal sealed class RunModel(ModelCase model, string name, Statement[] program
             yield return () => EndAttempt(work, ChooseEnd(work, canRetry: true));
         }
 
-        foreach (var wait in _code.Open.Where(one => one.Statement.IsWait && !HasEnded && !IsDraining && !IsDiscarded(one) && !model.Script.DueMs.ContainsKey(one.Id)))
+        foreach (
+            var wait in _code.Open.Where(one =>
+                one.Statement.IsWait
+                && !HasEnded
+                && !IsDraining
+                && !IsDiscarded(one)
+                && !model.Script.DueMs.ContainsKey(one.Id)
+            )
+        )
         {
             // After a hold, a timeout does not count from the code's time, so it cannot aim at a tick.
             yield return () =>
@@ -58,7 +66,8 @@ internal sealed class RunModel(ModelCase model, string name, Statement[] program
 
         if (State == WorkflowState.NeedsAttention)
         {
-            yield return () => _program.Bugs.Count > _earlierBugs && model.Random.Next(3) > 0 ? Fix() : Cancel();
+            yield return () =>
+                _program.Bugs.Count > _earlierBugs && model.Random.Next(3) > 0 ? Fix() : Cancel();
         }
     }
 
@@ -122,7 +131,10 @@ internal sealed class RunModel(ModelCase model, string name, Statement[] program
         _earlierBugs = _program.Bugs.Count;
         _code.IsReleasing = _released.Contains(index);
         _code.Receive(_history[index]);
-        model.Cover(DiscardedWork, _code.Open.Exists(IsDiscarded) || (IsHeld && !_begun.IsSupersetOf(_code.Sent)));
+        model.Cover(
+            DiscardedWork,
+            _code.Open.Exists(IsDiscarded) || (IsHeld && !_begun.IsSupersetOf(_code.Sent))
+        );
         _code.Sent.Where(id => !IsHeld && _begun.Add(id)).ToList().ForEach(model.Facts.AddDelivery);
     }
 
@@ -153,12 +165,16 @@ internal sealed class RunModel(ModelCase model, string name, Statement[] program
             {
                 _history.Add(input);
                 Apply(_history.Count - 1);
-_refused.UnionWith(_code.Refused);
-_wasHeld |= IsHeld;
+                _refused.UnionWith(_code.Refused);
+                _wasHeld |= IsHeld;
             }
         } while (_code.IsActive && StopWork());
 
-        foreach (var step in _work.FindAll(one => one.IsStep && !_code.Open.Exists(open => open.Id == one.Id)))
+        foreach (
+            var step in _work.FindAll(one =>
+                one.IsStep && !_code.Open.Exists(open => open.Id == one.Id)
+            )
+        )
         {
             _work.Remove(step);
             if (step.IsRunning && model.Applies(AbandonedStep))
@@ -196,7 +212,10 @@ _wasHeld |= IsHeld;
                 work.IsStopped = true;
                 model.Cover(CancelledChild, work.Child is not null);
                 work.Child?.Cancel();
-                if (statement.Kind == StatementKind.InterruptibleStep && model.Applies(InterruptedStep))
+                if (
+                    statement.Kind == StatementKind.InterruptibleStep
+                    && model.Applies(InterruptedStep)
+                )
                 {
                     model.Facts.AddInterruption(id);
                 }
@@ -216,7 +235,12 @@ _wasHeld |= IsHeld;
         var retried = _work.FindAll(one => one.IsDue && (_code.IsActive || !one.IsStep));
         retried.ForEach(BeginAttempt);
         var requested = _code.Open.FindAll(one =>
-            !one.Statement.IsWait && (_code.IsActive || !one.Statement.IsStep) && !IsDiscarded(one) && one.StoppedAt != one.Input && _begun.Add(one.Id));
+            !one.Statement.IsWait
+            && (_code.IsActive || !one.Statement.IsStep)
+            && !IsDiscarded(one)
+            && one.StoppedAt != one.Input
+            && _begun.Add(one.Id)
+        );
         foreach (var (statement, id, _) in requested)
         {
             var work = new Work(id, statement.IsStep);
@@ -228,7 +252,12 @@ _wasHeld |= IsHeld;
             }
 
             BeginAttempt(work);
-            if (requested.Count + retried.Count == 1 && _messages.Count == 0 && model.Responses.Count == 0 && model.Random.Next(3) == 0)
+            if (
+                requested.Count + retried.Count == 1
+                && _messages.Count == 0
+                && model.Responses.Count == 0
+                && model.Random.Next(3) == 0
+            )
             {
                 var end = model.Script.Immediate[id] = ChooseEnd(work, canRetry: false);
                 model.Responses.Enqueue(() => EndAttempt(work, end));
@@ -246,7 +275,9 @@ _wasHeld |= IsHeld;
     private Move ChooseEnd(Work work, bool canRetry)
     {
         // The calls that wait for a retry would respond to a revocation in any order.
-        canRetry &= work.IsStep || !_work.Exists(one => one is { IsStep: false, IsRunning: false, Child: null });
+        canRetry &=
+            work.IsStep
+            || !_work.Exists(one => one is { IsStep: false, IsRunning: false, Child: null });
         return model.Random.Next(work.IsStopped || work.Attempts > 1 ? 7 : 20) switch
         {
             0 => new(MoveKind.Fail, work.Id),
@@ -258,8 +289,14 @@ _wasHeld |= IsHeld;
     private Move EndAttempt(Work work, Move end)
     {
         work.IsRunning = false;
-        var isStopped = work.IsStep ? _code.Stopped.Exists(one => one.Id == work.Id) : work.IsStopped;
-        if (end.Kind == MoveKind.Throw && work.Attempts < CaseScript.AttemptsMax && !(isStopped && model.Applies(OmittedRetry)))
+        var isStopped = work.IsStep
+            ? _code.Stopped.Exists(one => one.Id == work.Id)
+            : work.IsStopped;
+        if (
+            end.Kind == MoveKind.Throw
+            && work.Attempts < CaseScript.AttemptsMax
+            && !(isStopped && model.Applies(OmittedRetry))
+        )
         {
             model.Schedule(CaseScript.RetryTicks, () => Retry(work));
             Continue();

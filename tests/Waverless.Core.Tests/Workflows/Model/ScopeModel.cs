@@ -11,9 +11,15 @@ internal sealed class ScopeModel(CodeModel code, ScopeModel? outer) : IProgramFl
     private const int RefusalsMax = 2_000;
 
     // Refusals by input. A branch that begins in a cancelled scope counts with that scope.
-    private readonly Dictionary<int, int> _refusals = outer is { IsCancelled: true } ? outer._refusals : [];
+    private readonly Dictionary<int, int> _refusals = outer is { IsCancelled: true }
+        ? outer._refusals
+        : [];
 
-    public bool IsCancelled { get => field || outer is { IsCancelled: true }; set; }
+    public bool IsCancelled
+    {
+        get => field || outer is { IsCancelled: true };
+        set;
+    }
 
     private bool IsGivenUp => _refusals.GetValueOrDefault(code.Inputs) > RefusalsMax;
 
@@ -26,7 +32,13 @@ internal sealed class ScopeModel(CodeModel code, ScopeModel? outer) : IProgramFl
         var operation = new ModelOperation(statement, id, this);
         if (Accepts(statement, RefusedWork))
         {
-            code.Open.Add(operation with { Input = code.Inputs, Round = code.Inputs + code.ReadEvents });
+            code.Open.Add(
+                operation with
+                {
+                    Input = code.Inputs,
+                    Round = code.Inputs + code.ReadEvents,
+                }
+            );
         }
         else if (code.IsActive && !IsGivenUp)
         {
@@ -82,7 +94,11 @@ internal sealed class ScopeModel(CodeModel code, ScopeModel? outer) : IProgramFl
                 left = 0;
                 scopes.RemoveAt(index);
                 scopes.ForEach(code.Cancel);
-                outcome.SetFromTask(returnsResult || !branch.IsCompletedSuccessfully ? branch : Task.FromResult(index));
+                outcome.SetFromTask(
+                    returnsResult || !branch.IsCompletedSuccessfully
+                        ? branch
+                        : Task.FromResult(index)
+                );
             }
         }
     }
@@ -91,13 +107,21 @@ internal sealed class ScopeModel(CodeModel code, ScopeModel? outer) : IProgramFl
     {
         var outcome = ModelOperation.NewOutcome();
         code.Cleanups++;
-        var task = cleanup(new ScopeModel(code, IsCancelled && !Case.Applies(CleanupInCancelledScope) ? this : null));
-        CodeModel.OnEnd(task, () =>
-        {
-            code.Cleanups--;
-            code.CleanupFailures.Add(task.Exception?.InnerException);
-            outcome.SetFromTask(task);
-        });
+        var task = cleanup(
+            new ScopeModel(
+                code,
+                IsCancelled && !Case.Applies(CleanupInCancelledScope) ? this : null
+            )
+        );
+        CodeModel.OnEnd(
+            task,
+            () =>
+            {
+                code.Cleanups--;
+                code.CleanupFailures.Add(task.Exception?.InnerException);
+                outcome.SetFromTask(task);
+            }
+        );
         return outcome.Task;
     }
 

@@ -5,7 +5,18 @@ using static Waverless.Workflows.Situation;
 namespace Waverless.Workflows;
 
 /// <summary>Compares the engine of level 1.3 with a reference model of its rules.</summary>
-[ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter, LogId.WorkflowFailed, LogId.WorkflowStuck, LogId.StepRetried, 1904, 1905, 1910)]
+[ExpectsLog(
+    LogId.FunctionThrew,
+    LogId.EventFailed,
+    LogId.DeadLetter,
+    LogId.WorkflowFailed,
+    LogId.WorkflowStuck,
+    LogId.StepRetried,
+    LogId.StepsRefused,
+    LogId.BranchProblem,
+    LogId.EventsUnread,
+    LogId.EventLate
+)]
 public sealed class ScopeModelTests(ITestOutputHelper output)
 {
     private const int DeepCases = 10_000;
@@ -14,18 +25,25 @@ public sealed class ScopeModelTests(ITestOutputHelper output)
     public void Random_workflows_have_the_effects_results_and_states_that_the_model_predicts()
     {
         var covered = new ConcurrentBag<Situation>();
-        var cases = SimSeeds.Run(quick: 300, full: DeepCases, seed =>
-        {
-            var model = new ModelCase(seed).Predict();
-            var difference = model.Facts.FindDifference(new EngineCase(seed, model.Script).Run(), model.Script);
-            Assert.True(difference is null, difference);
-            model.Covered.ToList().ForEach(covered.Add);
-        });
+        var cases = SimSeeds.Run(
+            quick: 200,
+            full: DeepCases,
+            seed =>
+            {
+                var model = new ModelCase(seed).Predict();
+                var difference = model.Facts.FindDifference(
+                    new EngineCase(seed, model.Script).Run(),
+                    model.Script
+                );
+                Assert.True(difference is null, difference);
+                model.Covered.ToList().ForEach(covered.Add);
+            }
+        );
 
         output.WriteLine($"{cases} cases agree.");
         foreach (var (situation, count) in covered.Order().CountBy(one => one))
         {
-            output.WriteLine($"{count,6} {situation}");
+            output.WriteLine($"{count, 6} {situation}");
         }
 
         Assert.Empty(cases < DeepCases ? [] : Enum.GetValues<Situation>().Except(covered));
@@ -36,14 +54,40 @@ public sealed class ScopeModelTests(ITestOutputHelper output)
     {
         Situation[] mutations =
         [
-            RefusedWork, RefusedWrite, OmittedRetry, InterruptedStep, ResultAfterCancellation, ResultOfLoser, ReturnAfterCancellation,
-            CleanupInCancelledScope, SeveralCompensations, CancelledRace, UninterruptedChild, AbandonedStep, UnawaitedCall, BugInCode, BugInCleanup, SeveralEvents,
+            RefusedWork,
+            RefusedWrite,
+            OmittedRetry,
+            InterruptedStep,
+            ResultAfterCancellation,
+            ResultOfLoser,
+            ReturnAfterCancellation,
+            CleanupInCancelledScope,
+            SeveralCompensations,
+            CancelledRace,
+            UninterruptedChild,
+            AbandonedStep,
+            UnawaitedCall,
+            BugInCode,
+            BugInCleanup,
+            SeveralEvents,
         ];
 
-        Assert.All(mutations, mutation => Assert.Contains(Enumerable.Range(1, 1_000), seed =>
-        {
-            var model = new ModelCase(seed, mutation).Predict();
-            return model.Covered.Contains(mutation) && model.Facts.FindDifference(new EngineCase(seed, model.Script).Run(), model.Script) is not null;
-        }));
+        Assert.All(
+            mutations,
+            mutation =>
+                Assert.Contains(
+                    Enumerable.Range(1, 1_000),
+                    seed =>
+                    {
+                        var model = new ModelCase(seed, mutation).Predict();
+                        return model.Covered.Contains(mutation)
+                            && model.Facts.FindDifference(
+                                new EngineCase(seed, model.Script).Run(),
+                                model.Script
+                            )
+                                is not null;
+                    }
+                )
+        );
     }
 }

@@ -45,16 +45,19 @@ internal sealed record Statement(StatementKind Kind, int Number, Statement[][] B
     public string EventName => EventNames[Number % EventNames.Length];
 
     /// <summary>The operation's entry in <see cref="Workflow.RefusedSteps"/>.</summary>
-    public string RefusedName => Kind switch
-    {
-        StatementKind.Call => "call of 'app/work'",
-        StatementKind.Child => "call of 'app/flow'",
-        StatementKind.Sleep => "pause",
-        StatementKind.Wait => $"wait for the event '{EventName}'",
-        _ => IsStep ? $"step '{Number}'" : "write",
-    };
+    public string RefusedName =>
+        Kind switch
+        {
+            StatementKind.Call => "call of 'app/work'",
+            StatementKind.Child => "call of 'app/flow'",
+            StatementKind.Sleep => "pause",
+            StatementKind.Wait => $"wait for the event '{EventName}'",
+            _ => IsStep ? $"step '{Number}'" : "write",
+        };
 
-    public static string Format(Statement[] block) => $"{{ {string.Join("; ", block.AsEnumerable())} }}";
+    public static string Format(Statement[] block) =>
+        $"{{ {string.Join("; ", block.AsEnumerable())} }}";
 
-    public override string ToString() => string.Join(' ', Blocks.Select(Format).Prepend($"{Kind}{Number}"));
+    public override string ToString() =>
+        string.Join(' ', Blocks.Select(Format).Prepend($"{Kind}{Number}"));
 }
