@@ -90,7 +90,7 @@ public sealed class WorkflowRequestTests : IDisposable
         );
         using var missing = await node.Client.PostAsync($"{Route}/b/requests/add", null);
 
-        Assert.Equal("""{"reply":"2 ***"}""", await replied.Content.ReadAsStringAsync());
+        Assert.Equal("""{"reply":"***"}""", await replied.Content.ReadAsStringAsync());
         Assert.Equal(404, (int)missing.StatusCode);
     }
 

@@ -9,7 +9,7 @@ internal sealed class UnansweredRequests(Workflow ended, List<RequestEvent> requ
 {
     private const int FailuresPerCommit = 1_000;
 
-    /// <summary>Returns null if the history has no requests.</summary>
+    /// <summary>Returns null if there are neither requests nor waiting inputs.</summary>
     public static UnansweredRequests? Find(WorkflowJournal journal)
     {
         if (!journal.History.Exists(item => item.IsRequest) && journal.Records.Waiting is [])

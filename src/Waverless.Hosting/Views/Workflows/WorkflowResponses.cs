@@ -151,7 +151,9 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
         );
         return ApiJson.ResponseOf(
             new WorkflowReplyResult(
-                shown.Result is { } result ? UserData.Of(result.Body) : null,
+                shown.Result is { } result
+                    ? UserData.Of(new MaskedPayload(result.Body, IsComplete: false).Shown)
+                    : null,
                 failure?.Reason.ToString().ToLowerInvariant(),
                 shown.Error
             )

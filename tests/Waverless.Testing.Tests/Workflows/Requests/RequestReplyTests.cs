@@ -67,8 +67,13 @@ public sealed class RequestReplyTests
         Assert.Equal(["wait for the request 'add'"], (await host.FindAsync("w")).WaitsFor);
     }
 
+    [DeepRunFact]
+    [ExpectsLog(LogId.EventsUnread)]
+    public Task An_end_fails_more_requests_than_one_commit_holds() =>
+        The_end_of_a_history_fails_its_requests_also_after_a_restart("Succeeded", 1_002);
+
     [Theory]
-    [InlineData("Succeeded", 1_002)]
+    [InlineData("Succeeded", 2)]
     [InlineData("Failed", 2)]
     [InlineData("Cancelled", 2)]
     [InlineData("Terminated", 2)]

@@ -899,6 +899,13 @@ export interface WorkflowStep {
 
 export interface WorkflowChangeResult { /** False if the workflow had already ended. */ accepted: boolean }
 
+/** The reply to a request, or the reason why there is none. */
+export interface WorkflowReplyResult {
+  reply?: unknown;
+  failure?: 'refused' | 'invalid' | 'unanswered';
+  error?: string;
+}
+
 export interface DeadLetterList {
   deadLetters: DeadLetter[];
   /** Value of the parameter `after` for the next page. Absent on the last page. */
