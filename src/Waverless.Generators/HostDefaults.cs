@@ -10,6 +10,11 @@ internal static class HostDefaults
     /// <remarks>The package's build sets the property from appsettings.json.</remarks>
     public static bool? Find(Compilation compilation, AnalyzerOptions options, string option)
     {
+        if (HostLevel.Declared(options) is { } level && level >= HostLevel.V12)
+        {
+            return true;
+        }
+
         var properties = options.AnalyzerConfigOptionsProvider.GlobalOptions;
         properties.TryGetValue("build_property.WaverlessHostHasDefaults", out var text);
         if (bool.TryParse(text, out var isSet))

@@ -255,6 +255,19 @@ internal static class Rules
         "[{0}] {1}"
     );
 
+    public static readonly DiagnosticDescriptor BareCleanup = Error(
+        "WVL038",
+        "Clean-up is not declared",
+        "A cancelled workflow refuses '{0}' in {1}; wrap the code in 'flow.Cleanup'"
+    );
+
+    public static readonly DiagnosticDescriptor CleanupOrRetry = Error(
+        "WVL039",
+        "A handler begins work after a cancellation",
+        "A cancelled workflow refuses '{0}' in {1}; wrap clean-up in 'flow.Cleanup', or add 'when ({2})' for "
+            + "a retry"
+    );
+
     public static readonly DiagnosticDescriptor DroppedResult = Warning(
         "WVL041",
         "The result of a write is dropped",

@@ -75,8 +75,56 @@ public sealed class BuildPropertyTests(Feed feed)
             await FailAsync("WaverlessImplicitUsings=enable,ImplicitUsings=disable")
         );
 
+        Assert.Matches(
+            "WaverlessHostDefaults is 'true'",
+            await FailAsync("WaverlessHostDefaults=true")
+        );
+
         Task<string> FailAsync(string properties) =>
             feed.Commands.ExpectFailureAsync(folder, "dotnet", "msbuild", $"-p:{properties}");
+    }
+
+    [DeepRunFact]
+    public async Task Bare_cleanup_fails_the_build_at_the_configured_level_until_dotnet_format_fixes_it()
+    {
+        var folder = await CreateAsync("<TreatWarningsAsErrors>true</TreatWarningsAsErrors>");
+        var settings = Path.Combine(folder, "appsettings.json");
+        await File.WriteAllTextAsync(
+            Path.Combine(folder, "Orders.cs"),
+            """
+            static class Orders
+            {
+                public static async Task Run(Waverless.Workflows.WorkflowContext flow)
+                {
+                    try { await flow.Call("a/hold"); } finally { await flow.Call("a/release"); }
+                }
+            }
+            """
+        );
+        await File.WriteAllTextAsync(
+            settings,
+            """{ "Api": { "Defaults": "1.3" }, "Waverless": { /* "Defaults": "1.3" */ "Defaults": "1.2" } }"""
+        );
+        await feed.Commands.RunAsync(folder, "dotnet", "build");
+
+        await File.WriteAllTextAsync(
+            settings,
+            """{ "Waverless": { "Http": { }, "Defaults": "1.3" } }"""
+        );
+        Assert.Matches(
+            "error WVL038",
+            await feed.Commands.ExpectFailureAsync(folder, "dotnet", "build")
+        );
+
+        await feed.Commands.RunAsync(
+            folder,
+            "dotnet",
+            "format",
+            "analyzers",
+            "--diagnostics",
+            "WVL038"
+        );
+        await feed.Commands.RunAsync(folder, "dotnet", "build");
     }
 
     /// <summary>Returns whether an assembly in a folder contains machine code.</summary>

@@ -19,11 +19,13 @@ public sealed class DependencyTests
         ["Waverless.Transport"] = ["Waverless.Core"],
         ["Waverless.Wasm"] = ["Waverless.Core"],
         ["Waverless.Processes"] = ["Waverless.Core"],
+        ["Waverless.CodeFixes"] = [],
         ["Waverless.Generators"] = [],
-        // The package contains the generator, but the code does not reference it.
+        // The package contains the generator and the code fixes, but the code references neither.
         ["Waverless.Hosting"] =
         [
             "Waverless.Cluster",
+            "Waverless.CodeFixes",
             "Waverless.Core",
             "Waverless.Generators",
             "Waverless.Processes",

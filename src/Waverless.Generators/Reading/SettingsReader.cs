@@ -68,6 +68,7 @@ internal static class SettingsReader
                             or "Tenancy"
                             or "Permissions"
                             or "Tools"
+                            or "Workflows"
                     }
                 }
         where !attribute.Is(Names.Functions) && !attribute.Is(Names.Client)
@@ -99,7 +100,8 @@ internal static class SettingsReader
             )
             .All(type => IsVisible(type, from));
 
-    private static bool IsVisible(ITypeSymbol? type, IAssemblySymbol from) =>
+    /// <summary>Returns whether the generated code of an assembly can name a type.</summary>
+    public static bool IsVisible(ITypeSymbol? type, IAssemblySymbol from) =>
         type is null
         || (
             type is not INamedTypeSymbol { IsFileLocal: true }

@@ -7,7 +7,7 @@ namespace Waverless.Generators.Workflows;
 internal static class LostSteps
 {
     /// <summary>Reports a mistake in workflow code. Returns null if there is none.</summary>
-    public static Diagnostic? Check(IOperation operation, string flow, bool isStrict)
+    public static Diagnostic? Check(IOperation operation)
     {
         var isStep = operation.CallsContext("Step");
         var runsSteps = isStep || operation.PassesContext();
@@ -21,18 +21,10 @@ internal static class LostSteps
             return Diagnostic.Create(Rules.LoopVariableInStep, variable.GetLocation(), variable);
         }
 
-        return !isStrict && (runsSteps || operation.CallsContext("Call")) && CanBeSkipped(operation)
-            ? Diagnostic.Create(
-                Rules.SkippedCleanup,
-                operation.Syntax.GetLocation(),
-                "skip this step without the defaults of 1.2; set them (in a library, the build property "
-                    + "WaverlessHostHasDefaults), or run the step after the 'try' block or the race, and in "
-                    + $"'{flow}.OnFailure'"
-            )
-            : null;
+        return null;
     }
 
-    private static bool IsDiscarded(IOperation task) =>
+    public static bool IsDiscarded(IOperation task) =>
         task.Ancestors().FirstOrDefault(one => one is not IConversionOperation)
             is IExpressionStatementOperation
                 or ISimpleAssignmentOperation { Target: IDiscardOperation }
@@ -42,7 +34,9 @@ internal static class LostSteps
     /// <summary>Finds a step's use of the variable of a loop that does not await the step.</summary>
     private static IOperation? FindLoopVariable(IInvocationOperation step) =>
         (
-            from loop in step.Ancestors().OfType<IForLoopOperation>()
+            from start in new[] { step, step.ReceiverOfLambda() }
+            where start == step || start.CallsContext("Cleanup")
+            from loop in start.Ancestors().OfType<IForLoopOperation>()
             where
                 !loop
                     .Body.OwnOperations()
@@ -57,21 +51,4 @@ internal static class LostSteps
             from use in code.UsesOf(variable)
             select use
         ).FirstOrDefault();
-
-    private static bool CanBeSkipped(IOperation step) =>
-        step.Ancestors()
-            .Any(one =>
-                one.Parent is ITryOperation block
-                && block.Finally == one
-                && (step.ReceiverOfLambda().CallsContext("Race") || EndsWithCall(block.Body))
-            );
-
-    // A running call may finish, so the next step receives the cancellation.
-    private static bool EndsWithCall(IOperation block) =>
-        block
-            .OwnOperations()
-            .LastOrDefault(one =>
-                one.Type.IsAwaitable() && MemberUse.Of(one) is { IsRecorded: true }
-            )
-            .CallsContext("Call");
 }

@@ -28,8 +28,19 @@ internal sealed record MemberUse(
     /// <c>Step</c> or <c>Sleep</c>.
     /// </summary>
     public bool IsRecorded =>
-        Member.ContainingType.IsContext()
-        && Member.Name
+        IsNewWork
+        || Member.ContextRole()
+            is "Cleanup"
+                or "OnFailure"
+                or "Changed"
+                or "Version"
+                or "Reply"
+                or "Refuse"
+                or "WaitForResult";
+
+    /// <summary>Whether the member begins work, which a cancelled scope refuses.</summary>
+    public bool IsNewWork =>
+        Member.ContextRole()
             is "Step"
                 or "Call"
                 or "Sleep"
@@ -38,10 +49,7 @@ internal sealed record MemberUse(
                 or "TryWaitForEvent"
                 or "Race"
                 or "StartDetached"
-                or "Write"
-                or "OnFailure"
-                or "Changed"
-                or "Version";
+                or "Write";
 
     /// <summary>
     /// Whether the member can access the workflow context through its receiver or an argument.

@@ -10,6 +10,47 @@ internal static class Symbols
         type is { Name: "WorkflowContext" }
         && type.FullName() == "Waverless.Workflows.WorkflowContext";
 
+    /// <summary>Returns whether a type stands for a child or a request in workflow code.</summary>
+    public static bool IsHandle(this ITypeSymbol? type) =>
+        type
+            is {
+                Name: "WorkflowChildHandle" or "ReceivedWorkflowRequest",
+                ContainingAssembly.Name: "Waverless.Core"
+            };
+
+    /// <summary>Returns whether Waverless declares a member for the context or for a handle.</summary>
+    public static bool IsContextMember(this ISymbol member) =>
+        member.ContainingType.IsContext()
+        || member.ContainingType.IsHandle()
+        || (
+            member
+                is IMethodSymbol
+                {
+                    IsExtensionMethod: true,
+                    ContainingAssembly.Name: "Waverless.Core"
+                } method
+            && (method.ReducedFrom ?? method).Parameters[0].Type.IsContext()
+        );
+
+    /// <summary>Returns the name of the context's member whose rules apply. Null for other members.</summary>
+    public static string? ContextRole(this ISymbol member) =>
+        !member.IsContextMember()
+            ? null
+            : member.Name switch
+            {
+                "RaceForResult" => "Race",
+                "WaitForRequest" => "WaitForEvent",
+                "StartChild" => "Call",
+                "RaiseEvent" or "Cancel" => "Write",
+                var name => name,
+            };
+
+    public static bool IsDisposal(this ISymbol function) =>
+        function is IMethodSymbol { IsStatic: false, Parameters.IsEmpty: true } method
+        && (method.ExplicitInterfaceImplementations.FirstOrDefault() ?? method).Name
+            is "Dispose"
+                or "DisposeAsync";
+
     /// <summary>Returns the parameter for the workflow's context. Null if there is none.</summary>
     public static IParameterSymbol? ContextParameter(this ISymbol symbol) =>
         (symbol as IMethodSymbol)?.Parameters.FirstOrDefault(one => one.Type.IsContext());
@@ -17,6 +58,7 @@ internal static class Symbols
     /// <summary>Returns whether a type is the workflow context, or has a member that stores it.</summary>
     public static bool HasContext(this ITypeSymbol? type) =>
         type.IsContext()
+        || type.IsHandle()
         || type.WithBaseTypes()
             .SelectMany(one => one.GetMembers())
             .Any(member =>
@@ -52,6 +94,7 @@ internal static class Symbols
     /// </summary>
     public static bool HasTasks(this ITypeSymbol? type) =>
         type.IsAwaitable()
+        || type.IsHandle()
         || type switch
         {
             IArrayTypeSymbol array => array.ElementType.HasTasks(),
@@ -123,13 +166,14 @@ internal static class Symbols
     /// <summary>Returns whether an operation calls one of the named methods of the context.</summary>
     public static bool CallsContext(this IOperation? operation, params string[] methods) =>
         operation is IInvocationOperation { TargetMethod: var method }
-        && methods.Contains(method.Name)
-        && method.ContainingType.IsContext();
+        && method.ContextRole() is { } role
+        && methods.Contains(role);
 
-    /// <summary>Returns whether an operation calls an asynchronous method with the context.</summary>
+    /// <summary>Returns whether an operation calls an asynchronous helper with the context.</summary>
     public static bool PassesContext(this IOperation operation) =>
         operation is IInvocationOperation call
         && call.TargetMethod.ContextParameter() is not null
+        && !call.TargetMethod.IsContextMember()
         && call.Type.IsAwaitable();
 
     /// <summary>

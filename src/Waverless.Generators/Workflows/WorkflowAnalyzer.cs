@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using System.Globalization;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
 using Microsoft.CodeAnalysis.Operations;
+using Waverless.Generators.Compatibility;
 
 namespace Waverless.Generators.Workflows;
 
@@ -27,7 +27,9 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
             Rules.LoopVariableInStep,
             Rules.SkippedCleanup,
             Rules.UnstableHash,
-            Rules.ResumesElsewhere
+            Rules.ResumesElsewhere,
+            Rules.BareCleanup,
+            Rules.CleanupOrRetry
         );
 
     public override void Initialize(AnalysisContext context)
@@ -39,17 +41,20 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
         // called.
         context.RegisterCompilationStartAction(static start =>
         {
-            var isStrict = new Lazy<bool>(() =>
-                HostDefaults.Find(start.Compilation, start.Options, "StrictCancellation") == true
+            var inference = new Lazy<InferenceRules?>(() =>
+                HostLevel.Find(start.Compilation, start.Options) is { } level
+                && level >= HostLevel.V13
+                    ? null
+                    : new(start.Compilation, start.Options)
             );
             start.RegisterSymbolStartAction(
-                type => StartType(type, isStrict),
+                type => StartType(type, inference),
                 SymbolKind.NamedType
             );
         });
     }
 
-    private static void StartType(SymbolStartAnalysisContext type, Lazy<bool> isStrict)
+    private static void StartType(SymbolStartAnalysisContext type, Lazy<InferenceRules?> inference)
     {
         var bodies = new ConcurrentQueue<(ISymbol Owner, IOperation Body)>();
         type.RegisterOperationBlockAction(member =>
@@ -71,12 +76,7 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
         {
             if (bodies.Any(member => MentionsContext(member.Owner, member.Body)))
             {
-                end.Options.AnalyzerConfigOptionsProvider.GlobalOptions.TryGetValue(
-                    "build_property.PublishAot",
-                    out var text
-                );
-                var isNative = bool.TryParse(text, out var isSet) && isSet;
-                foreach (var finding in Check(new WorkflowCode(bodies), isStrict.Value, isNative))
+                foreach (var finding in Check(new WorkflowCode(bodies), inference.Value))
                 {
                     end.ReportDiagnostic(finding);
                 }
@@ -89,57 +89,42 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
         || body.DescendantsAndSelf()
             .Any(operation =>
                 operation.Type.IsContext()
+                || operation.Type.IsHandle()
                 || operation.DeclaredFunction()?.ContextParameter() is not null
             );
 
-    private static IEnumerable<Diagnostic> Check(WorkflowCode code, bool isStrict, bool isNative)
+    private static IEnumerable<Diagnostic> Check(WorkflowCode code, InferenceRules? inference)
     {
         var findings = code
             .InSteps.Select(one => CheckInStep(one) ?? LostState.CheckInStep(one, code))
             .ToList();
         foreach (var (operation, flow) in code.InWorkflows)
         {
-            var hidden = HiddenCancellations.Check(operation, flow, code, isStrict);
             findings.Add(
                 UnrepeatableValues.Check(operation, flow, code)
                     ?? UnrecordedWaits.Check(operation, flow, code)
                     ?? UnrecordedEffects.Check(operation, flow, code)
                     ?? LostState.Check(operation, flow)
-                    ?? LostSteps.Check(operation, flow, isStrict)
-                    ?? (
-                        !isStrict ? hidden
-                        : isNative
-                            ? AsError(UnrecognizedCleanup.CheckNative(operation, flow) ?? hidden)
-                        : UnrecognizedCleanup.Check(operation, flow) ?? hidden
-                    )
+                    ?? LostSteps.Check(operation)
+                    ?? inference?.Check(operation, flow, code)
             );
         }
+
+        var undeclared = inference is null
+            ? code.OutsideSteps.Select(one => UndeclaredCleanup.Check(one, code))
+            : [];
 
         // Report a call chain such as File.OpenText(path).ReadLineAsync() only once, at its first call.
         return findings
             .OfType<Diagnostic>()
             .GroupBy(one => (one.Location.SourceTree, one.Location.SourceSpan.Start))
-            .Select(chain => chain.OrderBy(one => one.Location.SourceSpan.Length).First());
+            .Select(chain => chain.OrderBy(one => one.Location.SourceSpan.Length).First())
+            .Concat(undeclared.OfType<Diagnostic>());
     }
-
-    // Native code has no IL, in which the node could find the blocks around a step.
-    private static Diagnostic? AsError(Diagnostic? warning) =>
-        warning is null
-            ? null
-            : Diagnostic.Create(
-                warning.Id,
-                warning.Descriptor.Category,
-                $"Not supported with PublishAot. {warning.GetMessage(CultureInfo.InvariantCulture)}",
-                DiagnosticSeverity.Error,
-                DiagnosticSeverity.Error,
-                isEnabledByDefault: true,
-                warningLevel: 0,
-                location: warning.Location
-            );
 
     private static Diagnostic? CheckInStep(IOperation operation)
     {
-        if (MemberUse.Of(operation) is not { } use || !use.Member.ContainingType.IsContext())
+        if (MemberUse.Of(operation) is not { } use || !use.Member.IsContextMember())
         {
             return null;
         }

@@ -17,6 +17,8 @@ internal sealed class WorkflowCode
     private readonly Dictionary<ISymbol, List<ISymbol>> _callees = new(Comparer);
     private readonly Dictionary<ISymbol, IOperation> _initializers = new(Comparer);
     private readonly Dictionary<IOperation, ISymbol> _groupCallers = [];
+    private readonly Dictionary<IOperation, ISymbol> _functions = [];
+    private readonly Dictionary<ISymbol, List<IOperation>> _uses = new(Comparer);
     private readonly HashSet<ISymbol> _steps = new(Comparer);
 
     // Maps workflow code to the name of its workflow context variable, which diagnostics quote.
@@ -52,6 +54,19 @@ internal sealed class WorkflowCode
 
     /// <summary>Operations that run in a step.</summary>
     public IEnumerable<IOperation> InSteps => _steps.SelectMany(OperationsOf);
+
+    /// <summary>Workflow code, and the other code that no step runs.</summary>
+    public IEnumerable<IOperation> OutsideSteps =>
+        _operations
+            .Keys.Where(one => IsWorkflow(one) || !_steps.Contains(one))
+            .SelectMany(OperationsOf);
+
+    /// <summary>Returns the member, local function or lambda that contains an operation.</summary>
+    public ISymbol FunctionOf(IOperation operation) => _functions[operation];
+
+    /// <summary>Returns the operations that call or pass a function or a delegate variable.</summary>
+    public IReadOnlyList<IOperation> UsesOf(ISymbol target) =>
+        _uses.TryGetValue(target, out var uses) ? uses : [];
 
     /// <summary>
     /// If an expression refers to a local variable with an initializer, returns the initializer.
@@ -112,8 +127,12 @@ internal sealed class WorkflowCode
         return IsNested(function)
             ? OperationsOf(function)
                 .Select(MemberUse.Of)
-                .FirstOrDefault(use => use is { IsRecorded: true })
-                ?.Receiver?.Syntax.ToString()
+                .Where(use => use is { IsRecorded: true } && !use.Member.ContainingType.IsHandle())
+                .Select(use =>
+                    use!.Receiver ?? (use.Arguments is [var extended, ..] ? extended.Value : null)
+                )
+                .FirstOrDefault()
+                ?.Syntax.ToString()
             : null;
     }
 
@@ -154,6 +173,7 @@ internal sealed class WorkflowCode
         foreach (var operation in body.OwnOperations())
         {
             Add(_operations, function, operation);
+            _functions[operation] = function;
             if (operation.DeclaredFunction() is { } nested)
             {
                 foreach (var child in operation.ChildOperations)
@@ -175,6 +195,7 @@ internal sealed class WorkflowCode
                     break;
                 case IInvocationOperation call:
                     Add(_callees, function, call.TargetMethod.OriginalDefinition);
+                    Add(_uses, call.TargetMethod.OriginalDefinition, operation);
                     break;
                 case IVariableDeclaratorOperation { Initializer: { } initializer } declared:
                     _initializers[declared.Symbol] = initializer.Value;
@@ -194,6 +215,7 @@ internal sealed class WorkflowCode
     /// </remarks>
     private void Follow(ISymbol function, IOperation value, ISymbol target)
     {
+        Add(_uses, target, value);
         var use = value
             .Ancestors()
             .FirstOrDefault(one =>
@@ -236,7 +258,7 @@ internal sealed class WorkflowCode
         };
 
     private static bool RunsArgument(IInvocationOperation call, IArgumentOperation argument) =>
-        call.TargetMethod.ContainingType.IsContext()
+        call.TargetMethod.IsContextMember()
         || (
             argument.Parameter?.OriginalDefinition.Type.TypeKind == TypeKind.Delegate
             && call.TargetMethod.MethodKind

@@ -68,8 +68,18 @@ internal sealed class WorkflowReader(
                 ? "a workflow handles one message at a time; remove [Batch]"
             : settings.Any(one => one.Key == "Commit" && IsImmediate(one.Value))
                 ? "a workflow commits its progress with each message; remove CommitMode.Immediate"
+            : FindHiddenFailure() is { } hidden
+                ? $"generated code cannot name '{hidden.Name}' from [FailsOn]; make the type internal"
             : null;
     }
+
+    private ITypeSymbol? FindHiddenFailure() =>
+        SettingsReader
+            .SourcesOf(method)
+            .SelectMany(SettingsReader.SettingsOf)
+            .Where(one => SettingsReader.NameOf(one) == "FailsOn")
+            .Select(one => one.ConstructorArguments.FirstOrDefault().Value as ITypeSymbol)
+            .FirstOrDefault(type => !SettingsReader.IsVisible(type, method.ContainingAssembly));
 
     public static bool IsImmediate(TypedConstant mode) =>
         mode.Type?.GetMembers("Immediate").FirstOrDefault() is IFieldSymbol immediate

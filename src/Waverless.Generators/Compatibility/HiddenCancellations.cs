@@ -1,7 +1,8 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Operations;
+using Waverless.Generators.Workflows;
 
-namespace Waverless.Generators.Workflows;
+namespace Waverless.Generators.Compatibility;
 
 /// <summary>Finds code that continues with further steps after its workflow was cancelled.</summary>
 /// <remarks>A cancellation throws only once, so that the workflow can run steps to clean up.</remarks>
@@ -51,7 +52,7 @@ internal static class HiddenCancellations
                 : isStrict && clause.ExceptionType.Name == nameof(OperationCanceledException)
         )
         && (clause.Filter is null || (isStrict && !Discriminates(clause.Filter, clause)))
-        && block.Body.OwnOperations().Any(one => one is IAwaitOperation)
+        && block.Body.OwnOperations().Any(AwaitsWork)
         && !clause.Handler.OwnOperations().Any(one => one is IThrowOperation);
 
     /// <summary>Returns whether a filter inspects the exception or a cancellation token.</summary>
@@ -95,7 +96,7 @@ internal static class HiddenCancellations
             .Any(one =>
                 one is IInvocationOperation call
                 && call.Type.IsAwaitable()
-                && !call.TargetMethod.ContainingType.IsContext()
+                && !call.TargetMethod.IsContextMember()
             );
 
     /// <summary>Returns whether effects can follow, in a function that never checks the token.</summary>
@@ -104,13 +105,19 @@ internal static class HiddenCancellations
             .TakeWhile(one => orSteps || one is not IAwaitOperation)
             .Any(one =>
                 one.CallsContext("Write", "StartDetached", "ContinueAsNew")
-                || (orSteps && (one.CallsContext("Step", "Call") || one.PassesContext()))
+                || (
+                    orSteps
+                    && (
+                        one.CallsContext("Step", "Call")
+                        || (one.PassesContext() && !NewWork.BeginsOnlyCleanup(one))
+                    )
+                )
             ) && !ChecksToken(place);
 
     /// <summary>Returns whether an await or effect can follow in the same function.</summary>
     private static bool Continues(IOperation place) =>
         IsFollowedByEffects(place, orSteps: true)
-        || (!ChecksToken(place) && After(place).Any(next => next is IAwaitOperation));
+        || (!ChecksToken(place) && After(place).Any(AwaitsWork));
 
     /// <remarks>The callers in other types are unknown, and count as continuing.</remarks>
     private static bool CallerContinues(IOperation place, WorkflowCode code)
@@ -136,6 +143,9 @@ internal static class HiddenCancellations
                 && Continues(call)
             );
     }
+
+    private static bool AwaitsWork(IOperation operation) =>
+        operation is IAwaitOperation wait && !NewWork.BeginsOnlyCleanup(wait.Operation);
 
     private static IEnumerable<IOperation> After(IOperation place)
     {

@@ -1,7 +1,8 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Operations;
+using Waverless.Generators.Workflows;
 
-namespace Waverless.Generators.Workflows;
+namespace Waverless.Generators.Compatibility;
 
 /// <summary>Finds steps that trial replays can misjudge. Native AOT has only these replays.</summary>
 internal static class UnrecognizedCleanup
@@ -343,7 +344,7 @@ internal static class UnrecognizedCleanup
     private static IOperation? NameOf(IOperation step) =>
         step.CallsContext("Step", "Call")
             ? ((IInvocationOperation)step)
-                .Arguments.FirstOrDefault(one => one.Parameter?.Ordinal == 0)
+                .Arguments.FirstOrDefault(one => one.Parameter?.Name is "name" or "function")
                 ?.Value
             : null;
 
