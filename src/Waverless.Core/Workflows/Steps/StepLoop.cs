@@ -174,7 +174,7 @@ internal sealed class StepLoop(
             turn.NowMs
         );
         var isStopped = run.StopsSingleSteps
-            ? run.Open.Find(outcome.Step)?.IsNeeded == false
+            ? run.HeldFrom is null && run.Open.Find(outcome.Step)?.IsNeeded == false
             : run.StopsAllSteps;
         if (outcome.Kind == HistoryKind.Retrying && isStopped)
         {

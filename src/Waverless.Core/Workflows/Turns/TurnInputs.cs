@@ -36,7 +36,12 @@ internal static class TurnInputs
             WorkflowInputKind.Wake when turn.Input == StartMarkers.Check => false,
             WorkflowInputKind.Start => !IsOutdatedStart(turn, status),
             WorkflowInputKind.Announce => status is null || turn.Input.Restarts,
-            WorkflowInputKind.Recheck => status?.State == WorkflowState.NeedsAttention,
+            // An interrupted recheck can have left the workflow running.
+            WorkflowInputKind.Recheck => status
+                is {
+                    HasEnded: false,
+                    WaitsFor: not ["start" or "retry" or WorkflowRecords.Restarting]
+                },
             WorkflowInputKind.Rewind or WorkflowInputKind.Result or WorkflowInputKind.Failure =>
                 status is not null,
             _ => status is { HasEnded: false },

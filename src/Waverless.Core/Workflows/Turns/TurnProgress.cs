@@ -75,7 +75,7 @@ internal sealed class TurnProgress(
             }
         }
 
-        if (item.Step == 0 || run.Open.Contains(item.Step))
+        if (Needs(item))
         {
             Add(item);
         }
@@ -96,6 +96,13 @@ internal sealed class TurnProgress(
         }
 
         run.Add(item);
+        if (run.HeldFrom is not null)
+        {
+            // The corrected code can still wait for the steps that the bug has ended.
+            Running.Abandon(item.Step);
+            return;
+        }
+
         foreach (var step in run.Open.Closed.ToArray())
         {
             Running.Abandon(step.Number);
@@ -137,6 +144,12 @@ internal sealed class TurnProgress(
     /// <summary>Keeps the result of a step that ended after a failed commit for the next attempt.</summary>
     public void Keep(HistoryItem result) => Remember(new Input(null, result, null));
 
+    /// <summary>Returns the results of steps that an earlier attempt could not commit.</summary>
+    public static IEnumerable<HistoryItem> UncommittedResultsOf(TurnContext turn) =>
+        from input in turn.Host.Source?.Event.Progress as List<Input> ?? []
+        where input is { Message: null, Item.Kind: HistoryKind.Completed }
+        select input.Item;
+
     /// <summary>Shows a corrected run as running before its next step begins.</summary>
     public void EndHold()
     {
@@ -156,15 +169,12 @@ internal sealed class TurnProgress(
 
         foreach (var (position, item, message) in earlier)
         {
-            if (position > journal.History.Count || IsEnding)
+            if (position > journal.History.Count || (IsEnding && run.HeldFrom is null))
             {
                 break;
             }
 
-            if (
-                !(position < journal.History.Count)
-                && (item.Step == 0 || run.Open.Contains(item.Step))
-            )
+            if (!(position < journal.History.Count) && Needs(item))
             {
                 await AcceptAsync(item, message);
             }
@@ -218,7 +228,7 @@ internal sealed class TurnProgress(
                 && !isHeld
                 && !run.HasEnded
                 && Termination is null
-                && run.Open.Contains(item.Step)
+                && (item.IsStep ? Needs(item) : run.Open.Contains(item.Step))
             )
             {
                 timers.SchedulePauseEnd(item);
@@ -276,7 +286,7 @@ internal sealed class TurnProgress(
         }
 
         var unsaved = journal is { HasUnsaved: true, Records.Waiting: [] }
-            ? FindUnsavedEvents()
+            ? FindUnsavedInputs()
             : [];
         unsaved.ForEach(item => journal.Records.AppendWaiting(turn.Cause, item));
         journal.Records.WriteTo(turn.Outbox.Batch.Commit);
@@ -305,19 +315,30 @@ internal sealed class TurnProgress(
     }
 
     /// <summary>
-    /// Returns the events that a crash after a checkpoint would lose, because they do not fit into the
+    /// Returns the inputs that a crash after a checkpoint would lose, because they do not fit into the
     /// checkpoint and no message delivers them again.
     /// </summary>
-    private List<HistoryItem> FindUnsavedEvents() =>
+    private List<HistoryItem> FindUnsavedInputs()
+    {
+        var unsaved = journal.History[journal.Saved..];
+        var firstStep = unsaved.Find(item => item.IsStep)?.Step ?? long.MaxValue;
+        return
         [
-            .. journal
-                .History.Skip(journal.Saved)
-                .Where(
-                    (item, index) =>
-                        item.Kind == HistoryKind.Raised
-                        && !_taken.ContainsKey(journal.Saved + index)
-                ),
+            .. unsaved.Where(
+                (item, index) =>
+                    item
+                        is {
+                            IsStep: false,
+                            Kind: not (HistoryKind.Started or HistoryKind.Abandoned)
+                        }
+                    && (journal.IsScoped ? item.Step < firstStep : item.Kind == HistoryKind.Raised)
+                    && !_taken.ContainsKey(journal.Saved + index)
+            ),
         ];
+    }
+
+    private bool Needs(HistoryItem input) =>
+        input.Step == 0 || run.HeldFrom is not null || run.Open.Contains(input.Step);
 
     private void Forget(HistoryItem[] calls, long step) =>
         journal.Status = journal.Status with

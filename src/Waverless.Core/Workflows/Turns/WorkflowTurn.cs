@@ -237,15 +237,25 @@ internal sealed class WorkflowTurn(
         }
 
         loaded = Resume(loaded, inputs);
-        if (loaded.Run.DivergedAt is { } at && turn.Input.Kind == WorkflowInputKind.Cancel)
+        if (
+            loaded.Run.DivergedAt is { } at
+            && Abandonment.IsRequested(turn, journal, loaded.Run, inputs)
+        )
         {
-            loaded = await AbandonAsync(at, isIntact: at == loaded.Run.HeldFrom);
+            loaded = await Abandonment.RunAsync(
+                turn,
+                journal,
+                at,
+                isIntact: at == loaded.Run.HeldFrom,
+                () => Resume(null, [])
+            );
         }
 
         var run = loaded.Run;
         journal.AwaitsRecheck = run.HeldFrom is not null;
         if (run.BlockedReason is not null)
         {
+            inputs.AddRange(journal.IsScoped ? TurnProgress.UncommittedResultsOf(turn) : []);
             lifecycle.Block(run, inputs);
             return null;
         }
@@ -351,6 +361,8 @@ internal sealed class WorkflowTurn(
             case WorkflowInputKind.Cancel when !journal.HasStarted || EndsBeforeStart:
                 lifecycle.End(WorkflowState.Cancelled, OpenStep.CancelledText, null);
                 return false;
+            case WorkflowInputKind.Recheck
+                when journal is { IsScoped: false, Status.State: WorkflowState.Running }:
             case WorkflowInputKind.Timer when timers.IsOfEarlierWorkflow(turn.Input, turn.Event):
                 return false;
             case WorkflowInputKind.Timer when timers.TimeLeft(turn.Input) is { } left:
@@ -446,36 +458,6 @@ internal sealed class WorkflowTurn(
         loaded.Run.Advance();
         operations.IsReplaying = false;
         loaded.Run.Open.Closed.Clear();
-        return loaded;
-    }
-
-    /// <summary>
-    /// Cancels a workflow because its code does not match the recorded history. Truncates the history
-    /// at the first mismatch, so that the compensations of the earlier steps can run.
-    /// </summary>
-    private async ValueTask<LoadedWorkflow> AbandonAsync(int at, bool isIntact)
-    {
-        turn.Outbox.DiscardAll();
-        if (isIntact)
-        {
-            await turn.CancelEarlierCallsAsync(journal);
-        }
-        else
-        {
-            await journal.SignalChildrenAsync(WorkflowInputKind.Cancel, default);
-            turn.RevokeFrom(journal, 0);
-        }
-
-        journal.Truncate(at);
-        var name = isIntact ? HistoryItem.Intact : "";
-        journal.History.Add(new(HistoryKind.Abandoned, 0, turn.NowMs) { Name = name });
-        var loaded = Resume(null, []);
-        if (loaded.Run.BlockedReason is null)
-        {
-            journal.RemoveRecords();
-            journal.MustSave = journal.IsStatusOutdated = true;
-        }
-
         return loaded;
     }
 }

@@ -111,6 +111,47 @@ public sealed class HeldRunTests : ScopedFlow
         Assert.Contains("only to workflows", refused.Message);
     }
 
+    [Fact]
+    [ExpectsLog(LogId.WorkflowStuck)]
+    public async Task A_bug_in_one_branch_does_not_remove_the_timeout_of_its_race()
+    {
+        await StartAsync(flow =>
+            flow.Race(
+                async () =>
+                {
+                    await Work(flow, "ask");
+                    await (_isFixed ? flow.WaitForEvent("never") : throw new FormatException());
+                },
+                () => flow.Sleep(TimeSpan.FromSeconds(100))
+            )
+        );
+        await ExpectAsync(WorkflowState.NeedsAttention, "ask");
+
+        _isFixed = true;
+
+        await ExpectAsync(WorkflowState.Succeeded, "ask");
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.WorkflowStuck, LogId.EventFailed)]
+    public async Task Failed_commits_of_a_hold_and_of_its_recheck_lose_nothing()
+    {
+        await StartAsync(async flow =>
+        {
+            await flow.WaitForEvent("go");
+            await OrderAsync(flow);
+        });
+        await Flow.RaiseAsync(Id, "delivered");
+        Flow.Host.Faults.CrashBeforeCommit(FlowHost.Function, times: 1);
+        await Flow.RaiseAsync(Id, "go");
+        await ExpectAsync(WorkflowState.NeedsAttention, "charge pack");
+
+        _isFixed = true;
+        Flow.Host.Faults.CrashBeforeCommit(FlowHost.Function, times: 1);
+
+        await ExpectAsync(WorkflowState.Succeeded, "charge pack ship");
+    }
+
     private async Task OrderAsync(WorkflowContext flow)
     {
         var (charge, pack) = (Work(flow, "charge"), PackAsync(flow));
