@@ -98,6 +98,8 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node)
 
     public void Signal(JobId id) => Waits.NotifyChanged(id);
 
+    public bool NeedsCommit => _committed is not null;
+
     public void Committed(PartitionId home) => _committed?.Invoke();
 
     public DeployedFunction Function => run.Function;

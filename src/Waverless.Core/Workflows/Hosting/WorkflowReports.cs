@@ -97,8 +97,8 @@ internal sealed partial class WorkflowReports
 
     [LoggerMessage(
         EventId = 1910,
-        Message = "Workflow '{Workflow}' of {Function} ended without reading these events: {Events}. Check their "
-            + "names. StartOrRaiseAsync passes an unread event to a new run."
+        Message = "Workflow '{Workflow}' of {Function} ended without reading these events: {Events}. "
+            + "Check their names. StartOrRaiseAsync passes an unread event to a new run."
     )]
     private partial void LogUnread(
         LogLevel level,
@@ -109,8 +109,8 @@ internal sealed partial class WorkflowReports
 
     [LoggerMessage(
         EventId = 1911,
-        Message = "The event '{Name}' was discarded, because workflow '{Workflow}' of {Function} was not running. "
-            + "To start a run in this case, use StartOrRaiseAsync."
+        Message = "The event '{Name}' was discarded, because workflow '{Workflow}' of {Function} was not "
+            + "running. To start a run in this case, use StartOrRaiseAsync."
     )]
     private partial void LogLate(
         LogLevel level,

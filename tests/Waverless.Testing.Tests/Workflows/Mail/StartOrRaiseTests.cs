@@ -20,7 +20,7 @@ public sealed class StartOrRaiseTests
     private string Read => string.Join(' ', _read);
 
     [Theory]
-    [InlineData("1.0", "plain", 1)]
+    [InlineData("1.1", "plain", 1)]
     [InlineData("1.2", "keys", 2)]
     [InlineData("1.3", "plain", 3)]
     [InlineData("1.3", "keys", 4)]
@@ -95,7 +95,7 @@ public sealed class StartOrRaiseTests
                 -1,
                 level switch
                 {
-                    "1.0" => 1,
+                    "1.1" => 1,
                     "1.2" => 2,
                     _ => 3,
                 }
