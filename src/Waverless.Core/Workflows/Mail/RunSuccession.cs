@@ -15,7 +15,13 @@ internal sealed class RunSuccession
 
     public RunSuccession(WorkflowJournal journal, WorkflowRun run)
     {
-        Left = [.. run.Unread];
+        Left =
+        [
+            .. run.Unread.Union<HistoryItem>(
+                journal.History.Where(IsUnreadable),
+                ReferenceEqualityComparer.Instance
+            ),
+        ];
         if (!Left.Exists(item => item.NextStart is not null || IsRestart(item)))
         {
             return;
@@ -31,9 +37,11 @@ internal sealed class RunSuccession
         _abandoned = later.Find(item => item.NextStart is { IsUsed: true });
         Carried =
         [
-            .. later.SkipWhile(item =>
-                !(item.NextStart is { IsUsed: false } || (IsRestart(item) && cancellation >= 0))
-            ),
+            .. later
+                .Where(item => !IsUnreadable(item))
+                .SkipWhile(item =>
+                    !(item.NextStart is { IsUsed: false } || (IsRestart(item) && cancellation >= 0))
+                ),
         ];
         Left = [.. Left.Except<HistoryItem>(Carried, ReferenceEqualityComparer.Instance)];
     }
@@ -119,4 +127,7 @@ internal sealed class RunSuccession
             }
         );
     }
+
+    private static bool IsUnreadable(HistoryItem item) =>
+        item is { Kind: HistoryKind.Raised, Type: HistoryItem.Rejected };
 }

@@ -56,6 +56,22 @@ internal static class RequestAdmission
         return isRecorded || cause is not null;
     }
 
+    /// <summary>Fails a request that arrives after the end, in case its caller misses that end.</summary>
+    public static async ValueTask FailLateAsync(TurnContext turn, Workflow? status)
+    {
+        if (
+            turn.Input.IsRequest
+            && status is { HasEnded: true }
+            && new RequestEvent(turn.Input.Name, turn.Event.Payload) is var request
+            && !await HasOutcomeAsync(turn, status, request)
+        )
+        {
+            RequestOutcome
+                .Unanswered(request, status, cause: null)
+                .WriteTo(turn.Outbox.Batch.Commit, status, request.Id, turn.Host.Records.Retention);
+        }
+    }
+
     public static async ValueTask<bool> HasOutcomeAsync(
         TurnContext turn,
         Workflow run,

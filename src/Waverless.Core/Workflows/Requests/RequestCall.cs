@@ -1,5 +1,6 @@
 using System.Text;
 using Waverless.Apps;
+using Waverless.Concurrency;
 using Waverless.Kv;
 
 namespace Waverless.Workflows;
@@ -20,6 +21,7 @@ internal sealed class RequestCall(
 
     public async ValueTask<ReadOnlyMemory<byte>> RunAsync(string id)
     {
+        CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(id);
         var stored = await workflows.StoredIdOfAsync(address, id, ct);
         if (await AdvanceAsync(stored) is { } run)

@@ -48,10 +48,7 @@ internal sealed record RequestOutcome(
             WorkflowRequestFailure.Unanswered,
             $"The request '{request.Name}' to the workflow '{run.Id}' of '{run.Function}' has no reply, "
                 + "because "
-                + (
-                    cause
-                    ?? $"the workflow ended as {run.State}{(run.Error is null ? "." : $": {run.Error}")}"
-                )
+                + (cause ?? $"the workflow ended as {run.State}.")
         );
 
     /// <summary>Reads an outcome. Null if there is none, or if a retry has revived its history.</summary>
@@ -101,6 +98,6 @@ internal sealed record RequestOutcome(
         );
     }
 
-    private static byte[] KeyOf(Workflow run, string request) =>
+    public static byte[] KeyOf(Workflow run, string request) =>
         Encoding.UTF8.GetBytes($"{Prefix}{run.Function.Function}/{run.StoredId}/{request}");
 }

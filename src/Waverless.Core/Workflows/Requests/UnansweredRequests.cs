@@ -31,6 +31,23 @@ internal sealed class UnansweredRequests(Workflow ended, List<RequestEvent> requ
         var cause = ended.HasEnded
             ? null
             : "the workflow received it and then called ContinueAsNew.";
+        foreach (var request in requests.Where(request => kept.Contains(request.Id)))
+        {
+            // A failure from before a retry is ignored only as long as this history lasts.
+            var store = new RecordReader(turn.Host.Engine, turn.Call.Home);
+            var past = ended with { State = WorkflowState.Failed };
+            if (
+                (await RequestOutcome.ReadAsync(store, past, request.Id, default))?.Ended
+                == RequestOutcome.HistoryOf(ended)
+            )
+            {
+                turn.Outbox.Batch.Commit.Delete(
+                    RequestOutcome.KeyOf(ended, request.Id),
+                    KeyArea.System
+                );
+            }
+        }
+
         var lost = requests.Where(request => !kept.Contains(request.Id));
         foreach (var (index, chunk) in lost.Chunk(FailuresPerCommit).Index())
         {

@@ -106,6 +106,7 @@ internal sealed class WorkflowTurn(
             )
             {
                 await LateEvents.ReportAsync(turn, stored);
+                await RequestAdmission.FailLateAsync(turn, status);
                 if (turn.Outbox.Batch.Commit.OperationCount > 0)
                 {
                     await turn.Function.CommitAsync(turn.Outbox.Batch);
@@ -242,12 +243,18 @@ internal sealed class WorkflowTurn(
             && Abandonment.IsRequested(turn, journal, loaded.Run, inputs)
         )
         {
+            // The events in the removed part of the history are reported, and remain for a retry.
+            var events = journal.History[at..].FindAll(item => item.Kind == HistoryKind.Raised);
             loaded = await Abandonment.RunAsync(
                 turn,
                 journal,
                 at,
                 isIntact: at == loaded.Run.HeldFrom,
                 () => Resume(null, [])
+            );
+            inputs.InsertRange(
+                0,
+                journal.IsScoped && loaded.Run.BlockedReason is null ? events : []
             );
         }
 

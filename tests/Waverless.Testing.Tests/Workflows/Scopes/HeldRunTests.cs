@@ -152,6 +152,26 @@ public sealed class HeldRunTests : ScopedFlow
         await ExpectAsync(WorkflowState.Succeeded, "charge pack ship");
     }
 
+    [Fact]
+    [ExpectsLog(LogId.WorkflowStuck, LogId.StepsRefused, LogId.EventsUnread)]
+    public async Task Unreadable_events_and_those_after_a_mismatch_count_as_unread()
+    {
+        await StartAsync(async flow =>
+        {
+            await flow.WaitForEvent<int>("count", TimeSpan.FromSeconds(1));
+            await flow.WaitForEvent(_isFixed ? "new" : "old");
+        });
+        await Flow.RaiseAsync(Id, "count", "many");
+        await ExpectAsync(WorkflowState.Running, "");
+        await Flow.RaiseAsync(Id, "note");
+
+        _isFixed = true;
+        await CancelWhenIdleAsync();
+
+        var status = await ExpectAsync(WorkflowState.Cancelled, "");
+        Assert.Equal(["count", "note"], status.UnreadEvents.Keys.Order());
+    }
+
     private async Task OrderAsync(WorkflowContext flow)
     {
         var (charge, pack) = (Work(flow, "charge"), PackAsync(flow));
