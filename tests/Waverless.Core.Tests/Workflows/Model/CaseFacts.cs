@@ -27,7 +27,8 @@ internal sealed class CaseFacts
 
     public void AddEnd(string run, int? result, IEnumerable<string> refused) =>
         Observe(
-            $"{run} ends with [{result}], refused [{string.Join(", ", refused.Order(StringComparer.Ordinal))}]"
+            $"{run} ends with [{result}], refused: "
+                + string.Join(", ", refused.Order(StringComparer.Ordinal))
         );
 
     public void SetState(string run, WorkflowState state)
@@ -39,7 +40,7 @@ internal sealed class CaseFacts
         }
     }
 
-    /// <summary>Describes a case up to the first tick in which the engine differs. Null if none does.</summary>
+    /// <summary>Describes a case up to its first difference. Null if the engine agrees.</summary>
     public string? FindDifference(CaseFacts engine, CaseScript script)
     {
         var surplus = engine.All.ToList();

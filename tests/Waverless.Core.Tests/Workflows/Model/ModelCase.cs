@@ -1,6 +1,6 @@
 namespace Waverless.Workflows;
 
-/// <summary>Generates a program and its inputs from a seed, and predicts the facts without the engine.</summary>
+/// <summary>Generates a program and its inputs, and predicts the facts without the engine.</summary>
 /// <param name="seed">The seed.</param>
 /// <param name="mutation">The situation in which the model breaks its rule. Null for none.</param>
 internal sealed class ModelCase(int seed, Situation? mutation = null)

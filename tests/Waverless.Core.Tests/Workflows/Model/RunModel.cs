@@ -7,13 +7,14 @@ internal sealed class RunModel(ModelCase model, string name, Statement[] program
 {
     private readonly List<Action<CodeModel>> _history = [];
     private readonly Queue<Action<CodeModel>> _inputs = [];
-    private readonly Queue<Action> _messages = [];
+    private readonly List<Action<CodeModel>> _messages = [];
     private readonly HashSet<int> _released = [];
     private readonly HashSet<string> _begun = [];
     private readonly HashSet<string> _refused = [];
     private readonly List<Work> _work = [];
     private CodeModel _code = null!;
     private ProgramCode _program = null!;
+    private int _lateCancellations;
     private int _earlierBugs;
     private bool _wasHeld;
     private bool _hasResponded;
@@ -82,7 +83,7 @@ internal sealed class RunModel(ModelCase model, string name, Statement[] program
     {
         if (RunsSteps && (IsHeld || _code.IsClosing))
         {
-            _messages.Enqueue(() => Cancel());
+            _lateCancellations++;
         }
         else
         {
@@ -143,7 +144,7 @@ internal sealed class RunModel(ModelCase model, string name, Statement[] program
         model.Cover(InputOfHeldRun, IsHeld);
         if (IsDraining && isMessage)
         {
-            _messages.Enqueue(() => Receive(input));
+            _messages.Add(input);
         }
         else
         {
@@ -189,9 +190,15 @@ internal sealed class RunModel(ModelCase model, string name, Statement[] program
         }
 
         BeginWork();
-        while (!RunsSteps && _messages.TryDequeue(out var message))
+        if (!RunsSteps)
         {
-            message();
+            _messages.ForEach(_inputs.Enqueue);
+            _messages.Clear();
+            if (_lateCancellations > 0)
+            {
+                _lateCancellations--;
+                Cancel();
+            }
         }
     }
 
@@ -254,7 +261,7 @@ internal sealed class RunModel(ModelCase model, string name, Statement[] program
             BeginAttempt(work);
             if (
                 requested.Count + retried.Count == 1
-                && _messages.Count == 0
+                && _lateCancellations == 0
                 && model.Responses.Count == 0
                 && model.Random.Next(3) == 0
             )
