@@ -23,7 +23,7 @@ internal sealed record Move(MoveKind Kind, string Target, int Value = 0, string 
     public override string ToString() => $"{Kind} {Target} {Detail}{Value:#}";
 }
 
-/// <summary>The programs and inputs of a case. Each tick has one move, so that one outcome is correct.</summary>
+/// <summary>The programs and inputs of a case. With one move in each tick, the outcome is unique.</summary>
 internal sealed class CaseScript
 {
     public const string Root = "run";
