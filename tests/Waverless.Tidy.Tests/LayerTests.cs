@@ -55,13 +55,12 @@ public sealed partial class LayerTests
     {
         const string Inference = Core + "Compatibility/Workflows/Inference/";
 
-        // Other files cannot name a type of the inference, because they lack its namespace.
+        // Each entry to the inference takes a type of the workflows.
         var files = Repository
             .CSharp("src/")
             .Select(file => (Path: file, Text: Repository.Text(file)))
             .Where(file =>
-                file.Path.Contains("/Workflows/", StringComparison.Ordinal)
-                || file.Text.Contains("Compatibility", StringComparison.Ordinal)
+                $"{file.Path} {file.Text}".Contains("Workflow", StringComparison.Ordinal)
             );
 
         Assert.Equal(
