@@ -31,6 +31,7 @@ internal sealed record MemberUse(
         IsNewWork
         || Member.ContextRole()
             is "Cleanup"
+                or "HoldOnBug"
                 or "OnFailure"
                 or "Changed"
                 or "Version"

@@ -81,7 +81,8 @@ public sealed class FanOutGuide
             {
                 var accounts = await flow.Step("list", () => ListAccountsAsync(count));
                 using var slots = new SemaphoreSlim(100);
-                var receipts = await Task.WhenAll(accounts.Select(ChargeAsync));
+                var charges = accounts.Select(one => flow.HoldOnBug(() => ChargeAsync(one)));
+                var receipts = await Task.WhenAll(charges);
                 await flow.Step("report", () => ReportAsync(receipts));
 
                 async Task<int> ChargeAsync(int account)

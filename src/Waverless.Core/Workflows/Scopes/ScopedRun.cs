@@ -32,6 +32,8 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
 
     public RunScopes Scopes => field ??= new(this);
 
+    public MovedCalls MovedCalls => field ??= new(this);
+
     public override bool IsCancelled => _finishing is not null;
 
     public override IEnumerable<KeyValuePair<string, int>> UnreadCounts => _mailbox?.Counts ?? [];
@@ -455,7 +457,7 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
     }
 
     /// <summary>Holds the run if an exception is a bug that prevents work which is still wanted.</summary>
-    private bool TryHold(Exception thrown, bool isCancelled)
+    public bool TryHold(Exception thrown, bool isCancelled)
     {
         ReceiveAbandonment();
         if (

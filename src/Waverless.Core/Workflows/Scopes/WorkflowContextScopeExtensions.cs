@@ -1,6 +1,8 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Waverless.Workflows;
 
-/// <summary>Clean-up, and races with a result.</summary>
+/// <summary>Methods that run a part of a workflow under rules of its own.</summary>
 public static class WorkflowContextScopeExtensions
 {
     /// <summary>
@@ -25,6 +27,7 @@ public static class WorkflowContextScopeExtensions
     }
 
     /// <inheritdoc cref="Cleanup(WorkflowContext, Func{Task})"/>
+    [SuppressMessage("Usage", "VSTHRD002", Justification = "The task has ended.")]
     public static void Cleanup(this WorkflowContext flow, Action code)
     {
         ArgumentNullException.ThrowIfNull(code);
@@ -33,8 +36,6 @@ public static class WorkflowContextScopeExtensions
             code();
             return Task.CompletedTask;
         });
-
-        // The task has ended, so this only throws its exception.
         ended.GetAwaiter().GetResult();
     }
 
@@ -54,5 +55,55 @@ public static class WorkflowContextScopeExtensions
             .. branches.Select(Func<Task> (branch, index) => () => tasks[index] = branch()),
         ]);
         return await tasks[await TurnScheduler.ContinueInline(race)];
+    }
+
+    /// <summary>
+    /// Runs code, and holds the workflow as soon as an unexpected exception leaves that code. Otherwise,
+    /// parallel branches and <c>finally</c> blocks continue until the exception leaves the workflow.
+    /// </summary>
+    /// <remarks>In a workflow that began below level 1.3, this method only calls the code.</remarks>
+    /// <param name="flow">Context of the workflow.</param>
+    /// <param name="code">Workflow code, such as a branch of <c>Task.WhenAll</c>.</param>
+    public static Task HoldOnBug(this WorkflowContext flow, Func<Task> code) => Watch(flow, code);
+
+    /// <inheritdoc cref="HoldOnBug(WorkflowContext, Func{Task})"/>
+    public static Task<T> HoldOnBug<T>(this WorkflowContext flow, Func<Task<T>> code) =>
+        Watch(flow, code);
+
+    // Returns the code's own task and queues nothing for a success, so that histories still match.
+    private static T Watch<T>(WorkflowContext flow, Func<T> code)
+        where T : Task
+    {
+        ArgumentNullException.ThrowIfNull(flow);
+        ArgumentNullException.ThrowIfNull(code);
+        flow.Turn.Run.EnsureCurrent();
+        if (flow.Turn.Run is not ScopedRun run)
+        {
+            return code();
+        }
+
+        var scope = run.Scopes.Current;
+        try
+        {
+            var task = code();
+            _ = task.ContinueWith(
+                failed => failed.Exception!.InnerExceptions.Any(Holds),
+                CancellationToken.None,
+                TaskContinuationOptions.OnlyOnFaulted
+                    | TaskContinuationOptions.ExecuteSynchronously,
+                TaskScheduler.Default
+            );
+            return task;
+        }
+        catch (Exception thrown) when (thrown is not OutOfMemoryException)
+        {
+            _ = Holds(thrown);
+            throw;
+        }
+
+        bool Holds(Exception thrown) =>
+            run.IsCurrent
+            && thrown is not OperationCanceledException
+            && run.TryHold(thrown, scope.IsCancelled);
     }
 }

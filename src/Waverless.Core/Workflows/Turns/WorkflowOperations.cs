@@ -324,7 +324,8 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
     public OpenStep BeginCall(string function, byte[] payload, bool isJson, bool needsChild = false)
     {
         var target = TargetOf(function);
-        return run.Begin(
+        var known = run.History.Count;
+        var call = run.Begin(
             HistoryKind.Call,
             target.ToString(),
             item =>
@@ -361,6 +362,8 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                 turn.Host.Catalog.CurrentOf(TargetOf(recorded))
                 == turn.Host.Catalog.CurrentOf(target)
         );
+        (run as ScopedRun)?.MovedCalls.Check(call.Item, payload, isNew: run.History.Count > known);
+        return call;
     }
 
     private FunctionAddress TargetOf(string function) =>

@@ -461,7 +461,9 @@ internal sealed class WorkflowTurn(
         {
             IsReplaying = true,
         };
-        loaded.Run.EarliestMs = turn.Input.Kind == WorkflowInputKind.Rewind ? turn.NowMs : 0;
+        var wasHeld = journal is { IsScoped: true, Status.State: WorkflowState.NeedsAttention };
+        loaded.Run.EarliestMs =
+            turn.Input.Kind == WorkflowInputKind.Rewind || wasHeld ? turn.NowMs : 0;
         loaded.Run.Advance();
         operations.IsReplaying = false;
         loaded.Run.Open.Closed.Clear();

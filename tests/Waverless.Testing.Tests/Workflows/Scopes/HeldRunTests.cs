@@ -172,6 +172,65 @@ public sealed class HeldRunTests : ScopedFlow
         Assert.Equal(["count", "note"], status.UnreadEvents.Keys.Order());
     }
 
+    [Theory]
+    [InlineData(true, "", WorkflowState.Succeeded, "a b c release")]
+    [InlineData(false, "b c release", WorkflowState.NeedsAttention, "b c release")]
+    [ExpectsLog(LogId.WorkflowStuck)]
+    public async Task A_bug_in_a_parallel_branch_repeats_no_call(
+        bool isWatched,
+        string before,
+        WorkflowState state,
+        string after
+    )
+    {
+        await StartAsync(async flow =>
+        {
+            try
+            {
+                await Task.WhenAll(
+                    "abc".Select(item =>
+                        isWatched
+                            ? flow.HoldOnBug(() => ChargeAsync(flow, item))
+                            : ChargeAsync(flow, item)
+                    )
+                );
+            }
+            finally
+            {
+                await flow.Cleanup(() => flow.Call("note", "release"));
+            }
+        });
+        await ExpectAsync(WorkflowState.NeedsAttention, before);
+
+        _isFixed = true;
+
+        var status = await ExpectAsync(state, after);
+        Assert.Equal(
+            !isWatched,
+            $"{status.Error}".Contains("to a later call", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.WorkflowStuck)]
+    public async Task A_pause_after_a_bug_counts_from_the_fix()
+    {
+        await StartAsync(flow =>
+            _isFixed ? flow.Sleep(TimeSpan.FromSeconds(80)) : throw new FormatException()
+        );
+        await ExpectAsync(WorkflowState.NeedsAttention, "");
+
+        _isFixed = true;
+
+        await ExpectAsync(WorkflowState.Running, "");
+        await ExpectAsync(WorkflowState.Succeeded, "");
+    }
+
+    private async Task ChargeAsync(WorkflowContext flow, char item)
+    {
+        await flow.Call("note", _isFixed || item != 'a' ? $"{item}" : throw new FormatException());
+    }
+
     private async Task OrderAsync(WorkflowContext flow)
     {
         var (charge, pack) = (Work(flow, "charge"), PackAsync(flow));

@@ -40,7 +40,9 @@ public abstract class ScopedFlow : IAsyncDisposable
                 return "";
             },
             waverless =>
-                waverless.UseDefaults("1.3").AddFunction("app/note", (string text) => Note(text)),
+                waverless
+                    .UseDefaults("1.3")
+                    .AddFunction("app/note", (string text) => Note(text), f => f.Concurrency(1)),
             declare
         );
         await Flow.Workflows.StartAsync(FlowHost.Function, "", new WorkflowOptions { Id = Id });
