@@ -71,10 +71,10 @@ public sealed class ReplayPartTests
         cursor.MoveNext();
 
         Assert.Throws<InvocationRefusedException>(() =>
-            compensations.EnsureWithinLimits(RunLimits.Earlier)
+            compensations.EnsureWithinLimits(HistoryCapacity.Earlier)
         );
         Assert.Single(compensations.Unwind("failed"));
-        compensations.EnsureWithinLimits(RunLimits.Earlier);
+        compensations.EnsureWithinLimits(HistoryCapacity.Earlier);
     }
 
     [Fact]

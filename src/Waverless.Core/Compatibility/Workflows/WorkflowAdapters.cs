@@ -10,7 +10,7 @@ internal static class WorkflowAdapters
         plugins.Add(
             new InferredRuns(behaviors),
             !behaviors.StrictWorkflowIds ? new SharedIds(behaviors.Traps)
-                : behaviors.ExactWorkflowEvents ? new ExclusiveIds()
+                : behaviors.ExactWorkflowEvents ? new ClaimedIds()
                 : new TimedIds(),
             behaviors.StrictCancellation ? new CompleteStops() : new PartialStops(behaviors.Traps),
             behaviors.StopAbandonedWork

@@ -40,7 +40,7 @@ internal sealed class Compensations(ReplayCursor cursor)
     }
 
     /// <summary>Throws if the history has no room for another step.</summary>
-    public void EnsureWithinLimits(RunLimits limits, bool isCleanup = false)
+    public void EnsureWithinLimits(HistoryCapacity limits, bool isCleanup = false)
     {
         var (stepsMax, bytesMax) =
             Cause is null && !isCleanup

@@ -7,7 +7,7 @@ namespace Waverless.Workflows;
 /// Runs the code of a workflow on one thread at a time and in a fixed order, so that the code takes the same
 /// path whenever it runs with the same inputs.
 /// </summary>
-internal class TurnScheduler : SynchronizationContext
+internal abstract class TurnScheduler : SynchronizationContext
 {
     // Marks all methods of a scheduler's workflow. Background work that the code has started loses the mark.
     private static readonly AsyncLocal<TurnScheduler?> Owner = new(static change =>
@@ -222,3 +222,6 @@ internal class TurnScheduler : SynchronizationContext
         }
     }
 }
+
+/// <summary>A scheduler that does not observe its code.</summary>
+internal sealed class PlainTurnScheduler : TurnScheduler;

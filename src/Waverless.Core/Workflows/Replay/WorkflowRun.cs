@@ -186,7 +186,7 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
     }
 
     protected virtual void EnsureWithinLimits() =>
-        Compensations.EnsureWithinLimits(RunLimits.Earlier);
+        Compensations.EnsureWithinLimits(HistoryCapacity.Earlier);
 
     protected string Record(Exception failure) => (_failures ??= new()).Record(failure);
 

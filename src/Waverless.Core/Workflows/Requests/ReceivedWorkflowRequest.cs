@@ -9,7 +9,7 @@ namespace Waverless.Workflows;
 /// A reply or refusal is committed with the workflow's progress. It counts as clean-up, so a cancelled
 /// workflow or the loser of a race can still send it.
 /// </remarks>
-public class ReceivedWorkflowRequest : IDisposable
+public abstract class ReceivedWorkflowRequest : IDisposable
 {
     private readonly WorkflowContext _flow;
     private readonly RequestEvent _request;
@@ -98,3 +98,7 @@ public sealed class ReceivedWorkflowRequest<T> : ReceivedWorkflowRequest
     /// <summary>Data of the request.</summary>
     public T Data { get; }
 }
+
+/// <summary>A request whose data is ignored or unreadable.</summary>
+internal sealed class UntypedRequest(WorkflowContext flow, RequestEvent request)
+    : ReceivedWorkflowRequest(flow, request);

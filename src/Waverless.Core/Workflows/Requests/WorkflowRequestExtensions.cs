@@ -25,7 +25,13 @@ public static class WorkflowRequestExtensions
         this WorkflowContext flow,
         string name,
         TimeSpan timeout
-    ) => ReceiveAsync(flow, name, timeout, request => new ReceivedWorkflowRequest(flow, request));
+    ) =>
+        ReceiveAsync<ReceivedWorkflowRequest>(
+            flow,
+            name,
+            timeout,
+            request => new UntypedRequest(flow, request)
+        );
 
     /// <summary>
     /// Waits for a request with data. If the data is null or unreadable, its caller gets an error, and the
@@ -134,7 +140,7 @@ public static class WorkflowRequestExtensions
             error = malformed.Message;
         }
 
-        using var unreadable = new ReceivedWorkflowRequest(flow, request);
+        using var unreadable = new UntypedRequest(flow, request);
         unreadable.Fail(
             WorkflowRequestFailure.Invalid,
             $"The workflow '{flow.Id}' of '{flow.Function}' cannot read the request '{request.Name}' as "

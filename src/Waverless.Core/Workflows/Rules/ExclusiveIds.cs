@@ -10,7 +10,7 @@ namespace Waverless.Workflows;
 /// To recognize the starts that were queued behind it, even after its run has expired, the first start copies
 /// the marker of the last one. The copy is deleted with the marker.
 /// </remarks>
-internal class ExclusiveIds : IIdRules
+internal abstract class ExclusiveIds : IIdRules
 {
     public bool Refuses(string conflict) => true;
 
@@ -25,16 +25,9 @@ internal class ExclusiveIds : IIdRules
             ? WorkflowSender.FindAsync(host, target, request, cancellation())
             : new(known);
 
-    public virtual bool MarksClaims => true;
+    public abstract bool MarksClaims { get; }
 
-    // A queued start needs no mark, because the earlier events have left the queue when the start runs.
-    // The revisions of different layouts cannot be compared.
-    public virtual bool PrecedesRun(TurnContext turn, Workflow run, KvEntry? claim) =>
-        turn.Input.Kind == WorkflowInputKind.Event
-        && claim is { } record
-        && record.Number > turn.Host.EventRevision
-        && WorkflowJson.Read(turn.Address, turn.Id, record.Value)?.ClaimEpoch
-            == turn.Host.Function.App.Partitions.Epoch;
+    public abstract bool PrecedesRun(TurnContext turn, Workflow run, KvEntry? claim);
 
     public void RecordStart(TurnContext turn, KvEntry marker)
     {
@@ -77,4 +70,19 @@ internal class ExclusiveIds : IIdRules
 
     private static byte[] KeyOf(TurnContext turn) =>
         [.. StartMarkers.KeyOf(turn.Address.Function, turn.Id, false), .. "duplicate"u8];
+}
+
+/// <summary>The revision at which a run took its id decides which events it gets.</summary>
+internal sealed class ClaimedIds : ExclusiveIds
+{
+    public override bool MarksClaims => true;
+
+    // A queued start needs no mark, because the earlier events have left the queue when the start runs.
+    // The revisions of different layouts cannot be compared.
+    public override bool PrecedesRun(TurnContext turn, Workflow run, KvEntry? claim) =>
+        turn.Input.Kind == WorkflowInputKind.Event
+        && claim is { } record
+        && record.Number > turn.Host.EventRevision
+        && WorkflowJson.Read(turn.Address, turn.Id, record.Value)?.ClaimEpoch
+            == turn.Host.Function.App.Partitions.Epoch;
 }

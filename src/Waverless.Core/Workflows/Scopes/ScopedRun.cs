@@ -12,7 +12,7 @@ namespace Waverless.Workflows;
     Justification = "The token source has neither a timer nor linked tokens."
 )]
 internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
-    : WorkflowRun(setup, new())
+    : WorkflowRun(setup, new PlainTurnScheduler())
 {
     private readonly CancellationTokenSource _cancellation = new();
     private readonly TaskCompletionSource<Task> _codeEnded = new();
@@ -208,7 +208,7 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
     }
 
     protected override void EnsureWithinLimits() =>
-        Compensations.EnsureWithinLimits(RunLimits.Scoped, Scopes.Current.Top != Scopes.Root);
+        Compensations.EnsureWithinLimits(HistoryCapacity.Scoped, Scopes.Current.Top != Scopes.Root);
 
     private void EnsureOwnCode()
     {

@@ -39,7 +39,9 @@ internal sealed class WorkflowJournal(
     /// <summary>Size at which the history is full. The last commit must hold the whole history.</summary>
     public int StoredBytesMax =>
         (
-            IsScoped && turn.Host.Behaviors.LongTransactions ? RunLimits.Scoped : RunLimits.Earlier
+            IsScoped && turn.Host.Behaviors.LongTransactions
+                ? HistoryCapacity.Scoped
+                : HistoryCapacity.Earlier
         ).StoredBytesMax;
 
     /// <summary>Null until a turn has needed <see cref="Lookup"/>.</summary>

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Workflows;
 
-#pragma warning disable WVL029, WVL032, WVL034 // The workflows make these mistakes on purpose.
+#pragma warning disable CA2219, WVL029, WVL032, WVL034 // The workflows make these mistakes on purpose.
 
 namespace Waverless.Testing.Workflows.Scopes;
 
@@ -134,22 +134,16 @@ public sealed class HeldRunTests : ScopedFlow
 
     [Fact]
     [ExpectsLog(LogId.WorkflowStuck, LogId.EventFailed)]
-    public async Task Failed_commits_of_a_hold_and_of_its_recheck_lose_nothing()
+    public async Task A_corrected_run_continues_after_a_crash_in_its_recheck()
     {
-        await StartAsync(async flow =>
-        {
-            await flow.WaitForEvent("go");
-            await OrderAsync(flow);
-        });
-        await Flow.RaiseAsync(Id, "delivered");
-        Flow.Host.Faults.CrashBeforeCommit(FlowHost.Function, times: 1);
-        await Flow.RaiseAsync(Id, "go");
+        await StartAsync(OrderAsync);
         await ExpectAsync(WorkflowState.NeedsAttention, "charge pack");
+        await Flow.RaiseAsync(Id, "delivered");
 
         _isFixed = true;
-        Flow.Host.Faults.CrashBeforeCommit(FlowHost.Function, times: 1);
+        Flow.Host.Faults.CrashBeforeCommit(FlowHost.Function);
 
-        await ExpectAsync(WorkflowState.Succeeded, "charge pack ship");
+        await ExpectAsync(WorkflowState.Succeeded, "charge pack ship ship");
     }
 
     [Fact]

@@ -1,7 +1,7 @@
 namespace Waverless.Workflows;
 
 /// <summary>The limits that depend on the rules with which a run began.</summary>
-internal sealed record RunLimits(
+internal sealed record HistoryCapacity(
     int StepsMax,
     int BytesMax,
     int CleanupStepsMax,
@@ -9,7 +9,7 @@ internal sealed record RunLimits(
     int StoredBytesMax
 )
 {
-    public static RunLimits Scoped { get; } =
+    public static HistoryCapacity Scoped { get; } =
         new(
             WorkflowLimits.ScopedStepsMax,
             WorkflowLimits.ScopedBytesMax,
@@ -18,7 +18,7 @@ internal sealed record RunLimits(
             WorkflowLimits.ScopedBytesMax * 2
         );
 
-    public static RunLimits Earlier { get; } =
+    public static HistoryCapacity Earlier { get; } =
         new(
             WorkflowLimits.StepsMax,
             WorkflowLimits.HistoryBytesMax,
