@@ -266,6 +266,7 @@ public sealed class DiagnosticTests
             .Concat(UnseenTransactionTests.Rules)
             .Concat(RawEntityReadTests.Rules)
             .Concat(TenantScopeTests.Rules)
+            .Concat(Cleanup.CleanupFixTests.Rules)
             .ToHashSet();
         var rules = typeof(Rules)
             .GetFields()

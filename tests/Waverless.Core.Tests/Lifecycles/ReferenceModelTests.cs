@@ -97,7 +97,9 @@ public sealed class ReferenceModelTests
 
     [FullRunTheory]
     [InlineData(
-        "Pause send 1; Start w1 + Signal w1; Repartition 4; Pause order 1; Cancel w1; Cancel w1"
+        // Without its pause, the reply of the clean-up would race with the second cancellation.
+        "Pause send 1; Start w1 + Signal w1; Repartition 4; Pause order 1; Pause clean 1; Cancel w1; "
+            + "Cancel w1; Pause clean"
     )]
     [InlineData(
         "Pause send 1; Start w1 + Signal w1; Repartition 4; Pause order 1; Pause send; Cancel w1"

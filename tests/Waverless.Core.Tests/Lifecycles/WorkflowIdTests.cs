@@ -191,7 +191,7 @@ public sealed class WorkflowIdTests
                 await SendAsync("start", key);
             }
 
-            _node.Engine.CrashAfter = (_, _) => runs > 0;
+            _node.Engine.CrashAfter = (_, commit) => StoresHistory(commit);
             await PauseAsync(false);
             await _sim.DelayAsync(500);
             _node.Crash();
@@ -317,6 +317,19 @@ public sealed class WorkflowIdTests
             await BootAsync();
             await test();
         });
+
+    private static bool StoresHistory(Commit commit)
+    {
+        for (var reader = commit.Read(); reader.TryRead(out var operation); )
+        {
+            if (operation.Key.IndexOf("workflow-history/"u8) >= 0)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     private async Task BootAsync()
     {

@@ -2,6 +2,8 @@ namespace Waverless.Generators.Cleanup;
 
 public sealed class CleanupFixTests
 {
+    public static readonly string[] Rules = ["WVL038", "WVL039"];
+
     [DeepRunTheory]
     [InlineData("TRY finally { await flow.Step(id, Work); }")]
     [InlineData("TRY finally { await flow.Sleep(TimeSpan.Zero).ConfigureAwait(false); }")]
