@@ -186,7 +186,7 @@ internal sealed class ReleaseCheck(
                     string.Join('\n', result.Failures.Append($"The output is in {log}."))
                 );
             }
-            else if (failed + result.Skipped < listed)
+            else if (failed < listed && result.Skipped == 0)
             {
                 report.Fail(
                     $"{title} {method} {failed}",

@@ -52,6 +52,9 @@ internal sealed partial class TestRun
                     // These tests check the released SDKs against a fake node, and use no package.
                     "-class-",
                     "*.Sdks.SdkTests",
+                    // These tests start a node for fault injection, which the conversion leaves out.
+                    "-class-",
+                    "Waverless.Transport.Processes.*",
                     "-printMaxStringLength",
                     "400",
                     .. included.SelectMany(method => new[] { "-method", method }),
