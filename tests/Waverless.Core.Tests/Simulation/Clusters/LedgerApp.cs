@@ -83,6 +83,7 @@ internal static class LedgerApp
         var batch = new KvBatch();
         await AddOneAsync(call, batch, $"item_{account}_{item}");
         await AddOneAsync(call, batch, $"sum_{account}");
+        probe.Added.Add(item);
         var other = OtherOf(account, item);
         batch.Enqueue(
             "ledger/mail",

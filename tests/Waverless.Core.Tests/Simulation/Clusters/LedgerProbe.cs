@@ -7,6 +7,9 @@ internal sealed class LedgerProbe(ClusterSim sim)
 {
     private readonly Dictionary<DeployedApp, int> _running = [];
 
+    /// <summary>The numbers of the items, once for each run that has tried to add the item.</summary>
+    public List<int> Added { get; } = [];
+
     /// <summary>
     /// Records the start of an invocation, and its end when the result is disposed.
     /// </summary>

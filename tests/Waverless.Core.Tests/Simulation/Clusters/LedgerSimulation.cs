@@ -223,9 +223,10 @@ internal sealed class LedgerSimulation
             );
 
             // If commits were lost, messages between partitions can be lost too, or arrive without
-            // the commit that sent them.
+            // the commit that sent them. That commit had the idempotency key, so a retry sends once more.
             Assert.True(
-                mailed == count || (hasLost && mailed <= 1),
+                mailed == count
+                    || (hasLost && mailed <= Math.Min(2, _probe.Added.Count(item.Number.Equals))),
                 $"{item} exists {count} times and was mailed {mailed} times"
             );
         }
