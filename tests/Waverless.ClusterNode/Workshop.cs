@@ -44,7 +44,7 @@ internal static class Workshop
 
     private static async Task<string> MakeAsync(string id, FunctionContext context)
     {
-        await Task.Delay(Work);
+        await Task.Delay(Work, context.CancellationToken);
         var before = await context.GetTextAsync($"made_{id}") ?? "0";
         var count = int.Parse(before, CultureInfo.InvariantCulture) + 1;
         await context.SetAsync($"made_{id}", Encoding.UTF8.GetBytes($"{count}"));
