@@ -59,7 +59,7 @@ internal static class HostLevel
             var pair => pair.IsKind(SyntaxKind.ComplexElementInitializerExpression) ? pair : null,
         };
 
-    private static string? Property(AnalyzerOptions options, string name) =>
+    public static string? Property(AnalyzerOptions options, string name) =>
         options.AnalyzerConfigOptionsProvider.GlobalOptions.TryGetValue(
             $"build_property.{name}",
             out var text

@@ -268,6 +268,13 @@ internal static class Rules
             + "a retry"
     );
 
+    public static readonly DiagnosticDescriptor AmbiguousStep = Warning(
+        "WVL044",
+        "Parallel branches have steps with the same name",
+        "After the fix of a bug, the step '{0}' can get the result of another branch; add the item to the "
+            + "name, or wrap each branch in 'flow.HoldOnBug'"
+    );
+
     public static readonly DiagnosticDescriptor DroppedResult = Warning(
         "WVL041",
         "The result of a write is dropped",

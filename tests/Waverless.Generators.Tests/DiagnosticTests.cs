@@ -267,6 +267,7 @@ public sealed class DiagnosticTests
             .Concat(RawEntityReadTests.Rules)
             .Concat(TenantScopeTests.Rules)
             .Concat(Cleanup.CleanupFixTests.Rules)
+            .Append(Cleanup.ParallelStepTests.Rule)
             .ToHashSet();
         var rules = typeof(Rules)
             .GetFields()

@@ -17,12 +17,7 @@ internal sealed class InferenceRules(Compilation compilation, AnalyzerOptions op
     );
 
     private readonly bool _isNative =
-        options.AnalyzerConfigOptionsProvider.GlobalOptions.TryGetValue(
-            "build_property.PublishAot",
-            out var text
-        )
-        && bool.TryParse(text, out var isSet)
-        && isSet;
+        bool.TryParse(HostLevel.Property(options, "PublishAot"), out var isSet) && isSet;
 
     /// <summary>Reports a mistake in workflow code. Returns null if there is none.</summary>
     public Diagnostic? Check(IOperation operation, string flow, WorkflowCode code)

@@ -29,7 +29,8 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
             Rules.UnstableHash,
             Rules.ResumesElsewhere,
             Rules.BareCleanup,
-            Rules.CleanupOrRetry
+            Rules.CleanupOrRetry,
+            Rules.AmbiguousStep
         );
 
     public override void Initialize(AnalysisContext context)
@@ -110,8 +111,10 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
             );
         }
 
-        var undeclared = inference is null
-            ? code.OutsideSteps.Select(one => UndeclaredCleanup.Check(one, code))
+        var scoped = inference is null
+            ? code.OutsideSteps.Select(one =>
+                UndeclaredCleanup.Check(one, code) ?? ParallelSteps.Check(one, code)
+            )
             : [];
 
         // Report a call chain such as File.OpenText(path).ReadLineAsync() only once, at its first call.
@@ -119,7 +122,7 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
             .OfType<Diagnostic>()
             .GroupBy(one => (one.Location.SourceTree, one.Location.SourceSpan.Start))
             .Select(chain => chain.OrderBy(one => one.Location.SourceSpan.Length).First())
-            .Concat(undeclared.OfType<Diagnostic>());
+            .Concat(scoped.OfType<Diagnostic>());
     }
 
     private static Diagnostic? CheckInStep(IOperation operation)

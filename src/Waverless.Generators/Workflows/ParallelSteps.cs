@@ -1,0 +1,77 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Operations;
+
+namespace Waverless.Generators.Workflows;
+
+/// <summary>Finds steps that have the same name in each branch of a series.</summary>
+/// <remarks>
+/// The task of an asynchronous branch hides a bug while the other branches record their steps. After the fix,
+/// only their names keep a replay from giving their results to the corrected branch.
+/// </remarks>
+internal static class ParallelSteps
+{
+    /// <summary>Reports a mistake in code outside of steps. Returns null if there is none.</summary>
+    public static Diagnostic? Check(IOperation operation, WorkflowCode code) =>
+        operation.CallsContext("Step")
+        && ((IInvocationOperation)operation)
+            .Arguments.FirstOrDefault(one => one.Parameter?.Name == "name")
+            ?.Value
+            is { ConstantValue.Value: string text } name
+        && IsInSeries(operation, hidesBugs: false, code, [])
+            ? Diagnostic.Create(Rules.AmbiguousStep, name.Syntax.GetLocation(), text)
+            : null;
+
+    private static bool IsInSeries(
+        IOperation use,
+        bool hidesBugs,
+        WorkflowCode code,
+        HashSet<(IOperation, bool)> seen
+    )
+    {
+        var outer = use.Ancestors()
+            .FirstOrDefault(one =>
+                one
+                    is not (
+                        IConversionOperation
+                        or IDelegateCreationOperation
+                        or IArgumentOperation
+                        or IVariableInitializerOperation
+                    )
+            );
+        if (hidesBugs && CollectsTasks(outer, use))
+        {
+            return true;
+        }
+
+        var target = outer
+            is IVariableDeclaratorOperation
+            {
+                Symbol: { Type.TypeKind: TypeKind.Delegate } variable
+            }
+            ? variable
+            : code.FunctionOf(use);
+        var isHidden =
+            target is IMethodSymbol { IsAsync: true }
+            || (hidesBugs && !outer.CallsContext("HoldOnBug"));
+
+        // Compensations run one after the other.
+        return !outer.CallsContext("OnFailure")
+            && seen.Add((use, isHidden))
+            && code.UsesOf(target).Any(one => IsInSeries(one, isHidden, code, seen));
+    }
+
+    /// <summary>Returns whether an operation is like <c>Select</c>, or like <c>Add</c> in a loop.</summary>
+    private static bool CollectsTasks(IOperation? outer, IOperation use) =>
+        use is IInvocationOperation
+            ? outer
+                is IInvocationOperation { TargetMethod.ReturnsVoid: true }
+                    or IAssignmentOperation
+                    {
+                        Target: IArrayElementReferenceOperation
+                            or IPropertyReferenceOperation { Property.IsIndexer: true }
+                    }
+                && outer.Ancestors().Any(one => one is ILoopOperation)
+            : outer is IInvocationOperation { Type: var type }
+                && type.HasTasks()
+                && !type.IsAwaitable();
+}
