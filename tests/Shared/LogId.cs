@@ -82,6 +82,7 @@ internal static class LogId
     public const int EventsUnread = 1910;
     public const int EventLate = 1911;
     public const int EarlierRunRule = 1912;
+    public const int IneffectiveMember = 1913;
     public const int WorkflowFailed = 1900;
     public const int WorkflowStuck = 1901;
     public const int StepRetried = 1902;

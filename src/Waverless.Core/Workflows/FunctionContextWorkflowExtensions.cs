@@ -137,6 +137,7 @@ public static class FunctionContextWorkflowExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(context);
+        StartingEvents.DemandData(data);
         var (batch, losses) = (new KvBatch(), context.Behaviors.Losses);
         var json = JsonCodec.WritePayload(data, dataType, losses);
         batch.Add(

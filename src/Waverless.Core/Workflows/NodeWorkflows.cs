@@ -321,7 +321,10 @@ internal sealed class NodeWorkflows(
         }
 
         var steps = await ReadStepsAsync(workflow, ct);
-        if (steps is [] || (number != 0 && steps.All(known => known.Number != number)))
+        if (
+            steps.All(known => known.Kind != "start")
+            || (number != 0 && steps.All(known => known.Number != number))
+        )
         {
             return false;
         }

@@ -124,6 +124,9 @@ public sealed record Workflow
     /// <summary>Whether a cancellation or termination came too late to change the outcome.</summary>
     internal bool HasLateStop { get; init; }
 
+    /// <summary>Whether the event that began the run is a dead letter. A retry adds no second one.</summary>
+    internal bool HasDeadEvent { get; init; }
+
     internal bool WasStopped =>
         State is WorkflowState.Cancelled or WorkflowState.Terminated || (HasEnded && HasLateStop);
 

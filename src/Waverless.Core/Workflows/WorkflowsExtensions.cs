@@ -150,6 +150,7 @@ public static class WorkflowsExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(workflows);
+        StartingEvents.DemandData(data);
         var losses = LossPolicy.Of(workflows);
         return workflows.StartOrRaiseAsync(
             function,

@@ -137,6 +137,9 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// <summary>Null unless the item is an event that was sent together with a start.</summary>
     public NextStart? NextStart { get; init; }
 
+    /// <summary>Identifies the input of a call that is too large to keep. Null below level 1.3.</summary>
+    public string? InputDigest { get; init; }
+
     /// <summary>Name of the step or event.</summary>
     public string Name { get; init; } = "";
 
@@ -183,6 +186,7 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
         Data.Length
         + (3 * Name.Length)
         + (Type?.Length ?? 0)
+        + (InputDigest?.Length ?? 0)
         + (NextStart is { } next ? next.Input.Length + next.Status.Length : 0)
         + 24;
 

@@ -21,6 +21,7 @@ internal sealed class HistoryRecord
     private const HistoryKind RefusedField = (HistoryKind)66;
     private const HistoryKind SparedField = (HistoryKind)67;
     private const HistoryKind NextStartField = (HistoryKind)80;
+    private const HistoryKind InputDigestField = (HistoryKind)81;
     private const int HeaderBytes = 2;
 
     /// <summary>
@@ -77,6 +78,11 @@ internal sealed class HistoryRecord
             Write(
                 new HistoryItem(NextStartField, 0, isUsed ? 1 : 0) { Name = status, Data = input }
             );
+        }
+
+        if (item.InputDigest is { } digest)
+        {
+            WriteField(InputDigestField, 1, digest);
         }
 
         foreach (var step in item.Spared)
@@ -171,6 +177,7 @@ internal sealed class HistoryRecord
             },
             SparedField => item with { Spared = [.. item.Spared, number] },
             NextStartField => item with { NextStart = new(entry.Data, entry.Name, number != 0) },
+            InputDigestField => item with { InputDigest = entry.Name },
             _ => item,
         };
     }

@@ -31,6 +31,7 @@ internal static class WorkflowJson
                 json.WriteNumber("ended", ended.ToUnixTimeMilliseconds());
             }
 
+            Write(json, "event", workflow.HasDeadEvent ? "dead" : null);
             if (workflow.HasLateStop)
             {
                 json.WriteBoolean("lateStop", true);
@@ -148,6 +149,7 @@ internal static class WorkflowJson
                 EarlierCalls = json.TryGetProperty("calls", out var calls)
                     ? [.. calls.EnumerateArray().Chunk(3).Select(CallOf)]
                     : [],
+                HasDeadEvent = Text(json, "event") is not null,
                 HasLateStop = json.TryGetProperty("lateStop", out _),
                 ClaimEpoch = json.TryGetProperty("claim", out var claim) ? claim.GetUInt32() : null,
                 LastLateEvent = Text(json, "lateEvent"),

@@ -17,7 +17,7 @@ internal sealed partial class WorkflowReports
     private readonly Counter<long> _ended;
     private readonly Counter<long> _stepFailures;
     private readonly Counter<long> _unread;
-    private readonly ConcurrentDictionary<(FunctionAddress, string), bool> _fenced = new();
+    private readonly ConcurrentDictionary<(FunctionAddress, string), bool> _reported = new();
 
     public WorkflowReports(IMeterFactory meters, MetricLabels labels, ILoggerFactory loggers)
     {
@@ -89,11 +89,28 @@ internal sealed partial class WorkflowReports
     /// <summary>Logs once for each function and node that runs cannot use the host's level.</summary>
     public void ReportEarlierRule(FunctionAddress function, string reason)
     {
-        if (_fenced.TryAdd((function, reason), true))
+        if (_reported.TryAdd((function, reason), true))
         {
             LogEarlierRule(function, reason);
         }
     }
+
+    /// <summary>Logs once for each function and node that a member needs a higher level.</summary>
+    public void ReportIneffective(FunctionAddress function, string member, string level)
+    {
+        if (_reported.TryAdd((function, member), true))
+        {
+            LogIneffective(function, member, level);
+        }
+    }
+
+    [LoggerMessage(
+        1913,
+        LogLevel.Warning,
+        "A workflow of {Function} uses 'flow.{Member}', which only calls its code, because the workflow "
+            + "began without the rules of 'Waverless:Defaults' {Level}. Set that level for new workflows."
+    )]
+    private partial void LogIneffective(FunctionAddress function, string member, string level);
 
     [LoggerMessage(
         EventId = 1910,

@@ -29,20 +29,11 @@ internal static class LateEvents
             return;
         }
 
-        // Host code can replace the status at any time, and that must not fail the turn.
         var status = ended with
         {
             UnreadEvents = EventCounts.Sum(ended.UnreadEvents.Append(new(name, 1))),
             LastLateEvent = turn.Cause,
         };
-        var commit = new Commit();
-        commit.RequireRevision(entry.Key.Span, entry.Number, KeyArea.System);
-        commit.PutFor(
-            entry.Key.Span,
-            WorkflowJson.Write(status),
-            Math.Max(1, entry.DeadlineMs - turn.NowMs),
-            KeyArea.System
-        );
-        await turn.Host.TryCommitAsync(turn.Call.Home, commit);
+        await EndedStatus.ReplaceAsync(turn, entry, status);
     }
 }

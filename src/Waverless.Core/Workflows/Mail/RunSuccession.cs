@@ -52,6 +52,10 @@ internal sealed class RunSuccession
     /// <summary>The request that begins the next run, and the later ones. Empty if no run follows.</summary>
     public List<HistoryItem> Carried { get; } = [];
 
+    /// <summary>The inputs that <c>ContinueAsNew</c> keeps, with the carried ones last.</summary>
+    public IEnumerable<HistoryItem> Continued =>
+        Left.Where(item => !IsUnreadable(item)).Concat(Carried);
+
     /// <summary>The start of the next run. Null if no run follows.</summary>
     public NextStart? Start =>
         Carried is [var first, ..] ? first.NextStart ?? new(first.Data, first.Type!) : null;
@@ -108,13 +112,18 @@ internal sealed class RunSuccession
         WorkflowJson.Read(turn.Address, turn.Id, Encoding.UTF8.GetBytes(start.Status))!;
 
     /// <summary>Stores the event that has begun the run as a dead letter, if the event is unread.</summary>
-    public void KeepAbandoned(TurnContext turn, Workflow ended)
+    public void KeepAbandoned(TurnContext turn, WorkflowJournal journal)
     {
-        if (_abandoned is not { NextStart: { } start, Name: var name, Data: var data })
+        var ended = journal.Status;
+        if (
+            ended.HasDeadEvent
+            || _abandoned is not { NextStart: { } start, Name: var name, Data: var data }
+        )
         {
             return;
         }
 
+        journal.Put(ended with { HasDeadEvent = true });
         var input = WorkflowMessage.Restart.WithEvent(name, data.Span);
         turn.Outbox.Batch.Add(
             turn.Outbox.ToSelf(input, TimeSpan.Zero, start.Input) with
@@ -123,7 +132,8 @@ internal sealed class RunSuccession
                 Sender = new(StatusOf(turn, start).Context),
                 Error =
                     $"The event '{name}' has started the workflow '{ended.Id}', which ended as "
-                    + $"{ended.State} without reading the event. Fix the workflow, and replay this message.",
+                    + $"{ended.State} without reading the event. Fix the workflow, and replay this message. "
+                    + "If you retry the workflow instead, drop this message.",
             }
         );
     }

@@ -38,6 +38,18 @@ internal sealed class StartingEvents(CommitPipeline commits) : IMessageStage, IF
             );
     }
 
+    /// <summary>Throws if a caller has omitted the data, so that a later argument took its place.</summary>
+    public static void DemandData<T>(T data)
+    {
+        if (data is WorkflowOptions or CancellationToken)
+        {
+            throw new ArgumentException(
+                $"{typeof(T).Name} cannot be the data of an event. Pass the data, such as \"\", before it.",
+                nameof(data)
+            );
+        }
+    }
+
     /// <summary>Returns a restart that carries an event.</summary>
     public static Message Combine(Message restart, Message raised) =>
         restart with

@@ -8,7 +8,7 @@ internal sealed class Compensations(ReplayCursor cursor)
     private Stack<Func<Task>>? _pending;
     private long _undoneFromBytes;
 
-    // The last step before the first compensation was added.
+    // The oldest step that directly preceded the registration of a compensation.
     private long? _firstUndone;
 
     /// <summary>Error that triggered the compensations. Null if the code has not failed.</summary>
@@ -23,7 +23,7 @@ internal sealed class Compensations(ReplayCursor cursor)
     public void Add(Func<Task> undo)
     {
         InputsAtLastAdd = cursor.Inputs;
-        _firstUndone ??= cursor.LastBegun;
+        _firstUndone = Math.Min(_firstUndone ?? long.MaxValue, cursor.OldestRecent);
         (_pending ??= new()).Push(undo);
     }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Waverless.Invocations;
 
 namespace Waverless.Workflows;
@@ -27,6 +28,8 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
     public Compensations Compensations => field ??= new(Cursor);
 
     public InputNotes Notes { get; } = new(setup.History);
+
+    public UnreadableEvents Unreadable => field ??= new(History);
 
     public CodeChanges Changes => field ??= new(this);
 
@@ -164,6 +167,18 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
     /// <inheritdoc cref="RunCleanup(Func{Task})"/>
     public abstract Task<T> RunCleanup<T>(Func<Task<T>> code);
 
+    /// <inheritdoc cref="RunCleanup(Func{Task})"/>
+    [SuppressMessage("Usage", "VSTHRD002", Justification = "The task has ended.")]
+    public void RunCleanupNow(Action code)
+    {
+        var ended = RunCleanup(() =>
+        {
+            code();
+            return Task.CompletedTask;
+        });
+        ended.GetAwaiter().GetResult();
+    }
+
     /// <summary>Ends a wait for a call if the calling code is cancelled and the call is not.</summary>
     public virtual void CancelWithScope(TaskCompletionSource<bool> wait, OpenStep call) { }
 
@@ -178,10 +193,10 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
     /// <summary>Throws if the calling code is not the workflow's own code.</summary>
     public void EnsureCurrent() => scheduler.EnsureCurrent();
 
-    /// <summary>Stops the workflow at the current item, which its code does not support.</summary>
-    public void Block(string reason)
+    /// <summary>Stops the workflow at an item that its code does not support, by default the next.</summary>
+    public void Block(string reason, int? at = null)
     {
-        DivergedAt ??= Cursor.Position;
+        DivergedAt ??= at ?? Cursor.Position;
         BlockedReason ??= reason;
     }
 

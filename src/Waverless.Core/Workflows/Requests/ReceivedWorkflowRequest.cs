@@ -84,7 +84,7 @@ public abstract class ReceivedWorkflowRequest : IDisposable
         }
 
         _isAnswered = true;
-        _flow.Cleanup(() => _flow.Turn.Reply(_request, outcome));
+        _flow.Turn.Run.RunCleanupNow(() => _flow.Turn.Reply(_request, outcome));
     }
 }
 

@@ -52,15 +52,7 @@ internal sealed class CompleteStops : IStopRules
             && stored is { } entry
         )
         {
-            var commit = new Commit();
-            commit.RequireRevision(entry.Key.Span, entry.Number, KeyArea.System);
-            commit.PutFor(
-                entry.Key.Span,
-                WorkflowJson.Write(status with { HasLateStop = true }),
-                Math.Max(1, entry.DeadlineMs - turn.NowMs),
-                KeyArea.System
-            );
-            await turn.Host.TryCommitAsync(turn.Call.Home, commit);
+            await EndedStatus.ReplaceAsync(turn, entry, status with { HasLateStop = true });
         }
     }
 

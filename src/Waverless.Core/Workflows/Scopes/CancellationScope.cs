@@ -5,6 +5,7 @@ internal sealed class CancellationScope
 {
     // A loop can begin a new race in each round, so its branches count their refusals together.
     private readonly CancellationScope _counter;
+    private readonly CancellationScope? _parent;
     private List<CancellationScope>? _branches;
     private HashSet<OpenStep>? _steps;
     private List<Action>? _watchers;
@@ -13,6 +14,7 @@ internal sealed class CancellationScope
     /// <param name="parent">Null for a run or a clean-up, which no outer cancellation reaches.</param>
     public CancellationScope(CancellationScope? parent)
     {
+        _parent = parent;
         Top = parent?.Top ?? this;
         IsCancelled = parent is { IsCancelled: true };
         _counter = IsCancelled ? parent!._counter : this;
@@ -26,6 +28,13 @@ internal sealed class CancellationScope
     public CancellationScope Top { get; }
 
     public bool IsCancelled { get; private set; }
+
+    /// <summary>Whether the scope is within a branch that has lost its race.</summary>
+    public bool HasLost
+    {
+        get => field || _parent is { HasLost: true };
+        set;
+    }
 
     public static CancellationScope Of(OpenStep step) => (CancellationScope)step.Place!;
 

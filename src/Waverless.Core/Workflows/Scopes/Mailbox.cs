@@ -1,7 +1,11 @@
 namespace Waverless.Workflows;
 
 /// <summary>Pairs the events of a run with its waits, in the order in which the events arrived.</summary>
-internal sealed class Mailbox(OpenSteps open, List<HistoryItem> history)
+internal sealed class Mailbox(
+    OpenSteps open,
+    List<HistoryItem> history,
+    UnreadableEvents unreadable
+)
 {
     private readonly Dictionary<string, Topic> _topics = [];
     private readonly HashSet<string> _unreadNames = [];
@@ -20,7 +24,7 @@ internal sealed class Mailbox(OpenSteps open, List<HistoryItem> history)
     /// <summary>Adds the event at a position of the history.</summary>
     public void AddEvent(int position)
     {
-        var topic = TopicOf(history[position].Name);
+        var topic = TopicOf(unreadable.Unmark(position).Name);
         topic.Events.Enqueue(position);
         _unreadNames.Add(history[position].Name);
         Schedule(topic);
@@ -61,7 +65,7 @@ internal sealed class Mailbox(OpenSteps open, List<HistoryItem> history)
                 return (wait, raised);
             }
 
-            history[position] = raised with { Type = HistoryItem.Rejected };
+            unreadable.Mark(position);
         }
 
         return null;

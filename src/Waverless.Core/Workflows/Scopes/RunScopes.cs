@@ -6,6 +6,7 @@ internal sealed class RunScopes(WorkflowRun run)
     private readonly AsyncLocal<CancellationScope?> _current = new();
     private readonly LinkedList<TaskCompletionSource<Task>> _cleanups = [];
     private HashSet<Exception>? _cleanupFailures;
+    private HashSet<CancellationScope>? _interrupted;
 
     public CancellationScope Root { get; } = new(null);
 
@@ -17,8 +18,8 @@ internal sealed class RunScopes(WorkflowRun run)
 
     public bool HasOpenCleanup => _cleanups.Count > 0;
 
-    /// <summary>Number of operations that have thrown because their scope was cancelled.</summary>
-    public long Interruptions { get; private set; }
+    /// <summary>Whether the run's cancellation has stopped code that has not lost a race anyway.</summary>
+    public bool IsInterrupted => _interrupted?.Any(scope => !scope.HasLost) == true;
 
     /// <summary>Starts code in a scope. The task contains any exception of the code.</summary>
     public Task Start(CancellationScope scope, Func<Task> code)
@@ -70,6 +71,7 @@ internal sealed class RunScopes(WorkflowRun run)
     /// <summary>Ends the waits of a scope, and keeps its steps and calls from starting.</summary>
     public void Cancel(CancellationScope scope)
     {
+        scope.HasLost = scope != Root;
         foreach (var step in scope.Cancel())
         {
             step.IsDropped |= scope != Root;
@@ -104,7 +106,7 @@ internal sealed class RunScopes(WorkflowRun run)
     public OpenStep Refuse(HistoryKind kind, string name)
     {
         run.Notes.ReportRefused(kind, name);
-        Interruptions++;
+        NoteInterruption(Current);
         var step = OpenStep.Unrecorded(kind);
 
         // No history could hold more steps, so this is a loop that swallows each exception. It stays here.
@@ -131,7 +133,7 @@ internal sealed class RunScopes(WorkflowRun run)
     {
         if (run.Open.Contains(step.Number))
         {
-            Interruptions += step.IsDropped ? 0 : 1;
+            NoteInterruption(CancellationScope.Of(step));
             Remove(step);
             TurnScheduler.Continue(() => step.Cancel(cause ?? new(step.IsDropped)));
         }
@@ -156,9 +158,17 @@ internal sealed class RunScopes(WorkflowRun run)
         {
             if (!call.IsStopping && !wait.Task.IsCompleted)
             {
-                Interruptions += Root.IsCancelled ? 1 : 0;
+                NoteInterruption(scope);
                 wait.SetCanceled(new(canceled: true));
             }
+        }
+    }
+
+    private void NoteInterruption(CancellationScope scope)
+    {
+        if (Root.IsCancelled)
+        {
+            (_interrupted ??= []).Add(scope);
         }
     }
 

@@ -22,7 +22,6 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
     private CancellationToken _waitToken;
     private bool _isRequested;
     private bool _hasFailed;
-    private long _interruptionsBefore;
 
     // The steps that must end before the token is cancelled, because they may have captured the token.
     private HashSet<long>? _finishing;
@@ -42,7 +41,7 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
 
     protected override IEnumerable<HistoryItem> KeptEvents => _mailbox?.Unread ?? [];
 
-    private Mailbox Mailbox => _mailbox ??= new(Open, History);
+    private Mailbox Mailbox => _mailbox ??= new(Open, History, Unreadable);
 
     private bool IsActive => BlockedReason is null && !HasEnded;
 
@@ -339,7 +338,6 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
         var isRunning = !Scopes.Root.IsCancelled;
         if (isRunning)
         {
-            _interruptionsBefore = Scopes.Interruptions;
             _finishing =
             [
                 .. Scopes
@@ -405,10 +403,7 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
             if (
                 IsCancelled
                 && (
-                    !Setup.IsChild
-                    || _isAbandoning
-                    || NextInput is not null
-                    || Scopes.Interruptions > _interruptionsBefore
+                    !Setup.IsChild || _isAbandoning || NextInput is not null || Scopes.IsInterrupted
                 )
             )
             {

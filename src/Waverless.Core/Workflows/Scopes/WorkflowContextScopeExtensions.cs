@@ -1,5 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace Waverless.Workflows;
 
 /// <summary>Methods that run a part of a workflow under rules of its own.</summary>
@@ -11,33 +9,16 @@ public static class WorkflowContextScopeExtensions
     /// </summary>
     /// <param name="flow">Context of the workflow.</param>
     /// <param name="code">Workflow code, which can use all members of the context.</param>
-    public static Task Cleanup(this WorkflowContext flow, Func<Task> code)
-    {
-        ArgumentNullException.ThrowIfNull(flow);
-        ArgumentNullException.ThrowIfNull(code);
-        return flow.Turn.Run.RunCleanup(code);
-    }
+    public static Task Cleanup(this WorkflowContext flow, Func<Task> code) =>
+        RunForCleanup(flow, code).RunCleanup(code);
 
     /// <inheritdoc cref="Cleanup(WorkflowContext, Func{Task})"/>
-    public static Task<T> Cleanup<T>(this WorkflowContext flow, Func<Task<T>> code)
-    {
-        ArgumentNullException.ThrowIfNull(flow);
-        ArgumentNullException.ThrowIfNull(code);
-        return flow.Turn.Run.RunCleanup(code);
-    }
+    public static Task<T> Cleanup<T>(this WorkflowContext flow, Func<Task<T>> code) =>
+        RunForCleanup(flow, code).RunCleanup(code);
 
     /// <inheritdoc cref="Cleanup(WorkflowContext, Func{Task})"/>
-    [SuppressMessage("Usage", "VSTHRD002", Justification = "The task has ended.")]
-    public static void Cleanup(this WorkflowContext flow, Action code)
-    {
-        ArgumentNullException.ThrowIfNull(code);
-        var ended = flow.Cleanup(() =>
-        {
-            code();
-            return Task.CompletedTask;
-        });
-        ended.GetAwaiter().GetResult();
-    }
+    public static void Cleanup(this WorkflowContext flow, Action code) =>
+        RunForCleanup(flow, code).RunCleanupNow(code);
 
     /// <summary>Like <see cref="WorkflowContext.Race"/>, but returns the winner's result.</summary>
     /// <typeparam name="T">Type of the results.</typeparam>
@@ -70,6 +51,18 @@ public static class WorkflowContextScopeExtensions
     public static Task<T> HoldOnBug<T>(this WorkflowContext flow, Func<Task<T>> code) =>
         Watch(flow, code);
 
+    private static WorkflowRun RunForCleanup(WorkflowContext flow, Delegate code)
+    {
+        ArgumentNullException.ThrowIfNull(flow);
+        ArgumentNullException.ThrowIfNull(code);
+        if (!flow.Turn.Run.StopsSingleSteps)
+        {
+            flow.Turn.ReportIneffective(nameof(Cleanup), "1.2");
+        }
+
+        return flow.Turn.Run;
+    }
+
     // Returns the code's own task and queues nothing for a success, so that histories still match.
     private static T Watch<T>(WorkflowContext flow, Func<T> code)
         where T : Task
@@ -79,6 +72,7 @@ public static class WorkflowContextScopeExtensions
         flow.Turn.Run.EnsureCurrent();
         if (flow.Turn.Run is not ScopedRun run)
         {
+            flow.Turn.ReportIneffective(nameof(HoldOnBug), "1.3");
             return code();
         }
 

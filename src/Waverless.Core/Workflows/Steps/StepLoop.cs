@@ -173,6 +173,8 @@ internal sealed class StepLoop(
             journal.StoredBytesMax - run.Cursor.Bytes,
             turn.NowMs
         );
+
+        // The corrected code of a held run may not stop the step, so the step keeps its retries.
         var isStopped = run.StopsSingleSteps
             ? run.HeldFrom is null && run.Open.Find(outcome.Step)?.IsNeeded == false
             : run.StopsAllSteps;

@@ -13,6 +13,9 @@ internal sealed class StepStopper(
 {
     private bool _sparesReadySteps = progress.IsRepeated;
 
+    // Steps that a crash may have interrupted. They can wait for the connection of another step.
+    private HashSet<long>? _spared;
+
     /// <summary>Time left for the step of a lost branch. The turn must end within its timeout.</summary>
     private TimeSpan Grace =>
         (turn.Call.Function.Limits.Timeout * 0.9)
@@ -64,6 +67,11 @@ internal sealed class StepStopper(
         var (ended, revoked) = (new List<OpenStep>(), new List<HistoryItem>());
         var steps = run.Open.Stopping.FindAll(step => run.Open.Contains(step.Number));
         run.Open.Stopping.Clear();
+        if (_sparesReadySteps)
+        {
+            (_spared ??= []).UnionWith(steps.Select(step => step.Number).Where(run.Open.IsReady));
+        }
+
         run.MarkNeeded(
             steps,
             step => step.Code is not null || !journal.Status.HasRevoked(step.Number)
@@ -81,7 +89,7 @@ internal sealed class StepStopper(
             else if (
                 progress.Running.Contains(step.Number)
                     ? !step.IsDropped || Grace > TimeSpan.Zero
-                    : _sparesReadySteps && run.Open.IsReady(step.Number)
+                    : _spared?.Contains(step.Number) == true && run.Open.IsReady(step.Number)
             )
             {
                 run.Open.Stopping.Add(step);

@@ -321,5 +321,7 @@ internal sealed class WorkflowJournal(
 
     // Code that has stopped before the end of its history has not seen all events.
     private IReadOnlyDictionary<string, int> UnreadOf(WorkflowRun run) =>
-        run.DivergedAt == run.HeldFrom ? EventCounts.Sum(run.UnreadCounts) : Status.UnreadEvents;
+        run.DivergedAt == run.HeldFrom
+            ? EventCounts.Sum(run.UnreadCounts.Concat(run.Unreadable.Counts))
+            : Status.UnreadEvents;
 }

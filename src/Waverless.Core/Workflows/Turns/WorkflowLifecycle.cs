@@ -83,9 +83,16 @@ internal sealed class WorkflowLifecycle(
                 run,
                 next,
                 succession.Carried is [{ NextStart: not null }, ..]
-                    ? succession.Left.Concat(succession.Carried)
+                    ? succession.Continued
                     : run.Unread
             );
+            if (!HasEnded)
+            {
+                var lost = EventCounts.Sum(run.Unreadable.Counts);
+                turn.Host.OnCommitted(() =>
+                    turn.Host.Reports.ReportUnread(turn.Address, turn.LocalId, lost)
+                );
+            }
         }
         else
         {
@@ -94,7 +101,7 @@ internal sealed class WorkflowLifecycle(
 
         if (HasEnded)
         {
-            succession.KeepAbandoned(turn, journal.Status);
+            succession.KeepAbandoned(turn, journal);
             if (succession.Start is { } start)
             {
                 Restart(run, start, succession.Events);
@@ -175,6 +182,12 @@ internal sealed class WorkflowLifecycle(
     /// <summary>Stores the new inputs without passing them to the code.</summary>
     public void Keep(List<HistoryItem> inputs)
     {
+        // A start precedes the events that have waited for it.
+        if (!journal.HasStarted && inputs is [{ Kind: HistoryKind.Started }, ..])
+        {
+            journal.Records.RemoveWaiting();
+        }
+
         foreach (var item in inputs.Skip(journal.Records.Waiting.Count))
         {
             journal.Records.AppendWaiting(turn.Cause, item);

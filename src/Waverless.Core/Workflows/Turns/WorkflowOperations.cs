@@ -53,6 +53,15 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         return SHA256.HashData(Encoding.UTF8.GetBytes(seed));
     }
 
+    /// <summary>Reports a member that has no effect under the rules with which the run began.</summary>
+    public void ReportIneffective(string member, string level)
+    {
+        if (!IsReplaying && !turn.Call.IsDryRun)
+        {
+            turn.Host.Reports.ReportIneffective(turn.Address, member, level);
+        }
+    }
+
     public Task<HistoryItem?> BeginStep(
         string name,
         Delegate declaration,
@@ -352,10 +361,13 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                     return item with { Type = HistoryItem.Rejected, Data = error };
                 }
 
+                var isKept = payload.Length <= WorkflowLimits.CallInputBytesMax;
                 return item with
                 {
                     Type = batch.Messages[0].Options.OrderingKey,
-                    Data = payload.Length <= WorkflowLimits.CallInputBytesMax ? payload : default,
+                    Data = isKept ? payload : default,
+                    InputDigest =
+                        isKept || run is not ScopedRun ? null : MovedCalls.DigestOf(payload),
                 };
             },
             isAlias: recorded =>

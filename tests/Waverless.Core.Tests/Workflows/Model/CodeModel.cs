@@ -55,8 +55,8 @@ internal sealed class CodeModel(ModelCase model, bool isChild) : Synchronization
     /// <summary>Number of clean-ups that have not ended.</summary>
     public int Cleanups { get; set; }
 
-    /// <summary>Whether work was refused or stopped since the run's cancellation.</summary>
-    public bool IsInterrupted { get; set; }
+    /// <summary>The scopes whose work was refused or stopped since the run's cancellation.</summary>
+    public HashSet<ScopeModel> Interrupted { get; } = [];
 
     /// <summary>Whether the cancellation of a held run precedes the next operation or bug.</summary>
     public bool IsReleasing { get; set; }
@@ -125,14 +125,15 @@ internal sealed class CodeModel(ModelCase model, bool isChild) : Synchronization
         model.Cover(CancellationDuringCleanup, Cleanups > 0);
         if (!Scope.IsCancelled || HasFailed)
         {
-            (_isCancelled, IsInterrupted) = (true, false);
+            _isCancelled = true;
+            Interrupted.Clear();
             Cancel(Scope);
         }
     }
 
     public void Cancel(ScopeModel scope)
     {
-        scope.IsCancelled = true;
+        (scope.IsCancelled, scope.HasLost) = (true, scope != Scope);
         foreach (var operation in Open.FindAll(one => one.Scope.IsWithin(scope)))
         {
             operation.HasLost |= scope != Scope;
@@ -146,7 +147,7 @@ internal sealed class CodeModel(ModelCase model, bool isChild) : Synchronization
         {
             (IsReleasing, _releasedAt) = (false, ++Inputs);
             CancelRun();
-            IsInterrupted = true;
+            Interrupted.Add(Scope);
         }
     }
 
@@ -172,7 +173,7 @@ internal sealed class CodeModel(ModelCase model, bool isChild) : Synchronization
         }
         else if (isStopped)
         {
-            IsInterrupted |= !operation.HasLost;
+            Interrupted.Add(operation.Scope);
             operation.Outcome.SetCanceled();
         }
         else
@@ -255,7 +256,7 @@ internal sealed class CodeModel(ModelCase model, bool isChild) : Synchronization
             && (
                 !_isCancelled
                 || (
-                    isChild && !IsInterrupted
+                    isChild && Interrupted.All(one => one.HasLost)
                         ? model.Applies(UninterruptedChild)
                         : !model.Applies(ReturnAfterCancellation)
                 )

@@ -296,8 +296,10 @@ internal sealed class RunModel(ModelCase model, string name, Statement[] program
     private Move EndAttempt(Work work, Move end)
     {
         work.IsRunning = false;
+
+        // Only the corrected code decides whether a step of a held run is stopped.
         var isStopped = work.IsStep
-            ? _code.Stopped.Exists(one => one.Id == work.Id)
+            ? !IsHeld && _code.Stopped.Exists(one => one.Id == work.Id)
             : work.IsStopped;
         if (
             end.Kind == MoveKind.Throw

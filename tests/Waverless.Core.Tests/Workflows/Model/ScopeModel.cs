@@ -21,6 +21,12 @@ internal sealed class ScopeModel(CodeModel code, ScopeModel? outer) : IProgramFl
         set;
     }
 
+    public bool HasLost
+    {
+        get => field || outer is { HasLost: true };
+        set;
+    }
+
     private bool IsGivenUp => _refusals.GetValueOrDefault(code.Inputs) > RefusalsMax;
 
     private ModelCase Case => code.Case;
@@ -138,7 +144,7 @@ internal sealed class ScopeModel(CodeModel code, ScopeModel? outer) : IProgramFl
         _refusals[code.Inputs] = _refusals.GetValueOrDefault(code.Inputs) + 1;
         Case.Cover(EndlessRefusals, IsGivenUp);
         code.Refused.Add(statement.RefusedName);
-        code.IsInterrupted = true;
+        code.Interrupted.Add(this);
         return false;
     }
 }

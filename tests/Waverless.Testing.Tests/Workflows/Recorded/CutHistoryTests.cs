@@ -4,7 +4,13 @@ using Waverless.Workflows;
 namespace Waverless.Testing.Workflows;
 
 /// <summary>Histories that a release has recorded continue with the effects of that release.</summary>
-[ExpectsLog(LogId.WorkflowFailed, LogId.TrapMet, LogId.StepsRefused, LogId.EventsUnread)]
+[ExpectsLog(
+    LogId.WorkflowFailed,
+    LogId.TrapMet,
+    LogId.StepsRefused,
+    LogId.EventsUnread,
+    LogId.IneffectiveMember
+)]
 public sealed class CutHistoryTests
 {
     [FullRunTheory]

@@ -91,6 +91,28 @@ public sealed class EarlierRunTests : IDisposable
     }
 
     [FullRunTheory]
+    [InlineData("1.1", 2)]
+    [InlineData("1.2", 1)]
+    [InlineData("1.3", 0)]
+    [ExpectsLog(LogId.IneffectiveMember)]
+    public async Task Each_member_that_needs_a_higher_level_is_reported_once(
+        string level,
+        int count
+    )
+    {
+        using var host = await StartAsync(
+            level,
+            (flow, _) =>
+                flow.HoldOnBug(() => flow.Cleanup(() => flow.Cleanup(() => Task.CompletedTask)))
+        );
+
+        await WorkflowsOf(host).StartAsync(Function, "", new WorkflowOptions { Id = "1" });
+        await WaitForAsync(host, "1", WorkflowState.Succeeded);
+
+        Assert.Equal(count, _log.All.Count(entry => entry.Id == LogId.IneffectiveMember));
+    }
+
+    [FullRunTheory]
     [InlineData("1.2", "1.3", WorkflowState.Failed, WorkflowState.NeedsAttention)]
     [InlineData("1.3", "1.2", WorkflowState.NeedsAttention, WorkflowState.Failed)]
     [ExpectsLog(LogId.WorkflowFailed, LogId.WorkflowStuck)]

@@ -8,6 +8,65 @@ namespace Waverless.Testing.Workflows.Scopes;
 public sealed class CancelledScopeTests : ScopedFlow
 {
     [Fact]
+    public async Task A_cancelled_child_whose_step_wins_against_its_timeout_is_compensated()
+    {
+        var cancelled = new TaskCompletionSource(
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
+        await StartAsync(async flow =>
+        {
+            if (flow.Id == Id)
+            {
+                await flow.Call("flow", "");
+                flow.OnFailure(() => Work(flow, "refund"));
+                return;
+            }
+
+            await flow.Race(() => flow.Step("charge", ChargeAsync), () => TimeOutAsync(flow));
+        });
+
+        await ExpectAsync(WorkflowState.Cancelled, "charge refund");
+
+        async Task ChargeAsync()
+        {
+            await Flow.Workflows.OutsideTransaction().CancelAsync(FlowHost.Function, Id);
+            await cancelled.Task;
+            await Note("charge");
+        }
+
+        async Task TimeOutAsync(WorkflowContext flow)
+        {
+            try
+            {
+                await flow.Sleep(TimeSpan.FromDays(1));
+            }
+            finally
+            {
+                cancelled.TrySetResult();
+            }
+        }
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
+    public async Task A_retry_cannot_keep_a_parallel_step_that_was_compensated()
+    {
+        await StartAsync(async flow =>
+        {
+            await flow.Race(() => Work(flow, "pay"), () => flow.Sleep(TimeSpan.FromDays(1)));
+            flow.OnFailure(() => Work(flow, "refund"));
+            throw new StepFailedException("Sold out.");
+        });
+        await ExpectAsync(WorkflowState.Failed, "pay refund");
+
+        var refused = await Assert.ThrowsAsync<ArgumentException>(async () =>
+            await Flow.Workflows.RetryAsync(FlowHost.Function, Id, 2)
+        );
+
+        Assert.Contains("Retry from step 1", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     [ExpectsLog(LogId.StepsRefused)]
     public async Task Only_declared_clean_up_runs_and_other_work_is_reported()
     {

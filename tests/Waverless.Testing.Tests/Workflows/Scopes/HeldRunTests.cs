@@ -220,6 +220,83 @@ public sealed class HeldRunTests : ScopedFlow
         await ExpectAsync(WorkflowState.Succeeded, "");
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(5_000)]
+    [ExpectsLog(LogId.WorkflowStuck)]
+    public async Task A_fix_that_shifts_calls_is_a_mismatch_for_inputs_of_any_size(int length)
+    {
+        await StartAsync(async flow =>
+        {
+            foreach (var item in _isFixed ? "ab" : "b")
+            {
+                await flow.Call("note", new string(item, length));
+            }
+
+            Assert.True(_isFixed);
+        });
+        await ExpectAsync(WorkflowState.NeedsAttention, new('b', length));
+
+        _isFixed = true;
+
+        var status = await ExpectAsync(WorkflowState.NeedsAttention, new('b', length));
+        Assert.Contains("to a later call", status.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("b", "b")]
+    [InlineData("bc", "b c")]
+    [ExpectsLog(LogId.WorkflowStuck, LogId.StepsRefused)]
+    public async Task Cancelling_a_run_with_shifted_calls_compensates_no_other_item(
+        string items,
+        string effects
+    )
+    {
+        await StartAsync(async flow =>
+        {
+            foreach (var item in _isFixed ? $"a{items}" : items)
+            {
+                await flow.Call("note", $"{item}");
+                flow.OnFailure(() => Work(flow, $"undo {item}"));
+            }
+
+            Assert.True(_isFixed);
+        });
+        await ExpectAsync(WorkflowState.NeedsAttention, effects);
+        _isFixed = true;
+
+        await CancelWhenIdleAsync();
+
+        await ExpectAsync(WorkflowState.Cancelled, effects);
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.EventsUnread)]
+    public async Task An_unreadable_event_does_not_arrive_again_after_ContinueAsNew()
+    {
+        await StartAsync(async flow =>
+        {
+            if (await flow.WaitForEvent<bool>("first"))
+            {
+                await flow.WaitForEvent<int>("count");
+                flow.ContinueAsNew("");
+            }
+            else
+            {
+                await Work(
+                    flow,
+                    await flow.WaitForEvent<string>("count", TimeSpan.FromSeconds(1)) ?? "none"
+                );
+            }
+        });
+        await Flow.Workflows.RaiseEventAsync(FlowHost.Function, Id, "first", true);
+        await Flow.RaiseAsync(Id, "count", "many");
+        await Flow.Workflows.StartOrRaiseAsync(FlowHost.Function, Id, "", "first", false);
+        await Flow.Workflows.RaiseEventAsync(FlowHost.Function, Id, "count", 1);
+
+        await ExpectAsync(WorkflowState.Succeeded, "none");
+    }
+
     private async Task ChargeAsync(WorkflowContext flow, char item)
     {
         await flow.Call("note", _isFixed || item != 'a' ? $"{item}" : throw new FormatException());

@@ -279,7 +279,7 @@ internal sealed class InferredRun : WorkflowRun
         {
             step.EndInstantly();
         }
-        else if (kind == HistoryKind.Wait && _events.Take(step) is { } raised)
+        else if (kind == HistoryKind.Wait && _events.Take(step, Unreadable) is { } raised)
         {
             step.End(raised);
         }
@@ -296,6 +296,7 @@ internal sealed class InferredRun : WorkflowRun
     private void Receive(HistoryItem item)
     {
         NowMs = Math.Max(NowMs, item.TimeMs);
+        item = item.Kind == HistoryKind.Raised ? Unreadable.Unmark(Cursor.Position - 1) : item;
         switch (item.Kind)
         {
             case HistoryKind.Started:
@@ -309,12 +310,12 @@ internal sealed class InferredRun : WorkflowRun
                 }
                 else
                 {
-                    History[Cursor.Position - 1] = item with { Type = HistoryItem.Rejected };
+                    Unreadable.Mark(Cursor.Position - 1);
                 }
 
                 break;
             case HistoryKind.Raised:
-                _events.Add(Cursor.Position, item);
+                _events.Add(Cursor.Position - 1, item);
                 break;
             case HistoryKind.Cancelled:
                 _resumesBranches |= item.Name == HistoryItem.ResumedBranches;

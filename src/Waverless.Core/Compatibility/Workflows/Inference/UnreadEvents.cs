@@ -28,7 +28,7 @@ internal readonly struct UnreadEvents()
     }
 
     /// <summary>Removes events until a wait accepts one, and returns that event. Null for none.</summary>
-    public HistoryItem? Take(OpenStep wait)
+    public HistoryItem? Take(OpenStep wait, UnreadableEvents unreadable)
     {
         while (
             _byName.TryGetValue(wait.Item.Name, out var events) && events.TryDequeue(out var next)
@@ -43,6 +43,8 @@ internal readonly struct UnreadEvents()
             {
                 return next.Item;
             }
+
+            unreadable.Mark(next.Position);
         }
 
         return null;

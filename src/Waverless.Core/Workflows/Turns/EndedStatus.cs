@@ -1,0 +1,22 @@
+using Waverless.Kv;
+
+namespace Waverless.Workflows;
+
+/// <summary>Changes the status of a run that has ended.</summary>
+internal static class EndedStatus
+{
+    /// <summary>Replaces a stored status unless it has changed, and keeps its expiry.</summary>
+    /// <remarks>Host code can replace the status at any time, and that must not fail the turn.</remarks>
+    public static async ValueTask ReplaceAsync(TurnContext turn, KvEntry stored, Workflow status)
+    {
+        var commit = new Commit();
+        commit.RequireRevision(stored.Key.Span, stored.Number, KeyArea.System);
+        commit.PutFor(
+            stored.Key.Span,
+            WorkflowJson.Write(status),
+            Math.Max(1, stored.DeadlineMs - turn.NowMs),
+            KeyArea.System
+        );
+        await turn.Host.TryCommitAsync(turn.Call.Home, commit);
+    }
+}
