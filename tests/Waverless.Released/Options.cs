@@ -29,7 +29,7 @@ internal sealed record Options
 
     public bool IsRecording { get; private init; }
 
-    public int Jobs { get; private init; } = Release.All.Count;
+    public int Jobs { get; private init; } = Environment.ProcessorCount;
 
     public string Cache { get; private init; } =
         Path.GetFullPath(

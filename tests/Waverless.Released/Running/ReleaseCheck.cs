@@ -20,6 +20,7 @@ internal sealed class ReleaseCheck(
     private static readonly SemaphoreSlim SamplesTurn = new(1);
 
     private readonly string _release = tree.Release.Name;
+    private string? _updatedHost;
 
     public async Task RunAsync(Lazy<Task<string>> today)
     {
@@ -40,13 +41,10 @@ internal sealed class ReleaseCheck(
                 report.Print($"{_release}: compiled with today's packages");
             }
 
-            foreach (var project in projects)
+            _updatedHost = projects.Find(project => ShortName(project) == Update);
+            foreach (var project in projects.Where(project => project != _updatedHost))
             {
-                await (
-                    ShortName(project) == Update
-                        ? RollingUpdate.RunAsync(tree, project, report)
-                        : TestAsync(project)
-                );
+                await TestAsync(project);
             }
         }
         catch (CheckException exception)
@@ -54,6 +52,12 @@ internal sealed class ReleaseCheck(
             report.Fail(_release, exception.Message);
         }
     }
+
+    /// <summary>Runs the rolling updates, if <see cref="RunAsync"/> has built their host.</summary>
+    public Task UpdateAsync() =>
+        _updatedHost is null
+            ? Task.CompletedTask
+            : RollingUpdate.RunAsync(tree, _updatedHost, report);
 
     // Null for a project that only other projects use.
     private static string? ShortName(string project) =>
