@@ -190,7 +190,7 @@ internal sealed class ReleaseCheck(
                     string.Join('\n', result.Failures.Append($"The output is in {log}."))
                 );
             }
-            else if (failed < listed && result.Skipped == 0)
+            else if (failed + result.Skipped < listed)
             {
                 report.Fail(
                     $"{title} {method} {failed}",
