@@ -29,7 +29,7 @@ internal sealed record Options
 
     public bool IsRecording { get; private init; }
 
-    public int Jobs { get; private init; } = Environment.ProcessorCount;
+    public int Jobs { get; private init; } = Math.Max(1, Environment.ProcessorCount / 2);
 
     public string Cache { get; private init; } =
         Path.GetFullPath(

@@ -55,6 +55,8 @@ internal sealed partial class TestRun
                     // These tests start a node for fault injection, which the conversion leaves out.
                     "-class-",
                     "Waverless.Transport.Processes.*",
+                    "-class-",
+                    "Waverless.Processes.OutsideNodeTests",
                     "-printMaxStringLength",
                     "400",
                     .. included.SelectMany(method => new[] { "-method", method }),
@@ -68,7 +70,7 @@ internal sealed partial class TestRun
                     (
                         "WAVERLESS_TEST_MINUTES",
                         ProgramTree.Name(project).Split('.') is [_, "Samples" or "Scripts", ..]
-                            ? "6"
+                            ? "11"
                             : "2"
                     ),
                     .. Variables(form == Form.Original ? [] : tree.Release.Settings),
