@@ -271,8 +271,8 @@ internal static class Rules
     public static readonly DiagnosticDescriptor AmbiguousStep = Warning(
         "WVL044",
         "Parallel branches have steps with the same name",
-        "After the fix of a bug, the step '{0}' can get the result of another branch; add the item to the "
-            + "name, or wrap each branch in 'flow.HoldOnBug'"
+        "After the fix of a bug, a replay can confuse '{0}' with that of another branch; wrap each branch "
+            + "in 'flow.HoldOnBug', or add the item to the name of a step"
     );
 
     public static readonly DiagnosticDescriptor DroppedResult = Warning(

@@ -157,12 +157,21 @@ internal sealed class NodeWorkflows(
         var location = await LocationOf(stored, id).ReadAsync(ct);
         var status = await location.OrQueuedAsync(ct);
         await _markers.CheckAsync(location, status, ct);
-        if (status is null && outbox is not null)
+
+        // The transaction of another host can have stored a start or a restart.
+        if (
+            outbox is not null
+            && (status is null || (status.HasEnded && commits.Behaviors.ExactWorkflowEvents))
+        )
         {
             var (subject, read) = (OutboxEntry.OrderOf(address, id), location.IfUnchanged());
+            read.RequireAbsent(
+                StartMarkers.KeyOf(stored.Function, id, restarts: true),
+                KeyArea.System
+            );
             var waiting = await outbox.DeliverAsync(subject, location.Directory, read, ct);
-            status = (await location.ReadAsync(ct)).Status;
-            if (status is null && waiting is not null)
+            status = await (await location.ReadAsync(ct)).OrQueuedAsync(ct);
+            if (status is null or { HasEnded: true } && waiting is not null)
             {
                 throw OutboxEntry.Waiting($"The workflow '{WorkflowIds.Local(id)}'");
             }

@@ -187,15 +187,21 @@ public static class WorkflowsExtensions
         WorkflowOptions? options = null,
         CancellationToken ct = default
     ) =>
-        workflows.StartOrRaiseAsync(
-            function,
-            id,
-            input,
-            WebJson.TypeOf<TIn>(),
-            name,
-            data,
-            WebJson.TypeOf<TData>(),
-            options,
-            ct
-        );
+        // Other methods take bytes as JSON, but the serializer would write them as Base64.
+        input is byte[] or ReadOnlyMemory<byte>
+        || data is byte[] or ReadOnlyMemory<byte>
+            ? throw new ArgumentException(
+                "Pass both the input and the data as JSON bytes, or neither."
+            )
+            : workflows.StartOrRaiseAsync(
+                function,
+                id,
+                input,
+                WebJson.TypeOf<TIn>(),
+                name,
+                data,
+                WebJson.TypeOf<TData>(),
+                options,
+                ct
+            );
 }

@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Waverless.Generators.Workflows;
 
-/// <summary>Finds steps that have the same name in each branch of a series.</summary>
+/// <summary>Finds writes and equally named steps in each branch of a series.</summary>
 /// <remarks>
 /// The task of an asynchronous branch hides a bug while the other branches record their steps. After the fix,
 /// only their names keep a replay from giving their results to the corrected branch.
@@ -12,14 +12,23 @@ internal static class ParallelSteps
 {
     /// <summary>Reports a mistake in code outside of steps. Returns null if there is none.</summary>
     public static Diagnostic? Check(IOperation operation, WorkflowCode code) =>
-        operation.CallsContext("Step")
-        && ((IInvocationOperation)operation)
-            .Arguments.FirstOrDefault(one => one.Parameter?.Name == "name")
-            ?.Value
-            is { ConstantValue.Value: string text } name
-        && IsInSeries(operation, hidesBugs: false, code, [])
-            ? Diagnostic.Create(Rules.AmbiguousStep, name.Syntax.GetLocation(), text)
+        NameOf(operation) is { } name && IsInSeries(operation, hidesBugs: false, code, [])
+            ? Diagnostic.Create(Rules.AmbiguousStep, operation.Syntax.GetLocation(), name)
             : null;
+
+    /// <summary>Returns the constant name of a step, or the method of a write. Otherwise null.</summary>
+    private static string? NameOf(IOperation operation) =>
+        operation switch
+        {
+            IInvocationOperation write when write.CallsContext("Write", "StartDetached") => write
+                .TargetMethod
+                .Name,
+            IInvocationOperation step when step.CallsContext("Step") =>
+                step.Arguments.FirstOrDefault(one =>
+                    one.Parameter?.Name == "name"
+                )?.Value.ConstantValue.Value as string,
+            _ => null,
+        };
 
     private static bool IsInSeries(
         IOperation use,

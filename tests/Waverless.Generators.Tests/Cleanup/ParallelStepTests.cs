@@ -8,6 +8,7 @@ public sealed class ParallelStepTests
 
     [FullRunTheory]
     [InlineData("await Task.WhenAll(ids.Select(async one => await flow.Step('pay', Work)));")]
+    [InlineData("await Task.WhenAll(ids.Select(async one => flow.StartDetached(id, one)));")]
     [InlineData("await Task.WhenAll(ids.Select(Pay));" + Branch)]
     [InlineData("await Task.WhenAll(ids.ConvertAll(one => Pay(one)));" + Branch)]
     [InlineData("await Task.WhenAll(from one in ids select Pay(one));" + Branch)]

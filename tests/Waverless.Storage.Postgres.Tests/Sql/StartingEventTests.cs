@@ -48,4 +48,40 @@ public sealed class StartingEventTests
         Assert.Equal(WorkflowState.Succeeded, (await workflows.WaitAsync("desk/flow", "1"))?.State);
         Assert.Equal(Enumerable.Range(0, 12), seen);
     }
+
+    [FullRunFact]
+    [ExpectsLog(Faults.Peers)]
+    public async Task Another_host_finds_the_new_run_directly_after_the_commit()
+    {
+        using var shop = new Shop();
+        Task<PostgresHost> StartAsync() =>
+            PostgresHost.StartAsync(w =>
+            {
+                shop.Configure(w);
+                w.UseDefaults("1.3")
+                    .AddWorkflow(
+                        "desk/flow",
+                        (WorkflowContext flow, int _) => flow.WaitForEvent<int>("item")
+                    );
+            });
+        await using var first = await StartAsync();
+        await using var second = await StartAsync();
+        await Eventually.HoldsAsync(() =>
+            second.Shards > 64 && first.Shards + second.Shards == 256
+        );
+        var sender = first.Services.GetRequiredService<IWorkflows>();
+        var reader = second.Services.GetRequiredService<IWorkflows>();
+        await using var connection = new NpgsqlConnection(shop.Database);
+        await connection.OpenAsync();
+
+        for (var item = 0; item < 30; item++)
+        {
+            var id = $"{item % 10}";
+            await using var sql = await connection.BeginTransactionAsync();
+            await sender.InTransaction(sql).StartOrRaiseAsync("desk/flow", id, 0, "item", item);
+            await sql.CommitAsync();
+
+            Assert.Equal($"{item}", (await reader.WaitAsync("desk/flow", id))?.Result?.Text);
+        }
+    }
 }

@@ -133,7 +133,7 @@ internal sealed class RunSuccession
                 Error =
                     $"The event '{name}' has started the workflow '{ended.Id}', which ended as "
                     + $"{ended.State} without reading the event. Fix the workflow, and replay this message. "
-                    + "If you retry the workflow instead, drop this message.",
+                    + "Drop it if a retry of the workflow has read the event.",
             }
         );
     }

@@ -281,7 +281,9 @@ internal sealed class WorkflowLifecycle(
         if (cut <= 0)
         {
             journal.Records.Rewrite();
-            return waiting;
+            return waiting.ConvertAll(item =>
+                item.Kind == HistoryKind.Started ? RetriedStart(item) : item
+            );
         }
 
         var history = journal.History;
@@ -296,16 +298,7 @@ internal sealed class WorkflowLifecycle(
                 item.Kind == HistoryKind.Raised
                 || (!item.IsStep && steps.Contains(item.Step) && item.Name != HistoryItem.Stopped)
             );
-        if (turn.Input.Step == 0)
-        {
-            history[0] = history[0] with { TimeMs = turn.NowMs };
-        }
-
-        if (!turn.Event.Payload.IsEmpty)
-        {
-            history[0] = history[0] with { Data = turn.Event.Payload };
-        }
-
+        history[0] = RetriedStart(history[0]);
         List<HistoryItem> inputs = [.. later, .. waiting];
         journal.Truncate(cut);
         journal.RemoveRecords();
@@ -378,6 +371,13 @@ internal sealed class WorkflowLifecycle(
             );
         }
     }
+
+    private HistoryItem RetriedStart(HistoryItem start) =>
+        start with
+        {
+            TimeMs = turn.Input.Step == 0 ? turn.NowMs : start.TimeMs,
+            Data = turn.Event.Payload.IsEmpty ? start.Data : turn.Event.Payload,
+        };
 
     private void ContinueAsNew(
         WorkflowRun run,

@@ -99,14 +99,14 @@ public sealed class RetriedEventTests
         await flow.Host.RunUntilIdleAsync();
         Assert.Equal(1, (await flow.FindAsync("1")).UnreadEvents["e"]);
 
-        Assert.Equal(isDue, await flow.Workflows.RetryAsync(Function, "1", 0));
+        Assert.Equal(isDue, await flow.Workflows.RetryAsync(Function, "1", 0, "\"z\""u8.ToArray()));
         await flow.Host.RunUntilIdleAsync();
 
-        Assert.Equal(isDue ? "\"ab\"" : null, (await flow.FindAsync("1")).Result?.Text);
+        Assert.Equal(isDue ? "\"zb\"" : null, (await flow.FindAsync("1")).Result?.Text);
     }
 
     [Fact]
-    public async Task Options_in_place_of_the_data_are_refused()
+    public async Task Options_or_bytes_in_place_of_typed_data_are_refused()
     {
         await using var flow = await StartAsync((_, input) => Task.FromResult(input));
 
@@ -120,6 +120,9 @@ public sealed class RetriedEventTests
                     "tick",
                     new WorkflowOptions()
                 )
+        );
+        await Assert.ThrowsAsync<ArgumentException>(async () =>
+            await flow.Workflows.StartOrRaiseAsync(Function, "1", "", "tick", "1"u8.ToArray())
         );
     }
 }
