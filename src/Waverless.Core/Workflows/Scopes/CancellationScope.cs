@@ -29,14 +29,21 @@ internal sealed class CancellationScope
 
     public bool IsCancelled { get; private set; }
 
-    /// <summary>Whether the scope is within a branch that has lost its race.</summary>
-    public bool HasLost
-    {
-        get => field || _parent is { HasLost: true };
-        set;
-    }
+    /// <summary>Whether the scope is a branch that has lost its race.</summary>
+    public bool HasLost { get; set; }
 
     public static CancellationScope Of(OpenStep step) => (CancellationScope)step.Place!;
+
+    public bool IsWithinLoser()
+    {
+        var scope = this;
+        while (scope is { HasLost: false })
+        {
+            scope = scope._parent;
+        }
+
+        return scope is not null;
+    }
 
     public void Add(OpenStep step)
     {

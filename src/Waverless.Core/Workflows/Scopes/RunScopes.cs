@@ -19,7 +19,7 @@ internal sealed class RunScopes(WorkflowRun run)
     public bool HasOpenCleanup => _cleanups.Count > 0;
 
     /// <summary>Whether the run's cancellation has stopped code that has not lost a race anyway.</summary>
-    public bool IsInterrupted => _interrupted?.Any(scope => !scope.HasLost) == true;
+    public bool IsInterrupted => _interrupted?.Any(scope => !scope.IsWithinLoser()) == true;
 
     /// <summary>Starts code in a scope. The task contains any exception of the code.</summary>
     public Task Start(CancellationScope scope, Func<Task> code)
