@@ -41,6 +41,10 @@ internal sealed partial class TestRun
         var program = Path.ChangeExtension(tree.AssemblyOf(project, form), null);
         var run = new TestRun();
 
+        // Beside other samples, the nodes of a cluster miss their heartbeats.
+        string[] order =
+            ProgramTree.Name(project) == "Waverless.Samples.Tests" ? ["-parallelMode", "none"] : [];
+
         // A test that hangs or crashes ends the process. A new process runs the remaining tests.
         while (!run._hasFinished)
         {
@@ -59,6 +63,7 @@ internal sealed partial class TestRun
                     "Waverless.Processes.OutsideNodeTests",
                     "-printMaxStringLength",
                     "400",
+                    .. order,
                     .. included.SelectMany(method => new[] { "-method", method }),
                     .. excluded
                         .Concat(run._results.Keys)
