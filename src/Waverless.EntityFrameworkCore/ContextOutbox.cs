@@ -49,6 +49,8 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
 
     public bool IsIntercepting => _depth + SavedDepth > 0;
 
+    public bool HasUnsavedChanges => !FindPending().IsSubsetOf(_written ?? []);
+
     public object? Identity => Transaction ?? (_depth > 0 ? this : null);
 
     private object? Transaction =>
@@ -225,7 +227,7 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
     {
         try
         {
-            return FindPending().IsSubsetOf(_written ?? [])
+            return !HasUnsavedChanges
                 ? null
                 : new(
                     $"The transaction has enqueued work, but '{connection.Context.GetType().Name}' has "

@@ -81,6 +81,9 @@ internal interface IHostContext : IHostTransaction
     /// <summary>Whether the interceptors of a save are running.</summary>
     bool IsIntercepting { get; }
 
+    /// <summary>Whether the context tracks changes that no save has written.</summary>
+    bool HasUnsavedChanges { get; }
+
     /// <summary>Makes the transaction's commit fail if the context then has unsaved changes.</summary>
     void RequireSave();
 }
