@@ -125,6 +125,7 @@
         - { name: "Entities", href: reference/entities.md }
         - { name: "Transactions", href: reference/transactions.md }
         - { name: "Services", href: reference/services.md }
+        - { name: "Containers and SignalR", href: reference/host.md }
         - { name: "Tenants", href: reference/tenants.md }
         - { name: "Partitions", href: reference/partitions.md }
         - { name: "Entity Framework Core", href: reference/ef-core.md }

@@ -26,6 +26,7 @@ internal static class WebServices
     public static void Register(IServiceCollection services)
     {
         services.AddSingleton<IStartupFilter, RequestSenders>();
+        HubSenders.Register(services);
         FunctionExceptions.Register(services);
         AccessResponse.Register(services);
         TenantCachePolicy.Register(services);

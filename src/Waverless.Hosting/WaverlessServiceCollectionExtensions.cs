@@ -112,6 +112,7 @@ public static class WaverlessServiceCollectionExtensions
 
         services.AddSingleton(new AppSources());
         services.AddSingleton<HostResources>();
+        HostContainer.AddTo(services);
         services.AddSingleton(provider =>
             BehaviorSettings.Resolve(Options(provider), provider.GetRequiredService<NodeLoggers>())
         );
@@ -271,6 +272,8 @@ public static class WaverlessServiceCollectionExtensions
             .Configure<IServiceProvider>(
                 (options, provider) =>
                 {
+                    HostContainer.Check(provider);
+
                     // Set by the repository's tests, which share a few processors.
                     if (AppContext.GetData("Waverless.TestDeadlineScale") is Func<int> scale)
                     {

@@ -22,7 +22,7 @@ internal static class OwnRoutes
     /// <exception cref="InvalidOperationException">The options name an unknown function.</exception>
     public static List<OwnRoute> Find(IServiceProvider services, WaverlessHttpOptions options)
     {
-        var known = services.GetService<IServiceProviderIsService>();
+        var known = KnownServices.Of(services);
         var sources = services.GetRequiredService<AppSources>();
         List<OwnRoute> own =
         [

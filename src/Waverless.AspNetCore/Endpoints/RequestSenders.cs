@@ -56,16 +56,16 @@ internal sealed class RequestSenders : IStartupFilter
             http.Response.Headers.Append(HeaderNames.Vary, header);
         }
 
-        AmbientContext.Enter(
-            default,
-            new(() => http.RequestServices, () => CallerIdentity.UserOf(http), isolation)
-            {
-                Owner = () => rules.Callers.OwnerOfWork(http),
-                Compartment = rules.Tenants is null
-                    ? null
-                    : () => rules.Tenants.OfRequest(http).Key,
-            }
-        );
+        var sender = new AmbientSender(
+            () => http.RequestServices,
+            () => CallerIdentity.UserOf(http),
+            isolation
+        )
+        {
+            Owner = () => rules.Callers.OwnerOfWork(http),
+            Compartment = rules.Tenants is null ? null : () => rules.Tenants.OfRequest(http).Key,
+        };
+        AmbientContext.Enter(default, sender);
         try
         {
             await next(http);
@@ -73,7 +73,10 @@ internal sealed class RequestSenders : IStartupFilter
         finally
         {
             // The server reuses the HttpContext for another request.
-            AmbientContext.End();
+            if (!HubSenders.TryKeep(http, sender))
+            {
+                AmbientContext.End();
+            }
         }
     }
 }

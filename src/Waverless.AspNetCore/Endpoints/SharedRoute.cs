@@ -11,6 +11,9 @@ namespace Waverless.AspNetCore.Endpoints;
 /// <param name="segments">Number of segments of the route, without the prefix of a group.</param>
 internal sealed class SharedRoute(NodeAccess node, int segments)
 {
+    /// <inheritdoc cref="WaverlessHttpOptions.OwnsRoot"/>
+    public bool OwnsRoot { get; init; }
+
     /// <summary>Returns whether a path that matches the route names a deployed function.</summary>
     public bool AddressesFunction(RoutePattern route, PathString path)
     {
@@ -22,16 +25,19 @@ internal sealed class SharedRoute(NodeAccess node, int segments)
 
         var app = Take(ref rest).ToString();
         var function = rest.IsEmpty ? null : Take(ref rest).ToString();
-        return FunctionEndpoint.Find(node.Catalog, app, function) is not null;
+        return FunctionEndpoint.Find(node.Catalog, app, function) is { App.HasHttpTriggers: true };
     }
 
     public int CountPrefixSegments(RoutePattern route) => route.PathSegments.Count - segments;
 
-    /// <summary>Returns the claim to a matched path. None if the path is not below a function.</summary>
-    public PathClaim ClaimOf(RouteValueDictionary? values) =>
-        values?[FunctionRoutes.Rest] is null
-            ? PathClaim.None
-            : FunctionPaths.ClaimOf(node.Catalog, values);
+    /// <summary>Returns whether any other endpoint that matches the path takes precedence.</summary>
+    public bool GivesWay(RouteValueDictionary? values) =>
+        values?[FunctionRoutes.Rest] is not null
+            ? FunctionPaths.ClaimOf(node.Catalog, values) == PathClaim.Unmatched
+            : !OwnsRoot
+                && values?[FunctionRoutes.App] is string name
+                && node.Catalog.Apps.TryGetValue(name, out var app)
+                && !app.HasHttpTriggers;
 
     private static ReadOnlySpan<char> Take(ref ReadOnlySpan<char> path)
     {

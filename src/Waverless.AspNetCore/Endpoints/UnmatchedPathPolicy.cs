@@ -1,11 +1,10 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Matching;
-using Waverless.Apps;
 
 namespace Waverless.AspNetCore.Endpoints;
 
-/// <summary>Lets all other endpoints and fallbacks win over <see cref="PathClaim.Unmatched"/>.</summary>
+/// <summary>Lets other endpoints and fallbacks win where <see cref="SharedRoute.GivesWay"/>.</summary>
 internal sealed class UnmatchedPathPolicy : MatcherPolicy, IEndpointSelectorPolicy
 {
     public override int Order => 1;
@@ -22,7 +21,7 @@ internal sealed class UnmatchedPathPolicy : MatcherPolicy, IEndpointSelectorPoli
             {
                 var shared = SharedOf(candidates[i].Endpoint);
                 hasOther |= shared is null;
-                weak = shared?.ClaimOf(candidates[i].Values) == PathClaim.Unmatched ? i : weak;
+                weak = shared?.GivesWay(candidates[i].Values) == true ? i : weak;
             }
         }
 

@@ -8,6 +8,7 @@ using Waverless.AspNetCore.Direct;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Problems;
 using Waverless.AspNetCore.Users;
+using Waverless.Compatibility;
 
 namespace Waverless.AspNetCore.Functions;
 
@@ -41,7 +42,8 @@ internal static class FunctionRoutes
         var known = new RouteValueDictionary();
         if (!options.OwnsRoot)
         {
-            known.Add(App, new KnownAppConstraint(node));
+            var behaviors = routes.ServiceProvider.GetRequiredService<Behaviors>();
+            known.Add(App, new KnownAppConstraint(node, behaviors.RouteOnlyHttpApps));
         }
 
         var details = access.Details;
@@ -75,7 +77,13 @@ internal static class FunctionRoutes
             routes
                 .Map(pattern, endpoint.InvokeAsync)
                 .WithDisplayName(NameOf(text))
-                .WithMetadata(details, new SharedRoute(node, pattern.PathSegments.Count))
+                .WithMetadata(
+                    details,
+                    new SharedRoute(node, pattern.PathSegments.Count)
+                    {
+                        OwnsRoot = options.OwnsRoot,
+                    }
+                )
                 .Add(built => EndpointFilters.Capture(built, null, node));
         }
     }
@@ -121,7 +129,7 @@ internal static class FunctionRoutes
 /// Matches only the names of deployed apps, so that all other paths reach the host's own endpoints
 /// and fallbacks.
 /// </summary>
-internal sealed class KnownAppConstraint(NodeAccess node) : IRouteConstraint
+internal sealed class KnownAppConstraint(NodeAccess node, bool needsTrigger) : IRouteConstraint
 {
     public bool Match(
         HttpContext? httpContext,
@@ -131,7 +139,11 @@ internal sealed class KnownAppConstraint(NodeAccess node) : IRouteConstraint
         RouteDirection routeDirection
     ) =>
         values[routeKey] is string app
-        && (node.Catalog.Apps.ContainsKey(app) || node.Cluster?.Inherits(app) == true);
+        && (
+            node.Catalog.Apps.TryGetValue(app, out var deployed)
+                ? deployed.HasHttpTriggers || !needsTrigger
+                : node.Cluster?.Inherits(app) == true
+        );
 }
 
 /// <summary>

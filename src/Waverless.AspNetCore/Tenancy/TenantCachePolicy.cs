@@ -5,6 +5,7 @@ using Waverless.Apps;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Functions;
 using Waverless.Flow;
+using Waverless.Invocations;
 
 namespace Waverless.AspNetCore.Tenancy;
 
@@ -65,9 +66,7 @@ internal sealed class TenantCachePolicy(NodeAccess node) : IOutputCachePolicy
             }
             else if (place.Part == KeyInputPart.Claim)
             {
-                var values = http
-                    .User.FindAll(place.Name)
-                    .Select(claim => Uri.EscapeDataString(claim.Value));
+                var values = ClaimValues.Of(http.User, place.Name).Select(Uri.EscapeDataString);
                 yield return new($"{Name}.claim.{place.Name}", string.Join(',', values));
             }
         }

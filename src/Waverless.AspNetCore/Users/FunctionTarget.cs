@@ -45,7 +45,7 @@ internal sealed class FunctionTarget
             .GetRequiredService<AppSources>()
             .Functions.Find(one => one.Address == function.Address)
             ?.For(behaviors);
-        var bound = code?.Bind(services.GetService<IServiceProviderIsService>());
+        var bound = code?.Bind(KnownServices.Of(services));
         var declared = bound is null ? new() : EndpointMetadata.DeclarationOf(bound);
         List<object> own = [.. EndpointMetadata.Of(declared)];
         Trigger =

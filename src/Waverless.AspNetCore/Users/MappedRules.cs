@@ -30,7 +30,8 @@ internal sealed class MappedRules(IServiceProvider services) : IUserAuthorizatio
     /// <summary>Null if the host has no tenants.</summary>
     public TenantSettings? Tenants { get; } = services.GetService<TenantSettings>();
 
-    public bool IsRoot(IServiceProvider scope) => scope == services;
+    public bool IsRoot(IServiceProvider scope) =>
+        services.GetRequiredService<HostContainer>().IsRoot(scope);
 
     public AsyncServiceScope CreateScope() => services.CreateAsyncScope();
 

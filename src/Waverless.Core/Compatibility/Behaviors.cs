@@ -67,6 +67,15 @@ internal sealed record Behaviors
     /// <summary>Whether imported events and timers wait until an operator resumes them.</summary>
     public bool PauseImportedWork { get; init; }
 
+    /// <summary>Whether the paths of an app without HTTP triggers match no endpoint.</summary>
+    public bool RouteOnlyHttpApps { get; init; }
+
+    /// <summary>Whether a list is a request's body although the container resolves every list.</summary>
+    public bool BindListsFromBody { get; init; }
+
+    /// <summary>Whether a function whose runs all fail degrades the node's health.</summary>
+    public bool ReportFailingFunctions { get; init; }
+
     /// <summary>Whether a partition key keeps its spelling although entities give it a type.</summary>
     public bool KeepKeySpellings { get; init; }
 

@@ -55,6 +55,9 @@ internal sealed class AmbientContext
 
     public bool HasSelection => _selected is not null;
 
+    /// <summary>The context of the invocation or request, without inner selections.</summary>
+    public AmbientContext Root => _root;
+
     public AmbientSender? Sender => _root._sender;
 
     /// <summary>Key of the innermost <c>FairnessScope</c>. Null if there is none.</summary>
@@ -80,12 +83,12 @@ internal sealed class AmbientContext
                 ? null
                 : new(null, null) { _context = context, _sender = sender };
 
-    /// <summary>Replaces the context and forgets the sender, also for tasks that are still running.</summary>
-    public static void Replace(in WorkContext context)
+    /// <summary>Replaces the context and the sender, also for tasks that are still running.</summary>
+    public static void Replace(in WorkContext context, AmbientSender? sender = null)
     {
         if (Running.Value?._root is { } root)
         {
-            (root._context, root._sender) = (context, null);
+            (root._context, root._sender) = (context, sender);
         }
     }
 

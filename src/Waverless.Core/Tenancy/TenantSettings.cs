@@ -1,5 +1,6 @@
 using System.Security.Claims;
 using Waverless.Apps;
+using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
 
@@ -63,9 +64,7 @@ internal sealed class TenantSettings : ICompartmentRule
     public FoundKey OfUser(ClaimsPrincipal? user) =>
         Source?.Claim is { } claim && user is not null
             ? ParseOnly(
-                user.Identities.Where(one => one.IsAuthenticated)
-                    .SelectMany(one => one.FindAll(claim))
-                    .Select(one => one.Value)
+                ClaimValues.Of(new(user.Identities.Where(one => one.IsAuthenticated)), claim)
             )
             : default;
 

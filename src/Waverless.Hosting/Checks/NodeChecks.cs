@@ -37,6 +37,15 @@ internal sealed class NodeChecks(
         }
 
         yield return CheckBackgroundWork();
+        if (FailingFunction.DescribeAll(node) is { } failing)
+        {
+            yield return new Finding("functions", FindingStatus.Problem, failing)
+            {
+                Impact = "Calls of these functions fail, and their events become dead letters.",
+                Fix = "Remove the cause, and replay the dead letters.",
+            };
+        }
+
         yield return CheckCgroups();
         if (node.Cluster is not null)
         {

@@ -14,7 +14,11 @@ using Waverless.Workflows;
 namespace Waverless.Hosting;
 
 /// <summary>Connects the <see cref="ContextRule"/> to the services of a host.</summary>
-internal sealed class ContextServices(IServiceProvider root, ContextRule rule)
+internal sealed class ContextServices(
+    IServiceProvider root,
+    HostContainer container,
+    ContextRule rule
+)
 {
     private static readonly Type[] Senders =
     [
@@ -138,7 +142,7 @@ internal sealed class ContextServices(IServiceProvider root, ContextRule rule)
                     ? service.KeyedImplementationFactory!(root, key)
                     : service.ImplementationFactory!(root)
         );
-        return (rule.ReadsScopes || _hasOutbox) && scope != root
+        return (rule.ReadsScopes || _hasOutbox) && !container.IsRoot(scope)
             ? ((WorkSender)single).In(scope)
             : single;
     }

@@ -78,6 +78,8 @@ internal sealed class NodeReadyCheck(
                         + "or deploy the app."
                 )
             : cluster.Expiry is { } expiry ? HealthCheckResult.Degraded(expiry)
+            : FailingFunction.DescribeAll(node) is { } functions
+                ? HealthCheckResult.Degraded(functions)
             : HealthCheckResult.Healthy()
         );
 

@@ -16,7 +16,7 @@ public sealed class TenantsBuilder
     internal TenantSettings Settings { get; }
 
     /// <summary>Takes the tenant from a claim of the signed-in user.</summary>
-    /// <param name="claim">Type of the claim, such as <c>tid</c>.</param>
+    /// <param name="claim">Type of the claim, or its name in the token, such as <c>tid</c>.</param>
     public TenantsBuilder FromClaim(string claim)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(claim);

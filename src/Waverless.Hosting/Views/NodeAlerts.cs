@@ -28,10 +28,23 @@ internal sealed class NodeAlerts(Node node, NodeDetails facts, StoreHealth store
     {
         foreach (var app in node.Catalog.Current.Apps.Values)
         {
-            foreach (var address in app.Functions.Values.Select(function => function.Address))
+            foreach (var function in app.Functions.Values)
             {
+                var address = function.Address;
                 var minute = node.Runs.Window([address]).Sum;
-                if (minute.Failures > 0 && minute.Failures * 10 >= minute.Invocations)
+                if (FailingFunction.Of(node, function) is { } failing)
+                {
+                    yield return new Alert(true, "failing", failing.Text)
+                    {
+                        App = address.App,
+                        Function = address.ToString(),
+                        Count = failing.Failures,
+                        Link = function.Manifest.IsWorkflow
+                            ? $"workflows?app={address.App}&function={address.Function}"
+                            : $"invocations?function={address}&outcome=failed",
+                    };
+                }
+                else if (minute.Failures > 0 && minute.Failures * 10 >= minute.Invocations)
                 {
                     yield return new Alert(
                         true,

@@ -27,8 +27,7 @@ internal sealed class GrantBinder(IServiceProvider services, IServiceCollection 
         "Provider",
         "Repository",
     ];
-    private readonly IServiceProviderIsService? _known =
-        services.GetService<IServiceProviderIsService>();
+    private readonly IServiceProviderIsService? _known = KnownServices.Of(services);
     private readonly ShapeReader _shapes = new(new GrantJson(services));
 
     /// <exception cref="InvalidOperationException">A signature is not supported.</exception>

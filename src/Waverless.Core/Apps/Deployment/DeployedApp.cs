@@ -61,6 +61,7 @@ internal sealed class DeployedApp
             }
         }
 
+        HasHttpTriggers = Manifest.Functions.Any(function => !function.Http.IsEmpty);
         Partitions = Declared = new KeyPartitioner(Manifest);
         QuotaPerPartition = Manifest.Quota?.PerPartition(Manifest.Partitions);
         foreach (var function in Functions.Values)
@@ -135,6 +136,8 @@ internal sealed class DeployedApp
     /// <summary>Finds a function by its name or by one of its former names.</summary>
     public bool TryFind(string name, [NotNullWhen(true)] out DeployedFunction? function) =>
         Functions.TryGetValue(name, out function) || _byFormerName.TryGetValue(name, out function);
+
+    public bool HasHttpTriggers { get; }
 
     public bool HasFormerNames => _byFormerName.Count > 0;
 

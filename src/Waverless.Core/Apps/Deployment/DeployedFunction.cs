@@ -114,6 +114,8 @@ internal sealed class DeployedFunction
     /// <summary>Recent run times, which decide on the thread for the function.</summary>
     public FunctionStatistics Statistics { get; }
 
+    public FailureStreak Failures { get; } = new();
+
     public HistorySampler Sampler { get; }
 
     public ValuePrefetchPolicy ValuePrefetch => field ??= new();

@@ -109,7 +109,7 @@ internal sealed record PartitionKeyPlace(KeyInputPart Part, string Name, Type Ty
                 RequestValues.Find(input.Values?.Headers ?? [], Name)?.Split(',') ?? []
             ),
             KeyInputPart.Claim => ParseOnly([
-                .. input.Values?.User?.FindAll(Name).Select(claim => claim.Value).Distinct() ?? [],
+                .. ClaimValues.Of(input.Values?.User, Name).Distinct(),
             ]),
             _ when input.IsUnread => new(NeedsPayload: true),
             _ when payload.IsEmpty || (input.IsQueryPayload && payload.Contains((byte)'=')) =>

@@ -140,6 +140,13 @@ internal sealed class InvocationListeners(
 
         Runs.Ended(end);
         Recorder?.Ended(end);
+
+        // Work with checkpoints takes several runs, and reports its own outcome.
+        if (!end.IsHandled && !end.Call.IsDryRun && !end.Call.Function.Traits.HasCheckpoints)
+        {
+            end.Function.Failures.Record(end.Result, end.Call.Trigger);
+        }
+
         if (
             end is { Result.IsCompleted: false, IsHandled: false }
             && end.Call is { Trigger: TriggerKind.Http or TriggerKind.Host, IsDryRun: false }

@@ -198,12 +198,18 @@ internal sealed class DelegateBinding
         var (type, name) = (parameter.Type, parameter.Declaration.Name);
         var source = ParameterSource.Of(parameter.Declaration);
         var isPlain = PayloadTypes.IsPlain(type) || PayloadTypes.IsStream(type);
+        var text = name is null ? TextForm.None : QueryArgument.FormOf(parameter);
+        if (text == TextForm.None && known is KnownServices container)
+        {
+            known = container.ForBodyOf(_declaration.Manifest);
+        }
+
         return new(source?.Name ?? name, type.FullName, source?.Kind)
         {
             IsOptional = parameter.IsOptional,
             IsContext = ContextArgument.TryBind(parameter) is not null,
             IsInjected = InjectedArgument.IsMarked(parameter.Declaration),
-            IsService = InjectedArgument.IsService(type, known),
+            IsService = source?.Kind != "Body" && InjectedArgument.IsService(type, known),
             IsAbstract = type.IsAbstract,
             IsEntity = QueryParsers.Implements(type, typeof(IEntity<>)),
             IsInSomeKeys = name is not null && _declaration.Placeholders.Contains(name),
@@ -211,7 +217,7 @@ internal sealed class DelegateBinding
             CanBeKeyPart =
                 QueryParsers.Implements(parameter.ValueType, typeof(ISpanParsable<>))
                 || TypedId.Of(type) is not null,
-            Text = name is null ? TextForm.None : QueryArgument.FormOf(parameter),
+            Text = text,
             Payload = isPlain ? PayloadForm.Plain : PayloadForm.Json,
         };
     }

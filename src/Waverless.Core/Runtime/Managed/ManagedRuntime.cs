@@ -33,7 +33,7 @@ internal sealed class ManagedRuntime : IFunctionRuntime, IOverdueSource, IDispos
         _registrations = all.ToFrozenDictionary(registration => registration.Address);
         _apps = all.Select(registration => registration.Address.App)
             .ToFrozenSet(StringComparer.Ordinal);
-        _knownServices = services.GetService<IServiceProviderIsService>();
+        _knownServices = KnownServices.Of(services);
         var current = new ManagedEnvironment(
             services.GetRequiredService<IServiceScopeFactory>(),
             time,

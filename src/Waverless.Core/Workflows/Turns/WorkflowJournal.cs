@@ -286,6 +286,7 @@ internal sealed class WorkflowJournal(
         )
         {
             var masked = Secrets().Mask(reason);
+            turn.Host.OnCommitted(turn.Host.Function.Failures.RecordFailure);
             turn.Host.OnCommitted(() =>
                 turn.Host.Reports.LogStuck(
                     turn.Address,

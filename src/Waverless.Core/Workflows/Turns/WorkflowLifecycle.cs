@@ -411,6 +411,14 @@ internal sealed class WorkflowLifecycle(
     {
         turn.Host.Reports.CountEnd(turn.Address, ended.State.ToString());
         turn.Host.Reports.ReportUnread(turn.Address, turn.LocalId, ended.UnreadEvents);
+        if (ended.State == WorkflowState.Succeeded)
+        {
+            turn.Host.Function.Failures.RecordSuccess();
+        }
+        else if (ended.State == WorkflowState.Failed)
+        {
+            turn.Host.Function.Failures.RecordFailure();
+        }
 
         // A cancelled workflow has a stack trace only if its code or a compensation has failed.
         if (ended is { State: WorkflowState.Failed } or { StackTrace: not null })

@@ -67,7 +67,9 @@ internal static class InjectedArgument
         }
 
         var isList = type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IEnumerable<>);
-        return known.IsService(isList ? type.GetGenericArguments()[0] : type);
+        var service = isList ? type.GetGenericArguments()[0] : type;
+        return known.IsService(service)
+            && (known as KnownServices)?.IsImplicitList(service) != true;
     }
 
     private static SignatureException Missing(FunctionParameter parameter, string where) =>
