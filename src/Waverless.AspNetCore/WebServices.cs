@@ -27,6 +27,7 @@ internal static class WebServices
     {
         services.AddSingleton<IStartupFilter, RequestSenders>();
         HubSenders.Register(services);
+        services.AddSingleton<IStartupFilter, NodeStartFilter>();
         FunctionExceptions.Register(services);
         AccessResponse.Register(services);
         TenantCachePolicy.Register(services);

@@ -33,6 +33,16 @@ internal sealed record DataAlert(string Code, string Text)
                 + "data. Restart it."
         );
 
+    /// <summary>The problem of a node whose tables were emptied or dropped while it was running.</summary>
+    public static DataAlert TablesLost { get; } =
+        new(
+            "tables_lost",
+            "The 'wv_' tables of Waverless were emptied or dropped while this host was running, so the "
+                + "host serves no data. Restart it, after a restore if you need the data. Exclude these tables "
+                + "when you reset the database, and recreate it only before the first use of Waverless. In "
+                + "tests, call AddWaverlessIntegrationTesting() and the test host's ResetAsync()."
+        );
+
     /// <summary>Returns the problem of a node whose id belongs to another host of its database.</summary>
     public static DataAlert IdTaken(NodeId node) =>
         new(

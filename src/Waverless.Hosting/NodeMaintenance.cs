@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Concurrency;
 using Waverless.Entities.Maintenance;
 using Waverless.Hosting.Entities;
@@ -14,32 +15,46 @@ namespace Waverless.Hosting;
 internal sealed class NodeMaintenance(
     IStorageEngine engine,
     NodeFolders folders,
-    AppInstaller installer,
+    IServiceProvider services,
     EntityCatalog entities,
-    Node node
+    NodeSource nodes
 ) : IStoreMaintenance
 {
     private const string Uploads = "packages";
 
+    private Node Node => nodes.Node;
+
+    private AppInstaller Installer => field ??= services.GetRequiredService<AppInstaller>();
+
+    // The creation of the node connects the engine to its database.
+    private IStorageEngine Engine
+    {
+        get
+        {
+            _ = Node;
+            return engine;
+        }
+    }
+
     private IStoreMaintenance Store =>
-        engine.As<IStoreMaintenance>()
+        Engine.As<IStoreMaintenance>()
         ?? throw new StorageException(
             StorageError.Unsupported,
-            $"storage: {engine.GetType().Name} does not support maintenance. Implement IStoreMaintenance."
+            $"storage: {Engine.GetType().Name} does not support maintenance. Implement IStoreMaintenance."
         );
 
     public Task<BackupReport> BackupAsync(string folder, CancellationToken ct = default)
     {
         using var outside = CallerContext.Suspend();
-        return engine.As<RocksDbStorageEngine>() is { } rocks && folders.Packages is not null
-            ? installer.RunExclusiveAsync(() => BackupAsync(rocks, folder, ct), ct)
+        return Engine.As<RocksDbStorageEngine>() is { } rocks && folders.Packages is not null
+            ? Installer.RunExclusiveAsync(() => BackupAsync(rocks, folder, ct), ct)
             : Store.BackupAsync(folder, ct);
     }
 
     public Task<IntegrityReport> VerifyAsync(CancellationToken ct = default)
     {
         using var outside = CallerContext.Suspend();
-        return IndexIntegrity.AddToAsync(Store.VerifyAsync(ct), engine, entities, node.Catalog, ct);
+        return IndexIntegrity.AddToAsync(Store.VerifyAsync(ct), Engine, entities, Node.Catalog, ct);
     }
 
     public Task<StoreStatistics> GetStatisticsAsync(CancellationToken ct = default)

@@ -165,12 +165,23 @@ public static class WaverlessServiceCollectionExtensions
         ));
         services.AddSingleton(NodeFactory.CreateHealth);
         services.AddSingleton<NodeStart>();
-        services.AddSingleton(NodeFactory.Create);
+        services.AddSingleton<NodeRun>();
+        services.AddSingleton<DeferredStart>();
+        services.AddSingleton<NodeSource>();
+        services.AddSingleton(provider =>
+            provider.GetRequiredService<DeferredStart>().Node = NodeFactory.Create(provider)
+        );
         HostAdapters.AddTo(services);
         services.AddSingleton(provider =>
-            provider.GetService<TenantSettings>() is { } tenants
-                ? new TenantDeadLetters(provider.GetRequiredService<Node>(), tenants)
-                : provider.GetRequiredService<Node>().DeadLetters
+            provider
+                .GetRequiredService<NodeSource>()
+                .Select(
+                    node =>
+                        provider.GetService<TenantSettings>() is { } tenants
+                            ? new TenantDeadLetters(node, tenants)
+                            : node.DeadLetters,
+                    inner => new DeferredDeadLetters(inner)
+                )
         );
         InjectedServices.Add(services);
         services.AddSingleton(provider => new SingletonTypes(
@@ -182,12 +193,15 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton<NodeApps>();
         services.AddSingleton<IApps>(provider => provider.GetRequiredService<NodeApps>());
         services.AddSingleton<IAppExports>(provider => new AppExports(provider));
-        services.AddSingleton<ITriggerSwitch>(provider =>
-        {
-            // In a cluster, triggers are paused and resumed on all nodes.
-            var node = provider.GetRequiredService<Node>();
-            return node.Cluster?.Triggers ?? (ITriggerSwitch)node.Triggers;
-        });
+        // In a cluster, triggers are paused and resumed on all nodes.
+        services.AddSingleton(provider =>
+            provider
+                .GetRequiredService<NodeSource>()
+                .Select(
+                    node => node.Cluster?.Triggers ?? (ITriggerSwitch)node.Triggers,
+                    inner => new DeferredTriggerSwitch(inner)
+                )
+        );
         services.AddSingleton<IStoreMaintenance, NodeMaintenance>();
         services.AddSingleton(provider => new NodeViews(
             provider.GetServices<INodeView>(),

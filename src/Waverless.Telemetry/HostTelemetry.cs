@@ -25,21 +25,11 @@ internal sealed class HostTelemetry : IDisposable
         }
 
         var options = OptionsOf(services);
-        var otlp = new OtlpExport(services, options);
-        _parts.AddRange(otlp.Start(trace));
-        var loki = LokiOf(services, options);
-        if (loki is not null)
-        {
-            var target = new LokiTarget(loki, options.LokiTenant);
-            var provider = LokiLoggerProvider.Create(target, services);
-            services.GetRequiredService<NodeLoggers>().AddProvider(provider);
-            _parts.Add(provider);
-        }
 
-        if (loki is not null || otlp.HasLogs || HasJsonConsole(services))
-        {
-            _parts.Add(TraceIdListener.Listen());
-        }
+        // The exports are labelled with the node's id.
+        services
+            .GetRequiredService<DeferredStart>()
+            .WhenJoined(() => Export(services, options, trace));
     }
 
     public static PackageSection Section { get; } =
@@ -67,6 +57,29 @@ internal sealed class HostTelemetry : IDisposable
     }
 
     public void Dispose() => _parts.ForEach(part => part.Dispose());
+
+    private void Export(
+        IServiceProvider services,
+        TelemetryOptions options,
+        Action<TracerProviderBuilder>? trace
+    )
+    {
+        var otlp = new OtlpExport(services, options);
+        _parts.AddRange(otlp.Start(trace));
+        var loki = LokiOf(services, options);
+        if (loki is not null)
+        {
+            var target = new LokiTarget(loki, options.LokiTenant);
+            var provider = LokiLoggerProvider.Create(target, services);
+            services.GetRequiredService<NodeLoggers>().AddProvider(provider);
+            _parts.Add(provider);
+        }
+
+        if (loki is not null || otlp.HasLogs || HasJsonConsole(services))
+        {
+            _parts.Add(TraceIdListener.Listen());
+        }
+    }
 
     private static Uri? LokiOf(IServiceProvider services, TelemetryOptions options) =>
         options.Loki

@@ -74,6 +74,24 @@ internal sealed class IdleWait(TestSession session, Node node)
         }
     }
 
+    /// <summary>Waits until no function is running.</summary>
+    /// <exception cref="TimeoutException">A function is still running after the time limit.</exception>
+    public async Task WaitForFunctionsAsync(CancellationToken ct)
+    {
+        var poll = new Poll(TimeProvider.System, StallTimeout / 10) { Timeout = Limit };
+        if (
+            !await poll.UntilAsync(
+                () =>
+                    session.Recorder.Running.Count == 0
+                    && !node.Catalog.Current.Apps.Keys.Any(node.Deployer.IsBusy),
+                ct
+            )
+        )
+        {
+            throw StillBusyError();
+        }
+    }
+
     /// <summary>
     /// Advances the clock by a time span. Stops at each due time on the way and fires the timers.
     /// </summary>
@@ -182,7 +200,7 @@ internal sealed class IdleWait(TestSession session, Node node)
             job =>
                 $"The job '{job?.Id}' of '{job?.Function}' has not ended after {Limit.TotalSeconds} s. "
                 + $"It is in the state {job?.State}."
-                + (job?.DueAt is { } due ? $" It is due in {due - session.Clock.GetUtcNow()}." : "")
+                + (job?.DueAt is { } due ? $" It is due in {due - session.Time.GetUtcNow()}." : "")
                 + (job?.Error is { } error ? $" Its last error was: {error.TrimEnd('.')}." : ""),
             ct
         );
@@ -204,7 +222,8 @@ internal sealed class IdleWait(TestSession session, Node node)
             when (limit.IsCancellationRequested && !ct.IsCancellationRequested)
         {
             throw new TimeoutException(
-                $"{describe(await find())} In a test, time passes only in AdvanceAsync."
+                describe(await find())
+                    + (session.HasTestClock ? " In a test, time passes only in AdvanceAsync." : "")
             );
         }
     }

@@ -144,6 +144,18 @@ public sealed class TestFaults
         }
     }
 
+    /// <summary>Removes all planned and random faults.</summary>
+    internal void Clear()
+    {
+        IsDiskFull = false;
+        lock (_lock)
+        {
+            _planned.Clear();
+            _runs.Clear();
+            _random = null;
+        }
+    }
+
     private static int HashOf(string text) =>
         text.Aggregate(17, static (hash, letter) => unchecked((hash * 31) + letter));
 

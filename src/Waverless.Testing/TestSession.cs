@@ -16,11 +16,16 @@ internal sealed class TestSession
     private readonly Lock _lock = new();
     private WaverlessTestHost? _host;
 
-    public TestSession(IOptions<WaverlessTestOptions> options, AppSources sources)
+    public TestSession(
+        IOptions<WaverlessTestOptions> options,
+        AppSources sources,
+        ApplicationClock? kept = null
+    )
     {
         Options = options.Value;
         Clock = new TestClock(Options.StartTime, Activity);
-        Recorder = new NodeRecorder { Now = Clock.GetUtcNow, Json = new(sources.Functions) };
+        Time = kept?.Time ?? Clock;
+        Recorder = new NodeRecorder { Now = Time.GetUtcNow, Json = new(sources.Functions) };
         Probe = new NodeProbe
         {
             Activity = Activity,
@@ -34,7 +39,13 @@ internal sealed class TestSession
 
     public NodeActivity Activity { get; } = new();
 
+    /// <summary>Has no timers unless <see cref="HasTestClock"/> is true.</summary>
     public TestClock Clock { get; }
+
+    /// <summary>The clock that the host uses.</summary>
+    public TimeProvider Time { get; }
+
+    public bool HasTestClock => Time == Clock;
 
     public NodeRecorder Recorder { get; }
 
@@ -83,3 +94,6 @@ internal sealed class TestShutdown : IHostedService, IDisposable
         _stopping.Dispose();
     }
 }
+
+/// <summary>Marks a test host that keeps the clock of its application.</summary>
+internal sealed record ApplicationClock(TimeProvider Time);

@@ -44,7 +44,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     public IServiceProvider Services { get; }
 
     /// <summary>Clock of the host. The application's own code can also use it for delays.</summary>
-    public TimeProvider Time => _session.Clock;
+    public TimeProvider Time => _session.Time;
 
     /// <summary>
     /// Invocations that succeeded, in the order in which they ended. Functions that process several
@@ -282,8 +282,35 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     {
         CallerContext.Leave();
         ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
+        if (!_session.HasTestClock)
+        {
+            throw new InvalidOperationException(
+                "AdvanceAsync cannot move the application's clock. Advance that clock and call "
+                    + "RunUntilIdleAsync, or call AddWaverlessTesting instead of AddWaverlessIntegrationTesting."
+            );
+        }
+
         await _idle.AdvanceAsync(by, ct);
         await _idle.ThrowIfFailedAsync(ct);
+    }
+
+    /// <summary>Deletes the data and work of all apps, so that the next test can use this host.</summary>
+    /// <remarks>
+    /// Waits for running functions, and discards waiting work. Also clears the outbox, the flow rules, the
+    /// faults and the records. Apps, declared timers, the clock and your SQL tables stay. Call this method
+    /// before you reset those tables.
+    /// </remarks>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="TimeoutException">
+    /// A function did not end within <see cref="WaverlessTestOptions.Timeout"/>.
+    /// </exception>
+    /// <exception cref="NotSupportedException">The host has a custom storage engine.</exception>
+    public async Task ResetAsync(CancellationToken ct = default)
+    {
+        CallerContext.Leave();
+        Faults.Clear();
+        await new NodeReset(_node, _idle, Services).RunAsync(ct);
+        ClearRecords();
     }
 
     /// <summary>Clears all recorded invocations and messages.</summary>

@@ -33,11 +33,15 @@ public static class WaverlessTestingExtensions
         services.AddWaverless();
         services.PostConfigure<WaverlessOptions>(MakeStandalone);
         services.RemoveAll<ISharedDatabase>();
-        services.Replace(
-            ServiceDescriptor.Singleton<TimeProvider>(provider =>
-                provider.GetRequiredService<TestSession>().Clock
-            )
-        );
+        if (services.All(service => service.ServiceType != typeof(ApplicationClock)))
+        {
+            services.Replace(
+                ServiceDescriptor.Singleton<TimeProvider>(provider =>
+                    provider.GetRequiredService<TestSession>().Clock
+                )
+            );
+        }
+
         if (services.All(service => service.ServiceType != typeof(TestSession)))
         {
             services.AddSingleton<TestSession>();
@@ -49,6 +53,42 @@ public static class WaverlessTestingExtensions
         }
 
         return services;
+    }
+
+    /// <summary>
+    /// Does the same as <see cref="AddWaverlessTesting"/>, but keeps the <see cref="TimeProvider"/> of the
+    /// application. Use this method in an existing test suite. If tests share a host, call
+    /// <see cref="WaverlessTestHost.ResetAsync"/> between them.
+    /// </summary>
+    /// <param name="services">The host's services.</param>
+    /// <param name="configure">Changes the settings of the test, except the start time.</param>
+    /// <exception cref="InvalidOperationException">The clock has already been replaced.</exception>
+    public static IServiceCollection AddWaverlessIntegrationTesting(
+        this IServiceCollection services,
+        Action<WaverlessTestOptions>? configure = null
+    )
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        if (
+            services.Any(service => service.ServiceType == typeof(TestSession))
+            && services.All(service => service.ServiceType != typeof(ApplicationClock))
+        )
+        {
+            throw new InvalidOperationException(
+                "AddWaverlessIntegrationTesting cannot keep the application's clock, because "
+                    + "AddWaverlessTesting has replaced it. Remove one of the two calls."
+            );
+        }
+
+        services.TryAddSingleton<ApplicationClock>();
+        services
+            .AddOptions<WaverlessTestOptions>()
+            .Validate(
+                options => options.StartTime == new WaverlessTestOptions().StartTime,
+                "StartTime cannot set the application's clock. Remove it, or call AddWaverlessTesting "
+                    + "instead of AddWaverlessIntegrationTesting."
+            );
+        return services.AddWaverlessTesting(configure);
     }
 
     /// <summary>
@@ -66,7 +106,8 @@ public static class WaverlessTestingExtensions
             services.GetService<TestSession>()
             ?? throw new InvalidOperationException(
                 "The host is not set up for testing. Call services.AddWaverlessTesting(), for "
-                    + "example in ConfigureTestServices."
+                    + "example in ConfigureTestServices. To keep the application's clock, call "
+                    + "services.AddWaverlessIntegrationTesting()."
             );
         return session.HostOf(services);
     }

@@ -1,11 +1,8 @@
 using System.Buffers;
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Net.Http.Headers;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
-using Waverless.Hosting.Cluster;
 using Waverless.Telemetry;
 using Waverless.Telemetry.Metrics;
 
@@ -17,31 +14,20 @@ internal sealed class ScrapedMeters : IDisposable
     private readonly MeterProvider _meters;
     private readonly PullMetricExporter _collected = new();
     private readonly SemaphoreSlim _scrapeLock = new(1);
-    private readonly KeyValuePair<string, string> _node;
     private readonly IServiceProvider _services;
     private Resource? _resource;
+    private string? _node;
     private int _expectedBytes = 16 * 1024;
 
-    [SuppressMessage(
-        "Usage",
-        "VSTHRD002:Avoid problematic synchronous waits",
-        Justification = "Runs once at startup, in code that cannot be asynchronous."
-    )]
     public ScrapedMeters(IServiceProvider services)
     {
         _services = services;
         var options = HostTelemetry.OptionsOf(services);
-        MeterProvider Build() =>
-            NodeMeters
-                .CreateBuilder(services, options)
-                .SetResourceBuilder(ResourceBuilder.CreateEmpty())
-                .AddReader(new BaseExportingMetricReader(_collected))
-                .Build();
-
-        // A node with a database gets its id by joining the cluster. The provider is built meanwhile.
-        var building = services.GetService<ISharedDatabase>() is null ? null : Task.Run(Build);
-        _node = new(NodeResource.Node, NodeResource.NodeOf(services));
-        _meters = building?.GetAwaiter().GetResult() ?? Build();
+        _meters = NodeMeters
+            .CreateBuilder(services, options)
+            .SetResourceBuilder(ResourceBuilder.CreateEmpty())
+            .AddReader(new BaseExportingMetricReader(_collected))
+            .Build();
     }
 
     /// <summary>
@@ -74,7 +60,11 @@ internal sealed class ScrapedMeters : IDisposable
         try
         {
             var output = new ArrayBufferWriter<byte>(_expectedBytes);
-            var text = new PrometheusText(output, isOpenMetrics, _node);
+            var text = new PrometheusText(
+                output,
+                isOpenMetrics,
+                new(NodeResource.Node, _node ??= NodeResource.NodeOf(_services))
+            );
             var resource = _resource ??= CreateResource();
             _collected.Read(metrics => text.Write(resource.Attributes, metrics));
             _expectedBytes = Math.Max(output.WrittenCount, 1);

@@ -20,6 +20,7 @@ internal interface IClusterRegistry
     /// </param>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="Kv.StorageException">The database cannot be reached.</exception>
+    /// <exception cref="TablesLostException">The tables are empty or missing.</exception>
     /// <exception cref="NodeEvictedException">The node can never register again.</exception>
     Task<RegistryView> RenewAsync(bool isReady, ReadOnlyMemory<byte> details, CancellationToken ct);
 
@@ -115,3 +116,6 @@ internal readonly record struct ShardOwner(NodeId Node, long Epoch);
 /// <param name="Epoch">The shard's epoch at the time when the new owner was chosen.</param>
 /// <param name="To">The new owner.</param>
 internal readonly record struct ShardChange(int Shard, long Epoch, NodeId To);
+
+/// <summary>Reports that the tables of the cluster are empty or missing.</summary>
+internal sealed class TablesLostException() : Exception(DataAlert.TablesLost.Text);

@@ -69,14 +69,14 @@ internal sealed class ShardLeases
     /// The reason why the node cannot serve its data. Null if it can.
     /// </summary>
     public DataAlert? Alert =>
-        _database.Lease.IsLate || _database.Lease.IsValid
-            ? _placement.Admission.Alert
-            : new DataAlert(
-                DataAlert.DatabaseUnreachable,
-                "The node has been unable to reach the database for "
-                    + $"{_deadlines.LeaseTimeout.TotalSeconds:0} s. It serves no data "
-                    + "until the database is reachable again."
-            );
+        _owners.Outage is not null ? DataAlert.TablesLost
+        : _database.Lease.IsLate || _database.Lease.IsValid ? _placement.Admission.Alert
+        : new DataAlert(
+            DataAlert.DatabaseUnreachable,
+            "The node has been unable to reach the database for "
+                + $"{_deadlines.LeaseTimeout.TotalSeconds:0} s. It serves no data "
+                + "until the database is reachable again."
+        );
 
     public ShardPreloading Preloading { get; }
 
@@ -124,6 +124,11 @@ internal sealed class ShardLeases
     {
         _isLeaving = _release.IsLeaving = true;
         _database.Lease.EndRenewals();
+        if (_owners.Outage is not null)
+        {
+            return;
+        }
+
         try
         {
             if (Eviction is null && _view is { } view && _placement.PlanWithoutSelf() is { } plan)
@@ -192,6 +197,17 @@ internal sealed class ShardLeases
             {
                 return;
             }
+            catch (TablesLostException lost)
+            {
+                // The node is not evicted, because a renamed schema or a revoked right can return.
+                if (_owners.Outage is null)
+                {
+                    LeaseLog.Evicted(_parts.Logger, lost.Message);
+                    _owners.Outage = lost.Message;
+                }
+
+                _failures = LoggedFailure;
+            }
             catch (NodeEvictedException evicted)
             {
                 Evict(evicted.Reason);
@@ -230,7 +246,7 @@ internal sealed class ShardLeases
         _renewed = received;
         ApplyView(view);
         var comparing = _copies.StepAsync(view);
-        if (!comparing.IsCompleted && !lease.IsValid)
+        if (!comparing.IsCompleted && (!lease.IsValid || _owners.Outage is not null))
         {
             // After an outage, reads must not resume with commits that the database has lost.
             await comparing.WithinAsync(_deadlines.LeaseStepTimeout, _parts.Time, _parts.Stopping);
@@ -239,6 +255,7 @@ internal sealed class ShardLeases
         // Extend the lease only after the call to ApplyView, which stops serving the shards that this
         // node no longer owns.
         lease.Extend(sent);
+        _owners.Outage = null;
         Volatile.Write(ref _sentTimestamp, timestamp);
         var lost = _lost.Find(view.Nodes, sent, received);
         if (

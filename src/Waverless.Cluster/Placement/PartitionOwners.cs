@@ -24,6 +24,7 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
     private volatile int _closedCount;
     private volatile PlacementMap _map = map;
     private volatile string? _suspendReason;
+    private volatile string? _outage;
     private volatile int _changes;
 
     public NodeId Self => self;
@@ -43,6 +44,13 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
     /// node serves them.
     /// </summary>
     public string? SuspendReason => _suspendReason;
+
+    /// <summary>The reason why no node can serve any partition at present. Null if there is none.</summary>
+    public string? Outage
+    {
+        get => _outage;
+        set => _outage = value;
+    }
 
     /// <summary>
     /// Raised after each change of the placement map, with the old and the new map. Handlers run
@@ -70,7 +78,8 @@ internal sealed class PartitionOwners(NodeId self, NodeId coordinator, Placement
         IsLocal(partition) && (_closedCount == 0 || !IsClosed(partition));
 
     /// <summary>Returns whether a partition is served, and a read need not wait for the lease.</summary>
-    public bool CanRead(PartitionId partition) => IsServed(partition) && Lease?.IsLate != true;
+    public bool CanRead(PartitionId partition) =>
+        IsServed(partition) && _outage is null && Lease?.IsLate != true;
 
     /// <summary>
     /// A counter that changes before this node gives up a partition. Read the counter, then check

@@ -115,7 +115,11 @@ internal sealed class RoutedEngine(
             commit.SetCommandId(ids.Next(p));
         }
 
-        if (!owners.IsServed(p) || commit.Ownership is { HasEnded: true })
+        if (
+            !owners.IsServed(p)
+            || owners.Outage is not null
+            || commit.Ownership is { HasEnded: true }
+        )
         {
             return CommitRemoteAsync(p, commit, ct);
         }
@@ -390,8 +394,12 @@ internal sealed class RoutedEngine(
         {
             if (!await gate.TryEnterAsync(p, ct))
             {
-                return doubt
-                    ?? CommitResult.Rejected(CommitRejection.Unavailable, gate.GetClosedReason(p));
+                return doubt is { } unknown
+                    ? unknown with
+                    {
+                        Reason = owners.Outage ?? unknown.Reason,
+                    }
+                    : CommitResult.Rejected(CommitRejection.Unavailable, gate.GetClosedReason(p));
             }
 
             // A commit that completes events is not forwarded after its partition has moved. The new

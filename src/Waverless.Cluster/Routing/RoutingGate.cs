@@ -39,7 +39,8 @@ internal sealed class RoutingGate(
     public ValueTask<bool> TryEnterAsync(PartitionId p, CancellationToken ct) =>
         IsPassable(p) ? new(true) : PollAsync(p, ct);
 
-    private bool IsPassable(PartitionId p) => !owners.IsLocal(p) || owners.CanRead(p);
+    private bool IsPassable(PartitionId p) =>
+        owners.IsLocal(p) ? owners.CanRead(p) : owners.Outage is null;
 
     // Polling is simpler than a notification, and moves are short.
     private ValueTask<bool> PollAsync(PartitionId p, CancellationToken ct) =>
@@ -48,13 +49,14 @@ internal sealed class RoutingGate(
             Timeout = deadlines.MoveTimeout,
         }.RepeatAsync<bool>(
             () => new(IsPassable(p)),
-            isPassable => isPassable || owners.SuspendReason is not null,
+            isPassable => isPassable || (owners.SuspendReason ?? owners.Outage) is not null,
             ct
         );
 
     /// <summary>Returns the reason why a partition is not served.</summary>
     public string GetClosedReason(PartitionId p) =>
         owners.SuspendReason
+        ?? owners.Outage
         ?? $"{p} has been unavailable for {deadlines.MoveTimeout.TotalSeconds} s, because it is moving "
             + "or being loaded. Try again later.";
 }

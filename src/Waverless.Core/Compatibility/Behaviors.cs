@@ -280,6 +280,9 @@ internal sealed record Behaviors
     /// <summary>Whether a run saves its DbContext, and commits nothing after a rollback.</summary>
     public bool CompleteContexts { get; init; }
 
+    /// <summary>Whether an unused node connects to its database only after the hosted services.</summary>
+    public bool JoinAfterHostedServices { get; init; }
+
     /// <summary>Whether transactions are labelled although the host has an application name.</summary>
     public bool LabelSqlTransactions { get; init; }
 

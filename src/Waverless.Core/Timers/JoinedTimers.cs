@@ -11,12 +11,9 @@ using Waverless.Transactions;
 namespace Waverless.Timers;
 
 /// <summary>The injected <see cref="ITimers"/>. In a run, it has the run's partition key.</summary>
-internal sealed class JoinedTimers(
-    Func<string> app,
-    CommitPipeline commits,
-    NodeReadiness ready,
-    IWorkOutbox? outbox
-) : JoinedService(commits, ready, outbox), ITimers
+internal sealed class JoinedTimers(Func<string> app, INodeSource node, IWorkOutbox? outbox)
+    : JoinedService(node, outbox),
+        ITimers
 {
     private string? _key;
 

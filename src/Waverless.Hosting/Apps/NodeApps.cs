@@ -14,11 +14,8 @@ namespace Waverless.Hosting;
 
 /// <summary>Changes the apps of a node or its cluster, for host code and for the management API.</summary>
 internal sealed class NodeApps(
-    Node node,
-    AppInstaller installer,
-    AppVersions versions,
+    NodeSource nodes,
     AppProblems problems,
-    LocalRemovals local,
     IOptions<WaverlessOptions> options,
     IServiceProvider services,
     IHostApplicationLifetime? lifetime = null
@@ -27,7 +24,15 @@ internal sealed class NodeApps(
     /// <summary>Time for which a stopping host waits for a change. A compilation can take minutes.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
 
-    private ClusterCatalog? Shared => node.Cluster?.Catalog;
+    private Node Node => nodes.Node;
+
+    private AppInstaller Installer => field ??= services.GetRequiredService<AppInstaller>();
+
+    private AppVersions Versions => field ??= services.GetRequiredService<AppVersions>();
+
+    private LocalRemovals Local => field ??= services.GetRequiredService<LocalRemovals>();
+
+    private ClusterCatalog? Shared => Node.Cluster?.Catalog;
 
     public async Task<string> DeployAsync(
         string app,
@@ -58,7 +63,7 @@ internal sealed class NodeApps(
                 var pinned = services.GetRequiredService<IScriptTyping>().Pin(package);
                 if (
                     pinned.ContentHash != package.ContentHash
-                    && node.Deployer.RuntimeOf(package) == "script"
+                    && Node.Deployer.RuntimeOf(package) == "script"
                 )
                 {
                     package = pinned;
@@ -66,11 +71,11 @@ internal sealed class NodeApps(
 
                 if (package.Replaces is not null && Shared is null)
                 {
-                    var current = AppVersions.CurrentOf(versions.Of(package.Manifest.Name, null));
+                    var current = AppVersions.CurrentOf(Versions.Of(package.Manifest.Name, null));
                     AppOperationException.ThrowIfChanged(package, current ?? "");
                 }
 
-                await installer.InstallAsync(package, CancellationToken.None);
+                await Installer.InstallAsync(package, CancellationToken.None);
                 return package.ContentHash;
             },
             ct
@@ -86,8 +91,8 @@ internal sealed class NodeApps(
                 return
                 [
                     .. records
-                        .Keys.Union(node.Catalog.Current.Apps.Keys)
-                        .Union(node.Catalog.Removals.Keys)
+                        .Keys.Union(Node.Catalog.Current.Apps.Keys)
+                        .Union(Node.Catalog.Removals.Keys)
                         .Union(problems.All.Select(problem => problem.Key))
                         .Order(StringComparer.Ordinal)
                         .Select(app => Describe(app, records.GetValueOrDefault(app)))
@@ -128,10 +133,10 @@ internal sealed class NodeApps(
         : NameRules.RefuseApp(app) is not null ? Task.FromResult(false)
         : RunAsync(
             () =>
-                installer.IsBuiltIn(app)
+                Installer.IsBuiltIn(app)
                     ? throw AppOperationException.BuiltIn(app, "this host")
                     : Shared?.Removals.RemoveAsync(app, data, CancellationToken.None)
-                        ?? local.RemoveAsync(app, data),
+                        ?? Local.RemoveAsync(app, data),
             ct
         );
 
@@ -162,7 +167,7 @@ internal sealed class NodeApps(
 
         try
         {
-            await versions.SwitchAsync(app, target, CancellationToken.None);
+            await Versions.SwitchAsync(app, target, CancellationToken.None);
             return target.Hash;
         }
         catch (DeployException refused)
@@ -174,21 +179,21 @@ internal sealed class NodeApps(
     private AppDescription? Describe(string app, AppRecord? record)
     {
         AppState? state =
-            (record?.IsRemoving ?? local.IsRemoving(app)) ? AppState.Removing
-            : node.Catalog.Current.Apps.ContainsKey(app) ? AppState.Deployed
+            (record?.IsRemoving ?? Local.IsRemoving(app)) ? AppState.Removing
+            : Node.Catalog.Current.Apps.ContainsKey(app) ? AppState.Deployed
             : problems.Contains(app) ? AppState.Failed
             : record?.Active.Length > 0 ? AppState.Deployed
-            : (record?.DataPhase ?? node.Remover.Find(app).Phase) == RemovalPhase.Kept
+            : (record?.DataPhase ?? Node.Remover.Find(app).Phase) == RemovalPhase.Kept
                 ? AppState.Removed
             : null;
         return state is { } found
             ? new(
                 app,
                 found,
-                found is AppState.Removing or AppState.Removed ? [] : versions.Of(app, record)
+                found is AppState.Removing or AppState.Removed ? [] : Versions.Of(app, record)
             )
             {
-                IsBuiltIn = installer.IsBuiltIn(app),
+                IsBuiltIn = Installer.IsBuiltIn(app),
             }
             : null;
     }
@@ -199,7 +204,7 @@ internal sealed class NodeApps(
             () =>
                 UntilStoppedAsync(
                     app,
-                    Shared is null ? local.RunExclusiveAsync(app, change) : change()
+                    Shared is null ? Local.RunExclusiveAsync(app, change) : change()
                 ),
             ct
         );
@@ -226,7 +231,7 @@ internal sealed class NodeApps(
     private async Task<T> RunAsync<T>(Func<Task<T>> work, CancellationToken ct)
     {
         CallerContext.Leave();
-        await node.Readiness.EnsureOpen().WaitAsync(ct);
+        await Node.Readiness.EnsureOpen().WaitAsync(ct);
         Task<T> running;
         using (ExecutionContext.SuppressFlow())
         {

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Cluster;
 using Waverless.Cluster.Moves;
 using Waverless.Concurrency;
@@ -11,8 +12,12 @@ namespace Waverless.Hosting.Cluster;
 /// Lets nodes join and leave the cluster. The state of joins and leaves is in the cluster's
 /// metadata.
 /// </summary>
-internal sealed class ClusterNodes(Node node, JoinCoordinator joins) : IClusterNodes
+internal sealed class ClusterNodes(NodeSource nodes, IServiceProvider services) : IClusterNodes
 {
+    private Node Node => nodes.Node;
+
+    private JoinCoordinator Joins => field ??= services.GetRequiredService<JoinCoordinator>();
+
     public async Task LeaveAsync(NodeId? leaving, CancellationToken ct)
     {
         CallerContext.Leave();
@@ -38,7 +43,7 @@ internal sealed class ClusterNodes(Node node, JoinCoordinator joins) : IClusterN
     {
         using var outside = CallerContext.Suspend();
         return Cluster().Leases is null
-            ? joins.InviteAsync(lifetime, ct)
+            ? Joins.InviteAsync(lifetime, ct)
             : throw new ClusterChangeException(
                 ClusterChangeError.NoAuthority,
                 "Hosts join this cluster without a token. Start them with the same connection string "
@@ -47,7 +52,7 @@ internal sealed class ClusterNodes(Node node, JoinCoordinator joins) : IClusterN
     }
 
     private ClusterMember Cluster() =>
-        node.Cluster is { } cluster && (cluster.Moves is not null || cluster.Leases is not null)
+        Node.Cluster is { } cluster && (cluster.Moves is not null || cluster.Leases is not null)
             ? cluster
             : throw new ClusterChangeException(
                 ClusterChangeError.NotClustered,

@@ -120,6 +120,7 @@ internal static class BehaviorSettings
             RouteOnlyHttpApps = from13,
             BindListsFromBody = from13,
             ReportFailingFunctions = from13,
+            JoinAfterHostedServices = from13,
             ExactWorkflowEvents = from13,
             RefuseStaleMembers = from13,
             StrictBatches = from13,

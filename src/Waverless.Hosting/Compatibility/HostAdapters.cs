@@ -33,9 +33,15 @@ internal static class HostAdapters
         );
         Add((on, _) => new HostJson { IsStrict = on.StrictBinding });
         services.AddSingleton<IFunctionInvoker>(provider =>
-            provider.GetRequiredService<Behaviors>().AuthorizeUsers
-                ? new AuthorizingInvoker(provider.GetRequiredService<Node>().Invoker, provider)
-                : provider.GetRequiredService<Node>().Invoker
+            provider
+                .GetRequiredService<NodeSource>()
+                .Select<INodeInvoker>(
+                    node =>
+                        node.Parts.Settings.Behaviors.AuthorizeUsers
+                            ? new AuthorizingInvoker(node.Invoker, provider)
+                            : node.Invoker,
+                    inner => new DeferredInvoker(inner)
+                )
         );
 
         void Add<T>(Func<Behaviors, IServiceProvider, T> select)

@@ -9,15 +9,20 @@ using Waverless.Storage;
 namespace Waverless.Hosting.Connectors;
 
 /// <summary>Runs each source while its function can take messages, and restarts it after failures.</summary>
-internal sealed class SourceRunner(Node node, IServiceProvider services) : BackgroundService
+internal sealed class SourceRunner(NodeSource nodes, IServiceProvider services) : BackgroundService
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
+    private readonly TaskCompletionSource _opened = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
     private readonly List<Connector> _sources =
         DesignTime.IsOn(services) || services.GetService<IConnectorReplacement>() is not null
             ? []
             : [.. services.GetServices<Connector>().Where(one => !one.IsSink)];
+
+    private Node Node => nodes.Node;
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {
@@ -36,14 +41,23 @@ internal sealed class SourceRunner(Node node, IServiceProvider services) : Backg
 
         // A source that cannot be created fails the start.
         _sources.ForEach(source => services.GetRequiredKeyedService<IMessageSource>(source));
+        services.GetRequiredService<DeferredStart>().WhenOpen(() => _opened.TrySetResult());
         return base.StartAsync(cancellationToken);
     }
 
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(_sources.Select(source => RunAsync(source, stoppingToken)));
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        await _opened
+            .Task.WaitAsync(stoppingToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!stoppingToken.IsCancellationRequested)
+        {
+            await Task.WhenAll(_sources.Select(source => RunAsync(source, stoppingToken)));
+        }
+    }
 
     private bool IsHeld(Connector source) =>
-        !node.IsReady || node.Events.IsHeld || node.Foundation.Rules.IsPaused(source.Function);
+        !Node.IsReady || Node.Events.IsHeld || Node.Foundation.Rules.IsPaused(source.Function);
 
     private async Task RunAsync(Connector connector, CancellationToken stopping)
     {
@@ -53,7 +67,7 @@ internal sealed class SourceRunner(Node node, IServiceProvider services) : Backg
         {
             if (IsHeld(connector))
             {
-                node.Health.Clear(ConnectorWork.Source, connector);
+                Node.Health.Clear(ConnectorWork.Source, connector);
                 return Round.After(PollInterval);
             }
 

@@ -15,6 +15,7 @@ internal sealed record RegisteredEntity(string App, EntityKind Kind);
 internal sealed class IndexBuilds(
     IServiceProvider services,
     EntityCatalog catalog,
+    DeferredStart deferred,
     TimeProvider time
 ) : IHostedService, IDisposable
 {
@@ -51,7 +52,7 @@ internal sealed class IndexBuilds(
     {
         foreach (var entity in services.GetServices<RegisteredEntity>().Distinct())
         {
-            Start(entity, isMigration: true);
+            deferred.WhenOpen(() => Start(entity, isMigration: true));
         }
 
         catalog.Builder = (app, kind) => Start(new RegisteredEntity(app, kind), isMigration: false);

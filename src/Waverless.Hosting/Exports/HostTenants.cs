@@ -13,15 +13,17 @@ using Waverless.Tenancy;
 namespace Waverless.Hosting.Exports;
 
 /// <inheritdoc/>
-internal sealed class HostTenants(Node node, IServiceProvider services) : ITenants
+internal sealed class HostTenants(NodeSource nodes, IServiceProvider services) : ITenants
 {
+    private Node Node => nodes.Node;
+
     public Task<IReadOnlyList<string>> ListAsync(CancellationToken ct = default) =>
-        node.Tenants.ListAsync(ct);
+        Node.Tenants.ListAsync(ct);
 
     public Task<IReadOnlyList<TenantStorageUsage>> GetUsageAsync(
         string tenant,
         CancellationToken ct = default
-    ) => node.Tenants.GetUsageAsync(tenant, ct);
+    ) => Node.Tenants.GetUsageAsync(tenant, ct);
 
     public async Task<DataProgress> ExportAsync(
         string tenant,
@@ -71,8 +73,8 @@ internal sealed class HostTenants(Node node, IServiceProvider services) : ITenan
 
     private DataScope Select(string tenant, bool isRead)
     {
-        var key = node.Tenants.Respell(TenantIds.Encode(tenant));
-        if (!isRead || node.Tenants.Respell(AmbientCompartment.Current.Key) != key)
+        var key = Node.Tenants.Respell(TenantIds.Encode(tenant));
+        if (!isRead || Node.Tenants.Respell(AmbientCompartment.Current.Key) != key)
         {
             NodeTenants.RequireAcross(
                 $"The {(isRead ? "export" : "import or erasure")} of the tenant '{tenant}'"

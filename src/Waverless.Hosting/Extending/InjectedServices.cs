@@ -5,17 +5,22 @@ using Microsoft.Extensions.Hosting;
 using Waverless.Compatibility;
 using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Nodes;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Sql;
 using Waverless.Timers;
 using Waverless.Workflows;
 
 namespace Waverless.Hosting;
 
 /// <summary>Creates the services that join the transaction of the code that uses them.</summary>
-internal sealed class InjectedServices(Node node, IEnumerable<FunctionRegistration> functions)
+internal sealed class InjectedServices(
+    NodeSource source,
+    IEnumerable<FunctionRegistration> functions,
+    IServiceProvider root
+)
 {
+    private readonly IWorkOutbox? _outbox = ContextServices.FindOutbox(root);
     private readonly string[] _appsInCode =
     [
         .. functions.Select(one => one.Address.App).Distinct(),
@@ -89,22 +94,23 @@ internal sealed class InjectedServices(Node node, IEnumerable<FunctionRegistrati
                 + "a string."
         );
 
-    private JoinedJobs Jobs() => new(node.Jobs, node.Commits, node.Readiness, node.Parts.Outbox);
+    private JoinedJobs Jobs() => new(() => source.Node.Jobs, source, _outbox);
 
-    private JoinedWorkflows Workflows() =>
-        new(node.Workflows, node.Commits, node.Readiness, node.Parts.Outbox);
+    private JoinedWorkflows Workflows() => new(() => source.Node.Workflows, source, _outbox);
 
     private JoinedTimers Timers(string? app) =>
-        new(() => app ?? FindApp(nameof(ITimers)), node.Commits, node.Readiness, node.Parts.Outbox);
+        new(() => app ?? FindApp(nameof(ITimers)), source, _outbox);
 
     private JoinedStore Store(string? app)
     {
-        var named = app is null ? null : node.StoredKeys(app);
+        AppKvStore? named = null;
         return new(
-            () => named ?? node.StoredKeys(FindApp(nameof(IKvStore))),
-            node.Commits,
-            node.Readiness,
-            node.Parts.Outbox
+            () =>
+                app is null
+                    ? source.Node.StoredKeys(FindApp(nameof(IKvStore)))
+                    : named ??= source.Node.StoredKeys(app),
+            source,
+            _outbox
         );
     }
 
@@ -116,7 +122,7 @@ internal sealed class InjectedServices(Node node, IEnumerable<FunctionRegistrati
             return running.Address.App;
         }
 
-        var apps = _appsInCode is [] ? [.. node.Catalog.Current.Apps.Keys] : _appsInCode;
+        var apps = _appsInCode is [] ? [.. source.Node.Catalog.Current.Apps.Keys] : _appsInCode;
         return apps is [var only]
             ? only
             : throw new InvalidOperationException(

@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Apps.Packaging;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
+using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Nodes;
 using Waverless.Runtime;
@@ -10,7 +11,7 @@ using Waverless.Scripts.Running;
 namespace Waverless.Scripts.Editing;
 
 /// <summary>Checks and tries drafts on this node.</summary>
-internal sealed class NodeScripts(Node node, ScriptRuntime runtime, ScriptPackager packager)
+internal sealed class NodeScripts(NodeSource nodes, ScriptRuntime runtime, ScriptPackager packager)
     : IScripts,
         IHasLossPolicy
 {
@@ -21,6 +22,8 @@ internal sealed class NodeScripts(Node node, ScriptRuntime runtime, ScriptPackag
     public const int TrialsPerAppMax = 8;
 
     private readonly List<string> _trials = [];
+
+    private Node Node => nodes.Node;
 
     public LossPolicy Losses => runtime.Behaviors.Losses;
 
@@ -101,7 +104,7 @@ internal sealed class NodeScripts(Node node, ScriptRuntime runtime, ScriptPackag
                 ct
             );
             await using var loaded = await LoadAsync(version, ct);
-            return await new DraftRun(node, version, loaded).RunAsync(
+            return await new DraftRun(Node, version, loaded).RunAsync(
                 functionName,
                 json,
                 source,
@@ -172,15 +175,15 @@ internal sealed class NodeScripts(Node node, ScriptRuntime runtime, ScriptPackag
 
     private async Task<AppVersion> ConfineAsync(AppPackage package, CancellationToken ct)
     {
-        await node.Readiness.EnsureOpen().WaitAsync(ct);
-        return node.Deployer.Loader.Confine(new(package, null));
+        await Node.Readiness.EnsureOpen().WaitAsync(ct);
+        return Node.Deployer.Loader.Confine(new(package, null));
     }
 
     private async Task<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct)
     {
-        node.Deployer.Loader.Check(version.Package.Manifest);
-        node.Limits.Check(version.Package.Manifest);
-        var loaded = (LoadedScript)await node.Deployer.Loader.LoadAsync(version, ct);
+        Node.Deployer.Loader.Check(version.Package.Manifest);
+        Node.Limits.Check(version.Package.Manifest);
+        var loaded = (LoadedScript)await Node.Deployer.Loader.LoadAsync(version, ct);
         loaded.IsDraft = true;
         return loaded;
     }

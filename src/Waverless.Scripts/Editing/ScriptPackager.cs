@@ -1,4 +1,5 @@
 using System.Text;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Waverless.Apps;
 using Waverless.Apps.Packaging;
@@ -19,14 +20,18 @@ internal sealed record PackedScript(
 
 /// <summary>Converts scripts to packages, and stored packages back to scripts.</summary>
 internal sealed class ScriptPackager(
-    Node node,
+    NodeSource nodes,
     ScriptRuntime runtime,
     IApps apps,
-    AppVersions versions,
+    IServiceProvider services,
     IOptions<ScriptOptions> options,
     IOptions<WaverlessOptions> host
 )
 {
+    private Node Node => nodes.Node;
+
+    private AppVersions Versions => field ??= services.GetRequiredService<AppVersions>();
+
     public static AppRejectedException LanguageMissing(string app, string entry) =>
         new(app, AppRejectionCode.RuntimeMissing, [ScriptFiles.DescribeSetup(entry)]);
 
@@ -59,7 +64,7 @@ internal sealed class ScriptPackager(
 
         if (
             parts.Manifest is null
-            && (parts.KeepsSettings ?? node.Parts.Settings.Behaviors.KeepScriptRestrictions)
+            && (parts.KeepsSettings ?? Node.Parts.Settings.Behaviors.KeepScriptRestrictions)
         )
         {
             var current = await FindPackageAsync(app, null, ct);
@@ -94,7 +99,7 @@ internal sealed class ScriptPackager(
             template.IsOpen ? template.Expand(summary.Exports) : template.Text
         );
         var package = content.ToPackage() with { Replaces = parts.Replaces };
-        if (node.Deployer.RuntimeOf(package) is var claimant && claimant != runtime.Name)
+        if (Node.Deployer.RuntimeOf(package) is var claimant && claimant != runtime.Name)
         {
             throw Rejected(
                 app,
@@ -222,7 +227,7 @@ internal sealed class ScriptPackager(
         var stored = (await apps.FindAsync(app, ct))?.Versions ?? [];
         version ??= AppVersions.CurrentOf(stored);
         return stored.Any(one => one.Hash == version)
-            ? await versions.ReadAsync(app, version!, ct)
+            ? await Versions.ReadAsync(app, version!, ct)
             : null;
     }
 
@@ -236,7 +241,7 @@ internal sealed class ScriptPackager(
         try
         {
             // The script's top level runs before its manifest exists.
-            var granted = node.Deployer.Loader.FindGrants(app, hash: "")?.Limits.Memory;
+            var granted = Node.Deployer.Loader.FindGrants(app, hash: "")?.Limits.Memory;
             var memory = Math.Min(template.MemoryBytes, granted ?? long.MaxValue);
             return await runtime.InspectAsync(app, script.Files, memory, ct);
         }

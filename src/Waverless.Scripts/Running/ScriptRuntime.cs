@@ -173,7 +173,7 @@ internal sealed class ScriptRuntime : IBuiltInRuntime, ISandboxRuntime, IHostedS
             Math.Clamp(Options.IdleTimeout.TotalSeconds / 4, 0.01, 10)
         );
         _sweeps = Time.CreateTimer(_ => Cache.Sweep(), null, interval, interval);
-        Usage.Start();
+        Services.GetRequiredService<DeferredStart>().WhenJoined(Usage.Start);
         return Task.CompletedTask;
     }
 

@@ -103,6 +103,14 @@ internal sealed class ConnectionQuota(NpgsqlDataSource source, int size, Session
                 or System.Net.Sockets.SocketException
                 or TimeoutException;
 
+    /// <summary>Returns whether a statement has failed because its table or database is missing.</summary>
+    public static bool IsDropped(Exception failure) =>
+        failure.InnerException
+            is PostgresException
+            {
+                SqlState: PostgresErrorCodes.UndefinedTable or PostgresErrorCodes.InvalidCatalogName
+            };
+
     public static StorageException Failure(Exception e) =>
         new(
             StorageError.Unavailable,
@@ -110,7 +118,9 @@ internal sealed class ConnectionQuota(NpgsqlDataSource source, int size, Session
                 + (
                     e is PostgresException { SqlState: PostgresErrorCodes.InvalidCatalogName }
                         ? ". Waverless creates its tables, but not the database. Run CREATE DATABASE, "
-                            + "or correct 'Database' in the connection string."
+                            + "or correct 'Database' in the connection string. If the application creates the "
+                            + "database, do so before the first use of Waverless. A hosted service for this must be "
+                            + "registered before AddWaverless, unless 'Waverless:Defaults' is '1.3'."
                         : ""
                 ),
             e

@@ -25,6 +25,9 @@ internal sealed record ClusterTables
     /// <summary>Object id of <c>wv_cluster</c>. It changes when a dump is restored over the tables.</summary>
     public long Table { get; private init; }
 
+    /// <inheritdoc cref="Origin.Since"/>
+    public long Since { get; private init; }
+
     /// <inheritdoc cref="Origin.Restore"/>
     public long Restore { get; private init; }
 
@@ -257,6 +260,7 @@ internal sealed record ClusterTables
         var tables = this with
         {
             Table = origin.Table,
+            Since = origin.Since,
             Restore = origin.Restore,
             IsRestored = isRestored,
         };

@@ -103,6 +103,7 @@ internal sealed class LogResolver(
                 entry?.MayBeStored = true;
                 if (
                     e is not StorageException
+                    || ConnectionQuota.IsDropped(e)
                     || time.GetElapsedTime(began) > connections.Deadlines.ResolveTimeout
                 )
                 {

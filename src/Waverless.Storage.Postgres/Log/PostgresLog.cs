@@ -77,18 +77,39 @@ internal sealed class PostgresLog(
             .With(partition.App)
             .With(partition.Number)
             .With(Self);
-        var heads = await connections.Control.RunAsync(
-            (session, ct) =>
-                session.ReadAsync(
-                    reader => Session.RowsAsync(reader, HeadOf, ct),
-                    ct,
-                    create,
-                    find
-                ),
-            connections.Deadlines.ControlTimeout,
-            ct
-        );
-        return heads is [var head] ? head : throw PartitionReader.NotOwner(partition);
+        try
+        {
+            var heads = await connections.Control.RunAsync(
+                (session, ct) =>
+                    session.ReadAsync(
+                        reader => Session.RowsAsync(reader, HeadOf, ct),
+                        ct,
+                        create,
+                        find
+                    ),
+                connections.Deadlines.ControlTimeout,
+                ct
+            );
+            if (heads is [var head])
+            {
+                return head;
+            }
+
+            var clusters = await connections.QueryAsync(
+                _ => true,
+                ct,
+                Statement.Of(Database.ClusterStatements.Read)
+            );
+            throw clusters is [] ? TablesLost() : PartitionReader.NotOwner(partition);
+        }
+        catch (StorageException failure) when (ConnectionQuota.IsDropped(failure))
+        {
+            throw TablesLost();
+        }
+
+        // The next renewal of the lease finds the same, but this caller would not learn of it.
+        static StorageException TablesLost() =>
+            new(StorageError.Unavailable, DataAlert.TablesLost.Text);
     }
 
     public Task<LogHead> ReadAsync(LogHead head, ILogReader reader, CancellationToken ct) =>

@@ -54,6 +54,10 @@ internal sealed class PostgresRegistry(
             functions.Fit(_known.View.Nodes.Length);
             return _known.View with { MayHaveLostCommits = !IsContinuation(known, _known) };
         }
+        catch (StorageException e) when (ConnectionQuota.IsDropped(e))
+        {
+            throw new TablesLostException();
+        }
         catch (StorageException e) when (e.InnerException is TimeoutException)
         {
             // The network may be dropping the packets of these connections too.
@@ -173,6 +177,12 @@ internal sealed class PostgresRegistry(
     )
     {
         var (current, stored, _) = await Origin.ReadAsync(session, system: 0, ct);
+        if (stored?.Since > own.Tables.Since)
+        {
+            // Another host has created a new cluster in the place of this one.
+            throw new NodeEvictedException(DataAlert.TablesLost);
+        }
+
         if (current.Table != own.Tables.Table || (stored?.Restore ?? 0) != own.Tables.Restore)
         {
             throw new NodeEvictedException(DataAlert.Restored);
@@ -225,7 +235,11 @@ internal sealed class PostgresRegistry(
         Dictionary<string, byte[]> details = [];
         var nodes = await Session.RowsAsync(reader, row => NodeOf(row, known, details), ct);
         await reader.NextResultAsync(ct);
-        await reader.ReadAsync(ct);
+        if (!await reader.ReadAsync(ct))
+        {
+            throw new TablesLostException();
+        }
+
         var (version, server, process) = (
             reader.GetInt64(0),
             reader.GetString(1),

@@ -117,13 +117,18 @@ internal sealed class OutboxRelay(
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        lock (_gate)
-        {
-            if (services.GetRequiredService<Behaviors>().JoinServices)
+        services
+            .GetRequiredService<DeferredStart>()
+            .WhenOpen(() =>
             {
-                Wake();
-            }
-        }
+                lock (_gate)
+                {
+                    if (services.GetRequiredService<Behaviors>().JoinServices)
+                    {
+                        Wake();
+                    }
+                }
+            });
 
         return Task.CompletedTask;
     }

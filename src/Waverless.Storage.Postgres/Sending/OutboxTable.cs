@@ -60,7 +60,7 @@ internal sealed class OutboxTable(ApplicationDatabase database)
         try
         {
             // The identity changes when the server restarts or fails over.
-            return await TryAddAsync(connection, entries, _identity ?? await OpenAsync(ct), ct)
+            return await TryAddAsync(connection, entries, await IdentifyAsync(ct), ct)
                 ?? await TryAddAsync(connection, entries, await OpenAsync(ct), ct)
                 ?? throw OtherDatabase(null);
         }
@@ -154,8 +154,11 @@ internal sealed class OutboxTable(ApplicationDatabase database)
         return [.. taken.Order().Select(position => rows[position - 1])];
     }
 
-    public Task DeleteAsync(Predicate<OutboxEntry> isSelected, CancellationToken ct) =>
-        RowDeletion.RunAsync(Node, Rows, Decoded(isSelected), ct);
+    public async Task DeleteAsync(Predicate<OutboxEntry> isSelected, CancellationToken ct)
+    {
+        await IdentifyAsync(ct);
+        await RowDeletion.RunAsync(Node, Rows, Decoded(isSelected), ct);
+    }
 
     /// <summary>Returns the keys of committed messages.</summary>
     public IAsyncEnumerable<Kv.KvKey> ListAsync(
@@ -243,6 +246,10 @@ internal sealed class OutboxTable(ApplicationDatabase database)
             return transaction;
         }
     }
+
+    // A test can have recreated the database since the last use.
+    private async ValueTask<string> IdentifyAsync(CancellationToken ct) =>
+        (database.IsOfTest ? null : _identity) ?? await OpenAsync(ct);
 
     /// <summary>Creates the table of a test host, and returns the identity of the database.</summary>
     private async Task<string> OpenAsync(CancellationToken ct)

@@ -11,9 +11,11 @@ internal sealed class EntityTableService : IEntityTables, IHostedService
     // Null in a test host, and at design time.
     private readonly PostgresCluster? _cluster;
     private readonly HostStop _stop;
+    private readonly DeferredStart _start;
 
     public EntityTableService(IServiceProvider services)
     {
+        _start = services.GetRequiredService<DeferredStart>();
         _stop = services.GetRequiredService<HostStop>();
         _cluster = services.GetService<ISharedDatabase>() as PostgresCluster;
         if (
@@ -30,16 +32,16 @@ internal sealed class EntityTableService : IEntityTables, IHostedService
         }
     }
 
-    public Task CatchUpAsync(CancellationToken ct = default)
+    public async Task CatchUpAsync(CancellationToken ct = default)
     {
         _cluster?.Join();
-        return _cluster?.Followers!.CatchUpAsync(ct) ?? Task.CompletedTask;
+        await _start.ResumeAsync().WaitAsync(ct).ConfigureAwait(false);
+        await (_cluster?.Followers!.CatchUpAsync(ct) ?? Task.CompletedTask).ConfigureAwait(false);
     }
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        _cluster?.Join();
-        _cluster?.Followers!.StartWhenReady();
+        _start.WhenJoined(() => _cluster?.Followers!.StartWhenReady());
         return Task.CompletedTask;
     }
 

@@ -23,6 +23,41 @@ public sealed class TestingGuide
     }
 
     [Fact]
+    public Task Existing_suites_reset_their_hosts_in_parallel() =>
+        Task.WhenAll(
+            Enumerable
+                .Range(0, 2)
+                .Select(async _ =>
+                {
+                    await using var factory =
+                        new WebApplicationFactory<Program>().WithWebHostBuilder(builder =>
+                        {
+                            builder.ConfigureTestServices(services =>
+                                services.AddWaverlessIntegrationTesting()
+                            );
+                        });
+                    using var client = factory.CreateClient();
+                    var host = factory.Services.GetWaverlessTestHost();
+                    Assert.Same(
+                        TimeProvider.System,
+                        factory.Services.GetRequiredService<TimeProvider>()
+                    );
+
+                    for (var test = 0; test < 2; test++)
+                    {
+                        await factory.Services.GetWaverlessTestHost().ResetAsync();
+                        Assert.Null(await host.Store("shop").GetTextAsync("open_1"));
+                        using var response = await client.PostAsJsonAsync(
+                            "/shop/order",
+                            new Order("1", "tea", "ann")
+                        );
+                        await host.RunUntilIdleAsync();
+                        Assert.Single(host.Invocations.Of("shop/mail"));
+                    }
+                })
+        );
+
+    [Fact]
     public async Task A_typed_client_calls_functions()
     {
         await using var host = await WaverlessTestHost.StartAsync<Program>();

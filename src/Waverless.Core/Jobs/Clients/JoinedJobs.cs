@@ -11,12 +11,9 @@ using Waverless.Tenancy;
 namespace Waverless.Jobs;
 
 /// <summary>The injected <see cref="IJobs"/>.</summary>
-internal sealed class JoinedJobs(
-    NodeJobs jobs,
-    CommitPipeline commits,
-    NodeReadiness ready,
-    IWorkOutbox? outbox
-) : JoinedService(commits, ready, outbox), IJobs
+internal sealed class JoinedJobs(Func<NodeJobs> jobs, INodeSource node, IWorkOutbox? outbox)
+    : JoinedService(node, outbox),
+        IJobs
 {
     private bool _isUnconfined;
 
@@ -59,7 +56,7 @@ internal sealed class JoinedJobs(
                 );
             }
 
-            return await InScope(jobs).EnqueueAsync(function, payload, options, ct);
+            return await InScope(jobs()).EnqueueAsync(function, payload, options, ct);
         }
 
         ct.ThrowIfCancellationRequested();
@@ -76,7 +73,7 @@ internal sealed class JoinedJobs(
         await Commits.OpenAsync(Ready, null, ct);
         var id = JobMessage.NewId(
             Commits.Catalog,
-            jobs.Queue.Records,
+            jobs().Queue.Records,
             null,
             function,
             options ?? JobOptions.Default,
@@ -94,7 +91,7 @@ internal sealed class JoinedJobs(
 
     public string NewId(string function, JobOptions? options = null) =>
         Reader?.Host.NewJobId(function, options ?? JobOptions.Default, default)
-        ?? jobs.NewId(function, options);
+        ?? jobs().NewId(function, options);
 
     public async ValueTask<Job?> FindAsync(string id, CancellationToken ct = default)
     {
@@ -109,7 +106,7 @@ internal sealed class JoinedJobs(
         await DemandCommittedAsync(id);
         return Tenant is not null && await FindOwnAsync(id, ct) is null
             ? null
-            : Typed(await jobs.WaitAsync(id, ct));
+            : Typed(await jobs().WaitAsync(id, ct));
     }
 
     public async ValueTask<JobPage> ListAsync(
@@ -124,25 +121,25 @@ internal sealed class JoinedJobs(
             query = (query ?? new()) with { Filter = job => job.Tenant == caller.Key };
         }
 
-        var page = await jobs.ListAsync(query, ct);
+        var page = await jobs().ListAsync(query, ct);
         return page with { Jobs = [.. page.Jobs.Select(job => Typed(job)!)] };
     }
 
     public ValueTask<bool> CancelAsync(string id, CancellationToken ct = default)
     {
         RefuseIfJoined("cancel a job");
-        return Tenant is null ? jobs.CancelAsync(id, ct) : CancelOwnAsync(id, ct);
+        return Tenant is null ? jobs().CancelAsync(id, ct) : CancelOwnAsync(id, ct);
     }
 
     private async ValueTask<bool> CancelOwnAsync(string id, CancellationToken ct)
     {
         CallerContext.Leave();
-        return await FindOwnAsync(id, ct) is not null && await jobs.CancelAsync(id, ct);
+        return await FindOwnAsync(id, ct) is not null && await jobs().CancelAsync(id, ct);
     }
 
     private async ValueTask<Job?> FindOwnAsync(string id, CancellationToken ct)
     {
-        var (tenant, job) = (Tenant, await jobs.FindAsync(id, ct));
+        var (tenant, job) = (Tenant, await jobs().FindAsync(id, ct));
         if (tenant is not { } caller || job?.IsVisibleTo(caller, Commits.Catalog) != false)
         {
             return job;

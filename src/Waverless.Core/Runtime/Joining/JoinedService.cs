@@ -16,11 +16,9 @@ namespace Waverless.Runtime;
 /// A run is found through the execution context, so that singletons and nested scopes also join it. The
 /// node's own code uses the services that this class wraps.
 /// </remarks>
-internal abstract class JoinedService(
-    CommitPipeline commits,
-    NodeReadiness ready,
-    IWorkOutbox? outbox
-) : WorkSender, IHasLossPolicy
+internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
+    : WorkSender,
+        IHasLossPolicy
 {
     public const string Advice = "To do this separately, call OutsideTransaction() on the service.";
 
@@ -34,25 +32,25 @@ internal abstract class JoinedService(
         : IsTurn(running) ? StepScope.Of(running)?.Context
         : running;
 
-    public LossPolicy Losses => commits.Behaviors.Losses;
+    public LossPolicy Losses => Commits.Behaviors.Losses;
 
-    protected CommitPipeline Commits => commits;
+    protected CommitPipeline Commits => node.Commits;
 
-    protected NodeReadiness Ready => ready;
+    protected NodeReadiness Ready => node.Readiness;
 
     protected IWorkOutbox? Outbox => outbox;
 
     /// <summary>The run in which reads take place. Null to read the committed state.</summary>
     protected FunctionContext? Reader => Caller is null ? null : Rule.Reader;
 
-    private IJoinRule Rule => commits.Catalog.Plugins.Find<IJoinRule>()!;
+    private IJoinRule Rule => Commits.Catalog.Plugins.Find<IJoinRule>()!;
 
     /// <summary>The invocation, if the calling code belongs to a transaction that may have ended.</summary>
     private FunctionContext? Caller =>
         !_isExplicit
         && InvocationResources.Running
             is { Host: InvocationHost { Run: { IsAtomic: true } run } } running
-        && run.Commits == commits
+        && run.Commits == Commits
         && (!IsTurn(running) || StepScope.Of(running) is not null)
             ? running
             : null;
@@ -98,7 +96,7 @@ internal abstract class JoinedService(
         messages
             .Where(one => one.Options.OrderingKey is not null)
             .Select(one =>
-                one.Bind(commits.Catalog, app, null, commits.Contexts.CompartmentContext) with
+                one.Bind(Commits.Catalog, app, null, Commits.Contexts.CompartmentContext) with
                 {
                     Target = one.Resolve(app),
                 }
@@ -224,18 +222,18 @@ internal abstract class JoinedService(
             return;
         }
 
-        var context = commits.Contexts.OfHost(Scope);
-        await commits.OpenAsync(ready, app, ct);
+        var context = Commits.Contexts.OfHost(Scope);
+        await Commits.OpenAsync(Ready, app, ct);
         var entries = messages.ConvertAll(message => new OutboxEntry(
             app,
-            message.Bind(commits.Catalog, app, inherited: null, context) with
+            message.Bind(Commits.Catalog, app, inherited: null, context) with
             {
                 Sender = new(context),
             }
         ));
         if (
             entries
-                .Select(one => commits.Check(app, one.Message))
+                .Select(one => Commits.Check(app, one.Message))
                 .FirstOrDefault(one => one is not null) is
             { } refused
         )

@@ -14,12 +14,9 @@ using Waverless.Tenancy;
 namespace Waverless.Runtime;
 
 /// <summary>The injected <see cref="IKvStore"/>.</summary>
-internal sealed class JoinedStore(
-    Func<AppKvStore> store,
-    CommitPipeline commits,
-    NodeReadiness ready,
-    IWorkOutbox? outbox
-) : JoinedService(commits, ready, outbox), IIndexingStore
+internal sealed class JoinedStore(Func<AppKvStore> store, INodeSource node, IWorkOutbox? outbox)
+    : JoinedService(node, outbox),
+        IIndexingStore
 {
     public string App => store().App;
 

@@ -11,11 +11,10 @@ namespace Waverless.Workflows;
 
 /// <summary>The injected <see cref="IWorkflows"/>.</summary>
 internal sealed class JoinedWorkflows(
-    NodeWorkflows workflows,
-    CommitPipeline commits,
-    NodeReadiness ready,
+    Func<NodeWorkflows> workflows,
+    INodeSource node,
     IWorkOutbox? outbox
-) : JoinedService(commits, ready, outbox), IWorkflows
+) : JoinedService(node, outbox), IWorkflows
 {
     public IWorkflows OutsideTransaction() => (IWorkflows)With(null);
 
@@ -31,13 +30,13 @@ internal sealed class JoinedWorkflows(
         CallerContext.Leave();
         if (!Joins(out var run))
         {
-            return await InScope(workflows).StartAsync(function, input, options, ct);
+            return await InScope(workflows()).StartAsync(function, input, options, ct);
         }
 
         var (address, batch) = (NodeWorkflows.AddressOf(function), new KvBatch());
         if (run is null)
         {
-            batch.Add(await workflows.Starter.CreateAsync(function, input, options ?? new(), ct));
+            batch.Add(await workflows().Starter.CreateAsync(function, input, options ?? new(), ct));
             await SendAsync(null, address.App, batch, ct);
             return WorkflowIds.Local(batch.Messages[0].Options.OrderingKey!);
         }
@@ -67,7 +66,7 @@ internal sealed class JoinedWorkflows(
         CallerContext.Leave();
         if (!Joins(out var run))
         {
-            await InScope(workflows)
+            await InScope(workflows())
                 .StartOrRaiseAsync(function, id, input, name, data, options, ct);
             return;
         }
@@ -77,7 +76,7 @@ internal sealed class JoinedWorkflows(
         if (run is null)
         {
             options = StartingEvents.OptionsOf(id, options);
-            var restart = await workflows.Starter.CreateAsync(function, input, options, ct);
+            var restart = await workflows().Starter.CreateAsync(function, input, options, ct);
             batch.Add(StartingEvents.Combine(restart, raised));
         }
         else
@@ -105,7 +104,7 @@ internal sealed class JoinedWorkflows(
     )
     {
         RefuseIfJoined("use TryStartAsync instead of StartAsync", isSend: true);
-        return InScope(workflows).TryStartAsync(function, input, options, ct);
+        return InScope(workflows()).TryStartAsync(function, input, options, ct);
     }
 
     public async ValueTask<Workflow?> FindAsync(
@@ -116,9 +115,9 @@ internal sealed class JoinedWorkflows(
     {
         CallerContext.Leave();
         var address = NodeWorkflows.AddressOf(function);
-        id = await workflows.StoredIdOfAsync(address, id, ct);
+        id = await workflows().StoredIdOfAsync(address, id, ct);
         await DemandCommittedAsync(address, id, orInputs: false);
-        return await workflows.FindStoredAsync(address, id, ct);
+        return await workflows().FindStoredAsync(address, id, ct);
     }
 
     public async ValueTask<Workflow?> WaitAsync(
@@ -129,21 +128,21 @@ internal sealed class JoinedWorkflows(
     {
         CallerContext.Leave();
         var address = NodeWorkflows.AddressOf(function);
-        var stored = await workflows.StoredIdOfAsync(address, id, ct);
+        var stored = await workflows().StoredIdOfAsync(address, id, ct);
         await DemandCommittedAsync(address, stored, orInputs: true);
-        return await workflows.WaitAsync(function, id, ct);
+        return await workflows().WaitAsync(function, id, ct);
     }
 
     public ValueTask<IReadOnlyList<WorkflowStep>?> ReadHistoryAsync(
         string function,
         string id,
         CancellationToken ct = default
-    ) => workflows.ReadHistoryAsync(function, id, ct);
+    ) => workflows().ReadHistoryAsync(function, id, ct);
 
     public ValueTask<WorkflowPage> ListAsync(
         WorkflowQuery? query = null,
         CancellationToken ct = default
-    ) => workflows.ListAsync(query, ct);
+    ) => workflows().ListAsync(query, ct);
 
     public ValueTask<bool> RaiseEventAsync(
         string function,
@@ -154,7 +153,7 @@ internal sealed class JoinedWorkflows(
     ) =>
         Joins(out var run)
             ? SignalAsync(run, WorkflowMessage.Event(function, id, name, data.ToArray()), ct)
-            : InScope(workflows).RaiseEventAsync(function, id, name, data, ct);
+            : InScope(workflows()).RaiseEventAsync(function, id, name, data, ct);
 
     public ValueTask<bool> CancelAsync(
         string function,
@@ -163,7 +162,7 @@ internal sealed class JoinedWorkflows(
     ) =>
         Joins(out var run)
             ? SignalAsync(run, WorkflowMessage.Control(function, id, WorkflowInputKind.Cancel), ct)
-            : InScope(workflows).CancelAsync(function, id, ct);
+            : InScope(workflows()).CancelAsync(function, id, ct);
 
     public ValueTask<ReadOnlyMemory<byte>> RequestReplyAsync(
         string function,
@@ -175,7 +174,7 @@ internal sealed class JoinedWorkflows(
     )
     {
         RefuseIfJoined("wait for the reply of a workflow");
-        return InScope(workflows).RequestReplyAsync(function, id, name, data, requestId, ct);
+        return InScope(workflows()).RequestReplyAsync(function, id, name, data, requestId, ct);
     }
 
     public ValueTask<bool> TerminateAsync(
@@ -187,7 +186,7 @@ internal sealed class JoinedWorkflows(
     {
         if (!Joins(out var run))
         {
-            return InScope(workflows).TerminateAsync(function, id, reason, ct);
+            return InScope(workflows()).TerminateAsync(function, id, reason, ct);
         }
 
         var text = Encoding.UTF8.GetBytes(WorkflowLimits.Truncate(reason ?? ""));
@@ -207,7 +206,7 @@ internal sealed class JoinedWorkflows(
     )
     {
         RefuseIfJoined("retry a workflow");
-        return InScope(workflows).RetryAsync(function, id, step, input, ct);
+        return InScope(workflows()).RetryAsync(function, id, step, input, ct);
     }
 
     private async ValueTask<bool> SignalAsync(
@@ -218,10 +217,10 @@ internal sealed class JoinedWorkflows(
     {
         CallerContext.Leave();
         var function = NodeWorkflows.AddressOf($"{message.Target}");
-        var id = await workflows.StoredIdOfAsync(function, message.Options.OrderingKey!, ct);
+        var id = await workflows().StoredIdOfAsync(function, message.Options.OrderingKey!, ct);
         message = message.WithId(id);
         var batch = new KvBatch();
-        var workflow = await workflows.FindStoredAsync(function, id, ct);
+        var workflow = await workflows().FindStoredAsync(function, id, ct);
         if (
             run is null
             && await FindRestartAsync(function, id) is { } restart

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Cluster;
 using Waverless.Cluster.Views;
@@ -11,9 +12,13 @@ using Waverless.Nodes;
 namespace Waverless.Hosting.Views;
 
 /// <summary>Validates and stores changes of flow rules, and reads the views of all nodes.</summary>
-internal sealed class FlowControl(Node node, NodeViews views) : IFlowControl
+internal sealed class FlowControl(NodeSource nodes, IServiceProvider services) : IFlowControl
 {
-    private FlowRules Rules => node.RuleStore.Rules;
+    private Node Node => nodes.Node;
+
+    private NodeViews Views => field ??= services.GetRequiredService<NodeViews>();
+
+    private FlowRules Rules => Node.RuleStore.Rules;
 
     public ValueTask PauseAsync(FlowTarget target, CancellationToken ct = default) =>
         new(SetPausedAsync(target, true, ct));
@@ -102,14 +107,14 @@ internal sealed class FlowControl(Node node, NodeViews views) : IFlowControl
     {
         CallerContext.Leave();
         var declared = await FindLimitAsync(name, ct);
-        var unreached = await node.RuleStore.ChangeLimitAsync(
+        var unreached = await Node.RuleStore.ChangeLimitAsync(
             name,
             changed => change is null ? null : Checked(name, change(changed ?? declared)),
             ct
         );
-        if (change is null && node.Parts.Settings.Behaviors.EndLimitHolds)
+        if (change is null && Node.Parts.Settings.Behaviors.EndLimitHolds)
         {
-            unreached = await node.RuleStore.ResumeLimitAsync(name, ct);
+            unreached = await Node.RuleStore.ResumeLimitAsync(name, ct);
         }
 
         return new($"{(change is null ? "Reset" : "Changed")} limit '{name}'.", unreached);
@@ -119,7 +124,7 @@ internal sealed class FlowControl(Node node, NodeViews views) : IFlowControl
     {
         CallerContext.Leave();
         await FindLimitAsync(name, ct);
-        return new($"Resumed limit '{name}'.", await node.RuleStore.ResumeLimitAsync(name, ct));
+        return new($"Resumed limit '{name}'.", await Node.RuleStore.ResumeLimitAsync(name, ct));
     }
 
     public async ValueTask<IReadOnlyList<FlowRule>> ListRulesAsync(CancellationToken ct = default)
@@ -213,7 +218,7 @@ internal sealed class FlowControl(Node node, NodeViews views) : IFlowControl
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         await OpenAsync(ct);
-        var declared = node.Limits.All.GetValueOrDefault(name);
+        var declared = Node.Limits.All.GetValueOrDefault(name);
         if (declared is null)
         {
             // The hosts of a cluster can declare different limits.
@@ -229,21 +234,21 @@ internal sealed class FlowControl(Node node, NodeViews views) : IFlowControl
         return declared;
     }
 
-    private bool OwnsData(uint id) => node.Cluster?.Owners.Map.ShardCountOf(new(id)) > 0;
+    private bool OwnsData(uint id) => Node.Cluster?.Owners.Map.ShardCountOf(new(id)) > 0;
 
     private Task OpenAsync(CancellationToken ct) =>
-        node.Readiness.EnsureOpen().OrCancelledAsync(ct);
+        Node.Readiness.EnsureOpen().OrCancelledAsync(ct);
 
     private async Task<RuleScope> ResolveAsync(FlowTarget target, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(target);
         await OpenAsync(ct);
-        return await new FlowNames(node).ResolveAsync(target, ct);
+        return await new FlowNames(Node).ResolveAsync(target, ct);
     }
 
     private RuleScope[] ScopesOf(FlowTarget target, RuleScope scope)
     {
-        var names = new FlowNames(node);
+        var names = new FlowNames(Node);
         var given = target is { Timer: null, Key: { } text }
             ? names
                 .SpellingsOf(target.App, target.Function, text)
@@ -261,7 +266,7 @@ internal sealed class FlowControl(Node node, NodeViews views) : IFlowControl
         var unreached = new SortedSet<uint>();
         foreach (var scope in scopes)
         {
-            unreached.UnionWith(await node.RuleStore.ChangeAsync(scope, change, ct));
+            unreached.UnionWith(await Node.RuleStore.ChangeAsync(scope, change, ct));
         }
 
         return [.. unreached];
@@ -279,7 +284,7 @@ internal sealed class FlowControl(Node node, NodeViews views) : IFlowControl
                 && Overlap(one.Key.Name, scope.Name)
                 && Overlap(one.Key.Key, scope.Key)
             select $" The {one.Key.ToTarget()} is still paused.";
-        return node.Triggers.ArePaused
+        return Node.Triggers.ArePaused
             ? " All triggers are still paused. Run 'waverless triggers resume'."
             : others.Min(StringComparer.Ordinal) ?? "";
     }
@@ -297,7 +302,7 @@ internal sealed class FlowControl(Node node, NodeViews views) : IFlowControl
     private string? FindCostError(string name, LimitSettings limit)
     {
         var errors =
-            from app in node.Catalog.Current.Apps.Values
+            from app in Node.Catalog.Current.Apps.Values
             from function in app.Functions.Values
             from use in function.Manifest.LimitedBy
             where use.Name == name && use.Cost > limit.CostMax
@@ -309,7 +314,7 @@ internal sealed class FlowControl(Node node, NodeViews views) : IFlowControl
     private async Task<T> ReadAsync<T>(string view, ViewQuery query, CancellationToken ct)
     {
         await OpenAsync(ct);
-        var response = await views.ReadAsync(view, query, ct);
+        var response = await Views.ReadAsync(view, query, ct);
         return response.Code switch
         {
             null => response.Read<T>(),

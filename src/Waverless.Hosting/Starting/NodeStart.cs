@@ -14,6 +14,7 @@ namespace Waverless.Hosting;
 /// </summary>
 internal sealed class NodeStart(
     Node node,
+    DeferredStart deferred,
     AppStartup startup,
     LocalRemovals removals,
     ClusterSetup cluster,
@@ -60,6 +61,7 @@ internal sealed class NodeStart(
         var apps = 0;
         try
         {
+            deferred.SetJoined();
             await node.OpenAsync(
                 async () =>
                 {
@@ -94,5 +96,6 @@ internal sealed class NodeStart(
             apps == 1 ? "1 app" : string.Create(CultureInfo.InvariantCulture, $"{apps} apps");
         Log.Ready(logger, count, time.GetElapsedTime(began).TotalSeconds, data);
         settings.CheckNames(node.Catalog);
+        deferred.SetOpen();
     }
 }

@@ -14,7 +14,7 @@ namespace Waverless.Hosting;
 /// services of the host have started. On shutdown, running invocations can finish within the drain
 /// timeout and are then cancelled. The store stays open for the services that stop later.
 /// </summary>
-internal sealed class NodeLifetime(
+internal sealed class NodeRun(
     Node node,
     NodeStart start,
     JoinCoordinator joins,
@@ -26,7 +26,7 @@ internal sealed class NodeLifetime(
     ILogger<NodeLifetime> logger,
     IServiceProvider services,
     IHostApplicationLifetime? lifetime = null
-) : IHostedService, IDisposable
+) : IDisposable
 {
     private ITimer? _sampleTimer;
     private bool _isStopped;
