@@ -34,11 +34,12 @@ internal sealed class ContextJoiner<TContext>
             scope.GetService<ScopeReuse>()?.Forbid();
         }
 
-        // Nested scopes join like their other services. The scope of a filter outlives the run.
+        // Nested scopes join like their other services. The scope of a filter or caller outlives the run.
         if (
             database is { IsInFunction: false }
             && run is not null
             && run.Call.Request?.Filter is null
+            && UnitCall.Of(run)?.Caller.Owns(scope) != true
         )
         {
             database = FunctionDatabase.Of(run.Services);

@@ -31,8 +31,13 @@ internal sealed class SeparateWrites : IDbCommandInterceptor
         {
             throw new InvalidOperationException(
                 $"'{run.Address}' writes with a '{context.GetType().Name}' that is not in its transaction. "
-                    + "Inject the context, or create it in the function with the factory of "
-                    + "AddWaverlessDbContext. To commit separately, call OutsideTransaction() on a factory."
+                    + (
+                        run.Call.Function.Traits.IsHostCode
+                            ? UnitCaller.Advice
+                            : "Inject the context, or create it in the function with the factory of "
+                                + "AddWaverlessDbContext."
+                    )
+                    + " To commit separately, call OutsideTransaction() on a factory."
             );
         }
 

@@ -300,8 +300,7 @@ public sealed class Invocation : IStrand
     /// The function's concurrency limiter. Null if the invocation does not hold its own slot in that
     /// limiter.
     /// </summary>
-    internal Gate? Gate =>
-        SharesSlot ? null : App?.Functions.GetValueOrDefault(Address.Function)?.Gate;
+    internal Gate? Gate => SharesSlot ? null : Deployed?.Gate;
 
     /// <summary>
     /// Reason why the invocation, or a function that it called, last waited. Null if neither has waited.
@@ -312,9 +311,12 @@ public sealed class Invocation : IStrand
         set => DetailsFor(value is not null)?.WaitReason = value;
     }
 
+    /// <summary>Null if the invocation has no app.</summary>
+    internal DeployedFunction? Deployed =>
+        Request?.Code?.FunctionIn(App!) ?? App?.Functions.GetValueOrDefault(Address.Function);
+
     /// <inheritdoc cref="DeployedFunction.HasExternalTransaction"/>
-    internal bool HasExternalTransaction =>
-        App?.Functions.GetValueOrDefault(Address.Function) is { HasExternalTransaction: true };
+    internal bool HasExternalTransaction => Deployed is { HasExternalTransaction: true };
 
     /// <summary>Null unless a run has given way in a deadlock with the database.</summary>
     internal FirstClaims? FirstClaims

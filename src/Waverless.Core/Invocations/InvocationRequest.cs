@@ -174,6 +174,13 @@ public sealed class InvocationRequest
         init => _rare = value is null ? _rare : (_rare ?? new()) with { Filter = value };
     }
 
+    /// <summary>Null unless the caller supplies the code. <see cref="Context"/> is then complete.</summary>
+    internal ILocalCode? Code
+    {
+        get => _rare?.Code;
+        init => _rare = value is null ? _rare : (_rare ?? new()) with { Code = value };
+    }
+
     /// <summary>Guest on this node that has sent the HTTP request. Null if there is none.</summary>
     internal HttpSender? Sender
     {
@@ -320,6 +327,7 @@ public sealed class InvocationRequest
         HttpSender? Sender = null,
         WorkContext Context = default,
         bool IsLastAttempt = false,
-        string? GivenKey = null
+        string? GivenKey = null,
+        ILocalCode? Code = null
     );
 }

@@ -34,7 +34,7 @@ internal sealed class DatabaseCommit(
     /// <summary>Whether the call would run again on a new owner of its partition.</summary>
     private bool CanMove =>
         run is { Calls: null, Attempt.Claim: null, Function.Affinity.IsUnrestricted: true }
-        && run.Call.Request is { Filter: null, IsLastAttempt: false }
+        && run.Call.Request is { Filter: null, Code: null, IsLastAttempt: false }
         && run.Call
             is { CanRunAgain: true, Trigger: not TriggerKind.Rpc, Request.Payload.Reader: null };
 

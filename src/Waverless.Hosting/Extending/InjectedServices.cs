@@ -6,7 +6,6 @@ using Waverless.Compatibility;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
-using Waverless.Runtime.Managed;
 using Waverless.Sql;
 using Waverless.Timers;
 using Waverless.Workflows;
@@ -16,14 +15,15 @@ namespace Waverless.Hosting;
 /// <summary>Creates the services that join the transaction of the code that uses them.</summary>
 internal sealed class InjectedServices(
     NodeSource source,
-    IEnumerable<FunctionRegistration> functions,
+    AppSources sources,
+    HostContainer container,
     IServiceProvider root
 )
 {
     private readonly IWorkOutbox? _outbox = ContextServices.FindOutbox(root);
     private readonly string[] _appsInCode =
     [
-        .. functions.Select(one => one.Address.App).Distinct(),
+        .. sources.Functions.Select(one => one.Address.App).Distinct(),
     ];
 
     public static void Add(IServiceCollection services)
@@ -40,6 +40,7 @@ internal sealed class InjectedServices(
 
             return context!;
         });
+        services.AddTransient<IWaverlessUnitOfWork>(scope => Of(scope).Unit(scope));
         services.AddSingleton<IJobs>(provider => Of(provider).Jobs());
         services.AddSingleton<IWorkflows>(provider => Of(provider).Workflows());
         services.AddKeyedSingleton<IKvStore>(
@@ -92,6 +93,13 @@ internal sealed class InjectedServices(
         throw new InvalidOperationException(
             $"A keyed service was requested with the key '{key}'; expected the name of an app as "
                 + "a string."
+        );
+
+    private UnitOfWork Unit(IServiceProvider scope) =>
+        new(
+            () => (source.Node.Invoker, source.Commits),
+            _appsInCode,
+            container.IsRoot(scope) ? null : scope
         );
 
     private JoinedJobs Jobs() => new(() => source.Node.Jobs, source, _outbox);

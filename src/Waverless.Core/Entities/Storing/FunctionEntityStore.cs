@@ -57,7 +57,7 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
         var names =
             function.PartitionBy is null && FindTriggerKeyName() is { } trigger
                 ? [trigger]
-                : app.Functions[function.Name].KeyNames;
+                : call.Deployed!.KeyNames;
         if (
             Array.Find(names, one => !one.Equals(property, StringComparison.OrdinalIgnoreCase))
                 is not { } name

@@ -150,6 +150,7 @@ internal sealed class InvocationListeners(
         if (
             end is { Result.IsCompleted: false, IsHandled: false }
             && end.Call is { Trigger: TriggerKind.Http or TriggerKind.Host, IsDryRun: false }
+            && !end.Call.Function.Traits.IsHostCode
             && NeedsLog(end.Result)
         )
         {
@@ -178,5 +179,6 @@ internal sealed class InvocationListeners(
     /// <summary>Returns whether a run would follow its partition to another node.</summary>
     private static bool FollowsPartition(DeployedFunction function, Invocation call) =>
         !function.IsStateless
-        && call.Request is not ({ Exchange: not null } or { Sink.IsNeeded: true });
+        && call.Request
+            is not ({ Exchange: not null } or { Sink.IsNeeded: true } or { Code: not null });
 }

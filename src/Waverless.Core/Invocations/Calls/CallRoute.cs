@@ -10,7 +10,7 @@ namespace Waverless.Invocations;
 /// <param name="IsExchange">Whether the app responds to the HTTP request itself.</param>
 /// <param name="IsStreamed">Whether the caller waits for the parts of the response.</param>
 /// <param name="PayloadBytes">Size of the payload. Null if it is unknown.</param>
-/// <param name="IsFiltered">Whether endpoint filters need the HTTP request during the run.</param>
+/// <param name="IsFiltered">Whether endpoint filters or the caller's own code keep the call here.</param>
 internal readonly record struct CallRoute(
     TriggerKind Trigger,
     string? PartitionKey,
@@ -33,6 +33,6 @@ internal readonly record struct CallRoute(
             request is { Payload.Reader: null, Exchange: null }
                 ? request.Payload.Bytes.Length
                 : request.StreamBytes,
-            request.Filter is not null
+            request.Filter is not null || request.Code is not null
         );
 }

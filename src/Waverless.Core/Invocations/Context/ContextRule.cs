@@ -112,7 +112,7 @@ internal sealed class ContextRule(Behaviors behaviors)
     /// <exception cref="ArgumentException">The headers exceed a limit.</exception>
     public InvocationRequest Apply(InvocationRequest request, IServiceProvider? scope)
     {
-        if (request.Hops > 0)
+        if (request.Hops > 0 || request.Code is not null)
         {
             return request;
         }

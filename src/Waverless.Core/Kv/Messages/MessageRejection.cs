@@ -20,6 +20,7 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
         Message message
     )
     {
+        sender = sender is { Manifest.Traits.IsHostCode: true } ? null : sender;
         var target = message.Resolve(app);
         if (message.Error is not null)
         {

@@ -104,6 +104,13 @@ internal sealed class HostTransactions
         return open;
     }
 
+    /// <summary>Returns every context of a scope, of the request and of the calling code.</summary>
+    public static IHostContext[] AllOf(HostTransactions? scope) =>
+        [
+            .. Find(scope?._sources, OfRequest?._sources)
+                .Union(Find(Current?.Created, Current?.Enclosing)),
+        ];
+
     /// <summary>Makes this scope that of the calling asynchronous method.</summary>
     public void Enter()
     {

@@ -56,6 +56,14 @@ internal static class InvocationOutcome
         bool isHandled = false
     )
     {
+        if (context.Call.Function.Traits.IsHostCode)
+        {
+            return ResultOf(environment, context, exception, isHandled: true, caller) with
+            {
+                Exception = exception,
+            };
+        }
+
         if (Throttle.Of(exception, environment.Time) is { } later)
         {
             return later.ToResult(exception.Message);
@@ -178,8 +186,12 @@ internal static class InvocationOutcome
     public static InvocationResult TimedOut(Invocation call) =>
         InvocationResult.Fail(
             InvocationStatus.TimedOut,
-            $"'{call.Address}' did not finish before its deadline. The function's timeout is "
-                + $"{call.Function.Limits.Timeout}."
+            $"'{call.Address}' did not finish before its deadline. "
+                + (
+                    call.Function.Traits.IsHostCode
+                        ? "To allow more time, call WithTimeout."
+                        : $"The function's timeout is {call.Function.Limits.Timeout}."
+                )
                 + call.WaitReasonText
         );
 

@@ -99,7 +99,8 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         var function =
             call.HasMiddleware && host is INodeHost { Middleware.IsForeign: true }
                 ? null
-                : functions[call.FunctionIndex];
+                : (call.Request?.Code as ILocalCode<ManagedFunction>)?.BeginRun()
+                    ?? functions[call.FunctionIndex];
         AddFilter(function, call, host, ct);
         var context = new FunctionContext(environment, call, host, ct)
         {
@@ -184,8 +185,11 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
                     attached?.Suspend();
                     attached = null;
                     var running = pending.AsTask();
+
+                    // Host code uses its caller's request and variables until it ends.
                     var isLeft =
-                        await IsInterruptedAsync(running, context)
+                        !call.Function.Traits.IsHostCode
+                        && await IsInterruptedAsync(running, context)
                         && await ShouldAbandonAsync(running, context, ct);
                     leftBehind = isLeft ? running : null;
                     result = leftBehind is null

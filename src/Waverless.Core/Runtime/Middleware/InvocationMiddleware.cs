@@ -203,7 +203,13 @@ internal sealed class InvocationMiddleware(
     protected override InvocationResult RollBack(InvocationResult success, Failure failure)
     {
         // An event would be lost, and a response that has begun would look complete.
-        if (Call.IsEventTriggered || Call.IsDirect || !Call.CanRunAgain)
+        // Host code would take the response for a commit.
+        if (
+            Call.IsEventTriggered
+            || Call.IsDirect
+            || !Call.CanRunAgain
+            || Call.Function.Traits.IsHostCode
+        )
         {
             return base.RollBack(success, failure);
         }

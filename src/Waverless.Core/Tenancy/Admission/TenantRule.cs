@@ -93,5 +93,10 @@ internal static class TenantRule
 
     /// <summary>Returns the sentence for a <see cref="FoundKey.Error"/>.</summary>
     public static string Describe(DeployedFunction function, string error = Missing) =>
-        $"The tenant of '{function.Address}' {error}.";
+        $"The tenant of '{function.Address}' {error}."
+        + (
+            function.Manifest.Traits.IsHostCode
+                ? " For shared data, begin the unit of work in TenantScope.BeginAcross()."
+                : ""
+        );
 }

@@ -105,6 +105,7 @@ internal sealed class StepRunner(
             }
 
             outcome = OutcomeOf(step, await RunCodeAsync(step, scope, attempt, usesSql));
+            Runtime.FailedUnit.ThrowIfIn(scope.Store?.Host);
             if (outcome.Kind == HistoryKind.Completed && scope.Transaction is { } transaction)
             {
                 definition.AddSqlStep(step.Item.Name);

@@ -24,7 +24,8 @@ internal sealed class FunctionFinder(AppCatalog catalog)
         FunctionAddress address,
         DeployedApp? version,
         bool isNested,
-        out DeployedFunction? function
+        out DeployedFunction? function,
+        ILocalCode? code = null
     )
     {
         if (version is not null && version.Functions.TryGetValue(address.Function, out function))
@@ -44,7 +45,11 @@ internal sealed class FunctionFinder(AppCatalog catalog)
         while (true)
         {
             var snapshot = catalog.Current;
-            if (!snapshot.TryFind(address.App, address.Function, out function))
+            if (code is not null && snapshot.Apps.TryGetValue(address.App, out var app))
+            {
+                function = code.FunctionIn(app);
+            }
+            else if (!snapshot.TryFind(address.App, address.Function, out function))
             {
                 return CallRejection.NotFound(snapshot, address);
             }

@@ -77,7 +77,7 @@ internal sealed class FunctionInvoker(
         InvocationRequest request,
         CancellationToken ct
     ) =>
-        AmbientContext.Current?.Sender?.Isolation is { } isolation
+        AmbientContext.Current?.Sender?.Isolation is { } isolation && request.Code is null
             ? IsolateAsync(isolation, request, ct)
             : BeginAsync(request, ct);
 
@@ -118,7 +118,8 @@ internal sealed class FunctionInvoker(
         var function = request.Target;
         if (
             !finder.TryEnter(function)
-            && finder.Enter(request.Function, null, isNested: false, out function) is { } refused
+            && finder.Enter(request.Function, null, isNested: false, out function, request.Code)
+                is { } refused
         )
         {
             return new ValueTask<InvocationResult>(refused);
@@ -248,7 +249,10 @@ internal sealed class FunctionInvoker(
         for (var moves = 0; result.HasMoved && moves < RedirectsMax; moves++)
         {
             // Enter as a nested call, so that the call is forwarded even while this node is stopping.
-            if (finder.Enter(request.Function, null, isNested: true, out var found) is not null)
+            if (
+                finder.Enter(request.Function, null, isNested: true, out var found, request.Code)
+                is not null
+            )
             {
                 return result;
             }
@@ -302,7 +306,10 @@ internal sealed class FunctionInvoker(
                 }
             }
 
-            if (finder.Enter(request.Function, null, isNested: false, out found) is { } refused)
+            if (
+                finder.Enter(request.Function, null, isNested: false, out found, request.Code) is
+                { } refused
+            )
             {
                 return refused;
             }

@@ -42,15 +42,17 @@ internal static class PartitionAccess
             $"'{call.Address}' runs with {own}, but {verb} {KeyText.Format(key)}, which has "
                 + $"{BatchKeys.Describe(call.App!.Declared.ValueIn(key))}. "
                 + (
-                    call.PartitionKey is null
+                    call is { PartitionKey: null, Function.Traits.IsHostCode: true }
+                        ? "Name the partition key with InPartition."
+                    : call.PartitionKey is null
                         ? "Declare PartitionBy on the function, or pass a partition key."
                             + (
                                 call is { Event: not null, App.Partitions.HasChanged: true }
                                     ? " Work from before the app had keys must be started again with a key."
                                     : ""
                             )
-                        : "Send a message to a function for that data. If the keys are two spellings of one "
-                            + "Guid or number, set KeyType in PartitionBy."
+                    : "Send a message to a function for that data. If the keys are two spellings of one "
+                        + "Guid or number, set KeyType in PartitionBy."
                 )
         );
     }

@@ -24,9 +24,12 @@ internal sealed record ScanScope(DeployedApp App, PartitionId Partition, byte[] 
     {
         var owner = app == function.App ? null : app.Manifest.Name;
         var prefix = PatternRanges.PrefixOf(range);
-        var readable = function
-            .Manifest.Kvs.Where(grant => (grant.Operations & KeyOperations.Get) != 0)
-            .Select(grant => grant.Pattern)
+        var declared = function.Manifest.Traits.IsHostCode
+            ? app.Declared.Rules.Concat(app.Partitions.Rules).Select(rule => rule.Pattern)
+            : function
+                .Manifest.Kvs.Where(grant => (grant.Operations & KeyOperations.Get) != 0)
+                .Select(grant => grant.Pattern);
+        var readable = declared
             .Where(pattern =>
                 pattern.App == owner
                 && PatternRanges.Overlaps(new(pattern, -1), range, prefix, out _)
