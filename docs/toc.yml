@@ -10,6 +10,7 @@
     - { name: "The development loop", href: start/development-loop.md }
     - { name: "Local development with the tool", href: start/dev.md }
     - { name: "Platforms and publishing", href: start/platforms.md }
+    - { name: "Dependencies", href: reference/dependencies.md }
 - name: Guides
   items:
     - name: Write functions

@@ -6,16 +6,18 @@ namespace Waverless.Packages;
 /// <summary>The MSBuild properties that select the files of the output.</summary>
 public sealed class BuildPropertyTests(Feed feed)
 {
-    /// <summary>Calls a .NET function, and then starts a second host with the app in the argument.</summary>
+    /// <summary>Uses a host, and then starts one with the app in the argument and one with scripts.</summary>
     private const string Program = """
         using Waverless.Apps;
+        using Waverless.Scripts;
 
         var builder = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0"]);
         builder.Services.AddWaverless(node => node.AddFunction("hello/greet", () => "hello Ada"));
         await using var app = builder.Build();
         app.MapWaverless();
         await app.StartAsync();
-        Console.WriteLine(await new HttpClient().GetStringAsync($"{app.Urls.First()}/hello/greet"));
+        foreach (var path in new[] { "hello/greet", "health", "_waverless/" })
+            Console.WriteLine(await new HttpClient().GetStringAsync($"{app.Urls.First()}/{path}"));
         await app.StopAsync();
 
         var second = Host.CreateApplicationBuilder();
@@ -23,6 +25,15 @@ public sealed class BuildPropertyTests(Feed feed)
         using var host = second.Build();
         try { await host.StartAsync(); }
         catch (AppRejectedException e) { Console.WriteLine($"rejected: {e.Message}"); }
+
+        var third = Host.CreateApplicationBuilder();
+        third.Services.AddWaverless(node => node.UseMemory().AddScripts(all => all.AddJavaScript()));
+        using var scripts = third.Build();
+        await scripts.StartAsync();
+        var rule = Script.JavaScript("export function run() { return 1; }");
+        try { await scripts.Services.GetRequiredService<IApps>().DeployAsync("rule", rule); }
+        catch (Exception e) { Console.WriteLine($"script: {e.Message.ReplaceLineEndings(" ")}"); }
+        await scripts.StopAsync();
         """;
 
     [DeepRunTheory]
@@ -52,8 +63,9 @@ public sealed class BuildPropertyTests(Feed feed)
         Assert.False(IsPrecompiled(Path.Combine(folder, "site")));
         var app = Path.Combine(Feed.Repository, "samples", "QuickStart", "apps", "fn2");
         var output = await feed.Commands.RunAsync(folder, "dotnet", "site/host.dll", app);
-        Assert.Matches("hello Ada", output);
+        Assert.Matches("(?s)hello Ada.*Healthy.*<html", output);
         Assert.Matches("(?s)rejected: .*fn2.*Remove the property WaverlessWebAssembly", output);
+        Assert.Matches("script: .*Remove the property WaverlessWebAssembly", output);
     }
 
     [DeepRunFact]
@@ -151,6 +163,7 @@ public sealed class BuildPropertyTests(Feed feed)
               </PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="Waverless.AspNetCore" Version="{feed.Version}" />
+                <PackageReference Include="Waverless.Scripts.JavaScript" Version="{feed.Version}" />
               </ItemGroup>
             </Project>
             """

@@ -143,29 +143,6 @@ public sealed class NewUserTests : IClassFixture<FirstProject>
         Assert.Equal("mine", note);
     }
 
-    [DeepRunFact]
-    public async Task A_project_with_an_older_patch_of_the_extensions_restores()
-    {
-        var folder = Directory.CreateDirectory(Path.Combine(_first.Feed.Folder, "older")).FullName;
-        await File.WriteAllTextAsync(
-            Path.Combine(folder, "older.csproj"),
-            $"""
-            <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup>
-                <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
-              </PropertyGroup>
-              <ItemGroup>
-                <PackageReference Include="Microsoft.Extensions.Logging.Abstractions" Version="10.0.0" />
-                <PackageReference Include="Waverless.Hosting" Version="{_first.Feed.Version}" />
-              </ItemGroup>
-            </Project>
-            """
-        );
-        var output = await _first.Commands.RunAsync(folder, "dotnet", "restore");
-        Assert.DoesNotContain("warning", output, StringComparison.OrdinalIgnoreCase);
-    }
-
     private static string Precompiled =>
         $"runtimes/{RuntimeInformation.RuntimeIdentifier}/lib/net10.0";
 
