@@ -9,7 +9,7 @@ internal sealed class ContextChanges : IUnsavedChanges
 {
     private readonly DbContext _context;
     private readonly ContextTransactions _transactions;
-    private readonly FunctionDatabase _database;
+    private readonly RunDatabase _database;
 
     // The entities that have changed since the last save. A disposed context cannot list them.
     private readonly HashSet<object> _changed = new(ReferenceEqualityComparer.Instance);
@@ -26,11 +26,7 @@ internal sealed class ContextChanges : IUnsavedChanges
     // exceptions of interceptors.
     private int _unfinished;
 
-    public ContextChanges(
-        DbContext context,
-        ContextTransactions transactions,
-        FunctionDatabase database
-    )
+    public ContextChanges(DbContext context, ContextTransactions transactions, RunDatabase database)
     {
         (_context, _transactions, _database) = (context, transactions, database);
         context.ChangeTracker.Tracked += (_, change) => Track(change.Entry);

@@ -4,6 +4,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Npgsql;
+using Waverless.EntityFrameworkCore.Relational;
 using Waverless.Hosting;
 using Waverless.Runtime;
 using Waverless.Storage.Postgres.Sql;
@@ -15,7 +16,7 @@ namespace Waverless.EntityFrameworkCore;
 /// Creates the context of a service scope. In a function, checks that the context can use the
 /// function's connection, and makes it join the transaction. Thread-safe.
 /// </summary>
-internal sealed class ContextJoiner<TContext>
+internal sealed class ContextJoiner<TContext>(ContextActivator<TContext> activator)
     where TContext : DbContext
 {
     private static readonly string Name = typeof(TContext).Name;
@@ -24,10 +25,12 @@ internal sealed class ContextJoiner<TContext>
     private volatile bool _areEnumsChecked;
     private int _hasWarned;
 
+    public ContextActivator<TContext> Activator => activator;
+
     /// <exception cref="InvalidOperationException">The context cannot join the transaction.</exception>
     public TContext Create(IServiceProvider scope)
     {
-        var database = FunctionDatabase.Of(scope);
+        var database = RunDatabase.Of(scope);
         var run = SeparateWrites.Run;
         if (run is { Call.Function.IsWorkflow: true })
         {
@@ -42,7 +45,7 @@ internal sealed class ContextJoiner<TContext>
             && UnitCall.Of(run)?.Caller.Owns(scope) != true
         )
         {
-            database = FunctionDatabase.Of(run.Services);
+            database = RunDatabase.Of(run.Services);
         }
 
         if (database is null && run is not null)
@@ -59,9 +62,9 @@ internal sealed class ContextJoiner<TContext>
             Log.NoSharedDatabase(loggers.CreateLogger("Waverless.EntityFrameworkCore"), Name);
         }
 
-        if (database is not { IsInFunction: true })
+        if (database is not { IsInFunction: true, CommitsEachSave: false })
         {
-            var own = ActivatorUtilities.CreateInstance<TContext>(scope);
+            var own = activator.Create(scope);
             if (ContextServices.AreBound(scope))
             {
                 var source = HostContexts.SourceOf(own);
@@ -72,17 +75,17 @@ internal sealed class ContextJoiner<TContext>
             if (run is not null && ContextTransactions.Of(own) is { } transactions)
             {
                 // SeparateWrites refuses this save, so the run cannot commit without the changes.
-                var ofRun = FunctionDatabase.Of(run.Services);
+                var ofRun = RunDatabase.Of(run.Services);
                 ofRun?.SaveBeforeCommit(new ContextChanges(own, transactions, ofRun));
             }
 
-            scope.GetService<ScopeReuse>()?.Add(() => TryReset(own));
+            WorkflowContexts.Watch(own, scope);
             return own;
         }
 
         return CreateJoined(
-            FunctionDatabase.Of(scope) == database ? scope : run!.Services,
-            () => ActivatorUtilities.CreateInstance<TContext>(scope)
+            RunDatabase.Of(scope) == database ? scope : run!.Services,
+            () => activator.Create(scope)
         );
     }
 
@@ -90,9 +93,10 @@ internal sealed class ContextJoiner<TContext>
     /// <exception cref="InvalidOperationException">The context cannot join the transaction.</exception>
     public TContext CreateJoined(IServiceProvider scope, Func<TContext> create)
     {
-        var database = FunctionDatabase.Of(scope) ?? throw WithoutPostgres();
-        var connection = database.CanBeginLate
-            ? database.GetConnection()
+        var database = RunDatabase.Of(scope) ?? throw WithoutPostgres();
+        var connection =
+            database is not FunctionDatabase postgres ? null
+            : postgres.CanBeginLate ? postgres.GetConnection()
             : scope.GetRequiredService<NpgsqlTransaction>().Connection!;
         var context = create();
         try
@@ -107,27 +111,19 @@ internal sealed class ContextJoiner<TContext>
         }
     }
 
-    /// <summary>A waiting workflow must keep neither outdated entities nor a connection.</summary>
-    private static bool TryReset(TContext context)
-    {
-        context.ChangeTracker.Clear();
-        return !context.Database.IsRelational()
-            || context.Database.GetDbConnection().State == System.Data.ConnectionState.Closed;
-    }
-
     private static InvalidOperationException WithoutPostgres() =>
         Refusal(
             "the host does not call UsePostgres, so each rerun would repeat the changes. Call "
-                + "UsePostgres, also in a test. To commit the context separately, register it with "
-                + "AddDbContext."
+                + $"UsePostgres or UseDbContextOutbox<{Name}>, also in a test. To commit the context "
+                + "separately, register it with AddDbContext."
         );
 
     private static InvalidOperationException Refusal(string reason) =>
         new($"'{Name}' cannot join the function's transaction: {reason}");
 
-    private void Join(TContext context, FunctionDatabase database, NpgsqlConnection connection)
+    private void Join(TContext context, RunDatabase database, NpgsqlConnection? connection)
     {
-        if (!context.Database.IsNpgsql())
+        if (database is FunctionDatabase && !context.Database.IsNpgsql())
         {
             throw Refusal(
                 $"it uses {context.Database.ProviderName}. Call UseNpgsql, or register the context "
@@ -143,7 +139,7 @@ internal sealed class ContextJoiner<TContext>
             throw Refusal("its constructor does not pass its options to the base class.");
         }
 
-        if (SkippedInterceptors.Find(context) is { } method)
+        if (SkippedInterceptors.Find(context, opens: database is ContextDatabase) is { } method)
         {
             throw Refusal(
                 $"'{method}' would not run, because the node opens the connection and commits. Let the "
@@ -152,6 +148,24 @@ internal sealed class ContextJoiner<TContext>
             );
         }
 
+        if (database is FunctionDatabase postgres)
+        {
+            Connect(context, postgres, connection!);
+        }
+        else if (!((ContextDatabase)database).TryConnect(context))
+        {
+            throw Refusal(
+                "its provider or connection string differs from that of UseDbContextOutbox. To commit "
+                    + "the context separately, register it with AddDbContext."
+            );
+        }
+
+        transactions.Join(database, Name);
+        database.SaveBeforeCommit(new ContextChanges(context, transactions, database));
+    }
+
+    private void Connect(TContext context, FunctionDatabase database, NpgsqlConnection connection)
+    {
         if (SkippedInterceptors.CanSeeJoin(context))
         {
             database.Begin();
@@ -164,15 +178,6 @@ internal sealed class ContextJoiner<TContext>
 
         CheckEnums(context, database);
         context.Database.SetDbConnection(connection);
-        transactions.Join(database, Name);
-        database.SaveBeforeCommit(new ContextChanges(context, transactions, database));
-        if (context.Database.CreateExecutionStrategy().RetriesOnFailure)
-        {
-            throw Refusal(
-                "it enables retries outside of AddWaverlessDbContext, for example in "
-                    + "OnConfiguring. Move the call of EnableRetryOnFailure to AddWaverlessDbContext."
-            );
-        }
     }
 
     /// <summary>Throws if the function's connection cannot write an enum of the model.</summary>
@@ -219,7 +224,7 @@ internal static partial class Log
         4600,
         LogLevel.Warning,
         "Changes of {Context} are not committed together with functions, because the host does not "
-            + "call UsePostgres."
+            + "call UsePostgres or UseDbContextOutbox."
     )]
     public static partial void NoSharedDatabase(ILogger logger, string context);
 }

@@ -35,6 +35,7 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
     private object? _sentIn;
     private HashSet<object>? _written;
     private int _begun;
+    private bool _acceptsChanges;
 
     // Whether a save runs without a transaction of the calling code.
     private bool _isSavingAlone;
@@ -49,7 +50,20 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
 
     public bool IsIntercepting => _depth + SavedDepth > 0;
 
-    public bool HasUnsavedChanges => !FindPending().IsSubsetOf(_written ?? []);
+    public string Name => connection.Context.GetType().Name;
+
+    public bool HasUnsavedChanges
+    {
+        get
+        {
+            // Sends can be concurrent, but change detection is not thread-safe.
+            lock (_buffered)
+            {
+                return connection.Context.ChangeTracker.HasChanges()
+                    && !FindPending().IsSubsetOf(_written ?? []);
+            }
+        }
+    }
 
     public object? Identity => Transaction ?? (_depth > 0 ? this : null);
 
@@ -57,6 +71,8 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
         (object?)connection.CurrentTransaction?.GetDbTransaction()
         ?? Enlistment.EnlistedTransaction
         ?? Enlistment.CurrentAmbientTransaction;
+
+    private HostConnection Host => new(connection.DbConnection, Transaction);
 
     private ITransactionEnlistmentManager Enlistment => (ITransactionEnlistmentManager)connection;
 
@@ -76,7 +92,7 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
     {
         if (_depth == 0)
         {
-            return UseAsync(() => outbox.AddAsync(connection.DbConnection, entries, ct), ct);
+            return UseAsync(() => outbox.AddAsync(Host, entries, ct), ct);
         }
 
         lock (_buffered)
@@ -90,10 +106,7 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
     public async Task<List<OutboxEntry>> ReadAsync(IWorkOutbox outbox, string subject)
     {
         List<OutboxEntry> found = _depth > 0 ? [.. _buffered] : [];
-        await UseAsync(
-            async () => found.AddRange(await outbox.ReadAsync(connection.DbConnection, subject)),
-            default
-        );
+        await UseAsync(async () => found.AddRange(await outbox.ReadAsync(Host, subject)), default);
         return found;
     }
 
@@ -141,6 +154,8 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
         if (_written is null)
         {
             _written = [];
+            connection.Context.SavingChanges += (_, save) =>
+                _acceptsChanges = save.AcceptAllChangesOnSuccess;
             connection.Context.SaveChangesFailed += (_, _) => _isSavingAlone = false;
             connection.Context.SavedChanges += (_, saved) =>
                 (_isSavingAlone, _written) = (
@@ -199,7 +214,12 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
             await StoreAsync(CancellationToken.None).ConfigureAwait(false);
         }
 
-        (_announced, _isSavingAlone) = (null, false);
+        // The interceptors of SaveChanges(false) precede the event that reports its entities.
+        (_announced, _isSavingAlone, _written) = (
+            null,
+            false,
+            _acceptsChanges ? [] : FindPending()
+        );
         Clear();
     }
 
@@ -230,7 +250,7 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
             return !HasUnsavedChanges
                 ? null
                 : new(
-                    $"The transaction has enqueued work, but '{connection.Context.GetType().Name}' has "
+                    $"The transaction has enqueued work, but '{Name}' has "
                         + "unsaved changes. Call SaveChanges or ChangeTracker.Clear() before the commit."
                 );
         }
@@ -253,7 +273,7 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
     private Task StoreAsync(CancellationToken ct)
     {
         _isStored = true;
-        return UseAsync(() => _outbox!.AddAsync(connection.DbConnection, _buffered, ct), ct);
+        return UseAsync(() => _outbox!.AddAsync(Host, _buffered, ct), ct);
     }
 
     private void Clear()

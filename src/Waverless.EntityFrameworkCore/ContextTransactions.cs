@@ -3,7 +3,7 @@ using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
-using Npgsql;
+using Waverless.EntityFrameworkCore.Relational;
 using Waverless.Storage.Postgres.Sql;
 using Transaction = System.Transactions.Transaction;
 
@@ -20,16 +20,17 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
 {
     private readonly List<SavepointTransaction> _savepoints = [];
     private SavepointTransaction? _whole;
+    private ContextOutbox? _outbox;
 
     public bool IsDisposed { get; private set; }
 
-    public ContextOutbox Outbox => field ??= new(connection);
+    public ContextOutbox Outbox => _outbox ??= new(connection);
 
     /// <summary>The use of the context for which the code has left the transaction, or null.</summary>
     public DbContextId? SeparateLease { get; set; }
 
     /// <summary>Null outside of functions.</summary>
-    public FunctionDatabase? Database { get; private set; }
+    public RunDatabase? Database { get; private set; }
 
     /// <summary>Whether the context is in a function whose transaction has not begun.</summary>
     public bool IsWaiting { get; private set; }
@@ -57,7 +58,7 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
     public static ContextTransactions? Of(DbContext? context) =>
         context?.GetService<IDbContextTransactionManager>() as ContextTransactions;
 
-    public void Join(FunctionDatabase database, string context)
+    public void Join(RunDatabase database, string context)
     {
         IsWaiting = true;
         database.Join(transaction =>
@@ -175,10 +176,17 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
     public void EnlistTransaction(Transaction? transaction) =>
         Enlistment.EnlistTransaction(transaction);
 
-    public void ResetState() => connection.ResetState();
+    public void ResetState()
+    {
+        _outbox = null;
+        connection.ResetState();
+    }
 
-    public Task ResetStateAsync(CancellationToken cancellationToken = default) =>
-        connection.ResetStateAsync(cancellationToken);
+    public Task ResetStateAsync(CancellationToken cancellationToken = default)
+    {
+        _outbox = null;
+        return connection.ResetStateAsync(cancellationToken);
+    }
 
     // The check lives until the commit, so it must not reference the context.
     private static Func<string?> CreateCheck(
@@ -203,15 +211,18 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
         CancellationToken ct
     )
     {
-        var savepoint = CreateSavepoint(await Database!.RequestAsync(ct), level);
+        await Database!.RequestAsync(ct);
+        var savepoint = CreateSavepoint(Database.Begin(), level);
         await savepoint.CreateSavepointAsync(savepoint.Name, ct);
         _savepoints.Add(savepoint);
         return savepoint;
     }
 
-    private SavepointTransaction CreateSavepoint(NpgsqlTransaction joined, IsolationLevel level)
+    private SavepointTransaction CreateSavepoint(DbTransaction joined, IsolationLevel level)
     {
-        if (level != IsolationLevel.Unspecified && level != joined.IsolationLevel)
+        // SQLite reports a stricter level than the function has requested.
+        var isRequested = Database is ContextDatabase && level == ContextTransaction.Isolation;
+        if (level != IsolationLevel.Unspecified && level != joined.IsolationLevel && !isRequested)
         {
             throw new InvalidOperationException(
                 $"A transaction with the isolation level {level} cannot begin in a function, "

@@ -39,7 +39,8 @@ internal sealed class FirstUseFacade(
             )
             : inner.DatabaseCreator;
 
-    public IExecutionStrategyFactory ExecutionStrategyFactory => inner.ExecutionStrategyFactory;
+    public IExecutionStrategyFactory ExecutionStrategyFactory =>
+        inner.ExecutionStrategy as RetrySwitch ?? inner.ExecutionStrategyFactory;
 
     public IExecutionStrategy ExecutionStrategy
     {

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Npgsql;
+using Waverless.EntityFrameworkCore.Relational;
 using Waverless.Storage.Postgres.Sql;
 
 namespace Waverless.EntityFrameworkCore;
@@ -66,7 +67,7 @@ internal sealed class FirstUseInterceptor : IDbConnectionInterceptor, ISaveChang
     }
 
     // The function's transaction cannot have the scope's isolation level, timeout or other participants.
-    private static InvalidOperationException RefuseScope(FunctionDatabase database)
+    private static InvalidOperationException RefuseScope(RunDatabase database)
     {
         database.ObserveAmbient();
         return new(
@@ -76,13 +77,18 @@ internal sealed class FirstUseInterceptor : IDbConnectionInterceptor, ISaveChang
     }
 
     /// <summary>Returns null outside of functions.</summary>
-    private static FunctionDatabase? BeginSave(DbContextEventData save)
+    private static RunDatabase? BeginSave(DbContextEventData save)
     {
         var transactions = ContextTransactions.Of(save.Context);
         if (transactions?.Database is not { } database)
         {
             SeparateWrites.Check(save.Context);
             transactions?.Outbox.OnSaving();
+            return null;
+        }
+
+        if (database is ContextDatabase && !save.Context!.ChangeTracker.HasChanges())
+        {
             return null;
         }
 
@@ -94,7 +100,7 @@ internal sealed class FirstUseInterceptor : IDbConnectionInterceptor, ISaveChang
     }
 
     /// <summary>Returns null outside of functions.</summary>
-    private static FunctionDatabase? FindUnopened(ConnectionEventData opening) =>
+    private static RunDatabase? FindUnopened(ConnectionEventData opening) =>
         ContextTransactions.Of(opening.Context) switch
         {
             // A new connection would commit each statement on its own.
@@ -105,6 +111,6 @@ internal sealed class FirstUseInterceptor : IDbConnectionInterceptor, ISaveChang
             { Database: { } database, CurrentAmbientTransaction: not null } => throw RefuseScope(
                 database
             ),
-            var transactions => transactions?.Database,
+            var transactions => transactions?.Database as FunctionDatabase,
         };
 }

@@ -1,5 +1,7 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Compatibility;
 using Waverless.Hosting;
 using Waverless.Runtime;
 
@@ -15,21 +17,31 @@ internal static class HostContexts
         var own = services.Last(one =>
             one.ServiceType == typeof(IDbContextFactory<TContext>) && !one.IsKeyedService
         );
-        if (own.ImplementationType is { } type && type.Assembly == typeof(DbContext).Assembly)
+        if (
+            own.ImplementationFactory is not null
+            || own.ImplementationType?.Assembly == typeof(DbContext).Assembly
+        )
         {
-            services.Add(new(type, type, own.Lifetime));
             services[services.IndexOf(own)] = new(own.ServiceType, Resolve, own.Lifetime);
+        }
 
-            object Resolve(IServiceProvider provider)
-            {
-                var inner = (IDbContextFactory<TContext>)provider.GetRequiredService(type);
-                return ContextServices.AreBound(provider)
-                    ? new JoiningFactory<TContext>(
-                        inner,
-                        provider.GetRequiredService<ContextJoiner<TContext>>()
-                    )
-                    : inner;
-            }
+        object Resolve(IServiceProvider provider)
+        {
+            var inner =
+                (IDbContextFactory<TContext>)(
+                    own.ImplementationFactory?.Invoke(provider)
+                    ?? ActivatorUtilities.CreateInstance(provider, own.ImplementationType!)
+                );
+            var isWrapped =
+                inner is PooledDbContextFactory<TContext>
+                    ? provider.GetService<Behaviors>() is { JoinHostCode: true }
+                    : own.ImplementationFactory is null;
+            return isWrapped && ContextServices.AreBound(provider)
+                ? new JoiningFactory<TContext>(
+                    inner,
+                    provider.GetRequiredService<ContextJoiner<TContext>>()
+                )
+                : inner;
         }
     }
 

@@ -2,7 +2,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
-using Npgsql.EntityFrameworkCore.PostgreSQL.Infrastructure;
+using Waverless.EntityFrameworkCore.Relational;
 using Waverless.Storage.Postgres.Connections;
 
 namespace Waverless.EntityFrameworkCore;
@@ -13,6 +13,11 @@ namespace Waverless.EntityFrameworkCore;
 /// </summary>
 internal static class JoinableOptions
 {
+    public static bool AreApplied(DbContextOptions options) =>
+        options
+            .FindExtension<CoreOptionsExtension>()
+            ?.Interceptors?.Contains(FirstUseInterceptor.Instance) == true;
+
     public static void Apply(DbContextOptionsBuilder options, LoneSendCheck sends)
     {
         var relational = options
@@ -33,24 +38,14 @@ internal static class JoinableOptions
         options.ReplaceService<IDbContextTransactionManager, ContextTransactions>();
         options.ReplaceService<IDatabaseFacadeDependencies, FirstUseFacade>();
         options.ReplaceService<IInterceptors, ContextInterceptors>();
+        options.ReplaceService<IExecutionStrategy, RetrySwitch>();
         options.AddInterceptors(
             FirstUseInterceptor.Instance,
             TransactionGuard.Instance,
             SeparateWrites.Instance,
             StaleEntities.Instance,
+            FirstWriteInterceptor.Instance,
             sends
         );
-        if (
-            relational?.ExecutionStrategyFactory is { } ordinary
-            && options.Options.Extensions.Any(IsNpgsql)
-        )
-        {
-            new NpgsqlDbContextOptionsBuilder(options).ExecutionStrategy(
-                dependencies => new RetrySwitch(ordinary(dependencies), dependencies)
-            );
-        }
     }
-
-    private static bool IsNpgsql(IDbContextOptionsExtension extension) =>
-        extension.GetType().Assembly == typeof(NpgsqlDbContextOptionsBuilder).Assembly;
 }

@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Waverless.Runtime;
 
 namespace Waverless.EntityFrameworkCore;
@@ -16,7 +17,13 @@ internal sealed class JoiningFactory<TContext>(
     {
         if (SeparateWrites.Run is { } run)
         {
-            return joiner.CreateJoined(run.Services, inner.CreateDbContext);
+            // A pool would pass the function's connection on to other code.
+            return joiner.CreateJoined(
+                run.Services,
+                inner is PooledDbContextFactory<TContext>
+                    ? () => joiner.Activator.Create(run.Services)
+                    : inner.CreateDbContext
+            );
         }
 
         var context = inner.CreateDbContext();

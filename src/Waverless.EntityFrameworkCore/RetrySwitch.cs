@@ -9,16 +9,24 @@ namespace Waverless.EntityFrameworkCore;
 /// its strategy before it joins the transaction.
 /// </summary>
 internal sealed class RetrySwitch(
-    IExecutionStrategy ordinary,
+    IExecutionStrategyFactory configured,
     ExecutionStrategyDependencies dependencies
-) : IExecutionStrategy
+) : IExecutionStrategy, IExecutionStrategyFactory
 {
+    private readonly IExecutionStrategy _ordinary = configured.Create();
+
     public bool RetriesOnFailure => Current.RetriesOnFailure;
 
     private IExecutionStrategy Current =>
-        ContextTransactions.IsJoined(dependencies.CurrentContext.Context)
+        CanRetry && ContextTransactions.IsJoined(dependencies.CurrentContext.Context)
             ? new NonRetryingExecutionStrategy(dependencies)
-            : ordinary;
+            : _ordinary;
+
+    // Inside another strategy, RetriesOnFailure is false.
+    private bool CanRetry => _ordinary is ExecutionStrategy or { RetriesOnFailure: true };
+
+    public IExecutionStrategy Create() =>
+        CanRetry ? new RetrySwitch(configured, dependencies) : configured.Create();
 
     public TResult Execute<TState, TResult>(
         TState state,

@@ -1,6 +1,7 @@
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.EntityFrameworkCore.Relational;
 using Waverless.Runtime;
 
 namespace Waverless.EntityFrameworkCore;
@@ -136,15 +137,26 @@ internal sealed class ContextInterceptors(
     public TInterceptor? Aggregate<TInterceptor>()
         where TInterceptor : class, IInterceptor
     {
-        var combined = _aggregators[typeof(TInterceptor)].AggregateInterceptors(All);
+        var aggregator = _aggregators[typeof(TInterceptor)];
+        var combined = aggregator.AggregateInterceptors(All);
         if (
             typeof(TInterceptor) == typeof(ISaveChangesInterceptor)
             && combined is ISaveChangesInterceptor saves and not FirstUseInterceptor
-            && ContextTransactions.Of(services.GetRequiredService<ICurrentDbContext>().Context)
-                is { Database: null } own
         )
         {
-            combined = new SaveInterceptors(saves, own.Outbox);
+            combined = ContextTransactions.Of(
+                services.GetRequiredService<ICurrentDbContext>().Context
+            ) switch
+            {
+                { Database: null } own => new SaveInterceptors(saves, own.Outbox),
+
+                // The last interceptor can make the first change.
+                { Database: ContextDatabase } => aggregator.AggregateInterceptors([
+                    saves,
+                    FirstUseInterceptor.Instance,
+                ]),
+                _ => combined,
+            };
         }
 
         return (TInterceptor?)combined;

@@ -2,7 +2,6 @@ using System.Data;
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
-using Npgsql;
 using Waverless.Storage.Postgres.Sql;
 
 namespace Waverless.EntityFrameworkCore;
@@ -11,17 +10,17 @@ namespace Waverless.EntityFrameworkCore;
 /// A transaction that code has begun in a function. A commit keeps its changes in the function's
 /// transaction. A rollback, or disposal without a commit, undoes them and is reported to the run.
 /// </summary>
-internal sealed class SavepointTransaction(NpgsqlTransaction outer, FunctionDatabase database)
+internal sealed class SavepointTransaction(DbTransaction outer, RunDatabase database)
     : IDbContextTransaction,
         IInfrastructure<DbTransaction>
 {
     // Npgsql reuses the object of an ended transaction for other connections.
-    private readonly NpgsqlConnection? _connection = outer.Connection;
+    private readonly DbConnection? _connection = outer.Connection;
 
     public Guid TransactionId { get; } = Guid.NewGuid();
 
-    /// <summary>Name of the savepoint.</summary>
-    public string Name => $"wv_{TransactionId:N}";
+    /// <summary>Name of the savepoint. SQL Server allows 32 characters.</summary>
+    public string Name => $"wv_{TransactionId:N}"[..32];
 
     /// <summary>Whether this is the function's own transaction, which offers only savepoints.</summary>
     public bool IsWhole { get; init; }

@@ -27,7 +27,15 @@ internal sealed class SeparateWrites : IDbCommandInterceptor
             return;
         }
 
-        if (own.SeparateLease != context!.ContextId)
+        if (own.SeparateLease != context!.ContextId && run.Call.Function.IsWorkflow)
+        {
+            throw new InvalidOperationException(
+                $"'{run.Address}' writes with a '{context.GetType().Name}' that is not in its transaction. "
+                    + WorkflowContexts.Advice
+            );
+        }
+
+        if (own.SeparateLease != context.ContextId)
         {
             throw new InvalidOperationException(
                 $"'{run.Address}' writes with a '{context.GetType().Name}' that is not in its transaction. "

@@ -11,13 +11,19 @@ namespace Waverless.EntityFrameworkCore;
 /// </summary>
 internal static class SkippedInterceptors
 {
-    private static readonly ConcurrentDictionary<Type, string?> Known = new();
+    private static readonly ConcurrentDictionary<(Type, bool Opens), string?> Known = new();
 
     /// <summary>Returns the name of a method that would not run. Null if there is none.</summary>
-    public static string? Find(DbContext context) =>
+    /// <param name="context">The context.</param>
+    /// <param name="opens">Whether a context opens the function's connection.</param>
+    public static string? Find(DbContext context, bool opens) =>
         OfUser(context)
             .Select(interceptor =>
-                Known.GetOrAdd(interceptor.GetType(), static (_, found) => Find(found), interceptor)
+                Known.GetOrAdd(
+                    (interceptor.GetType(), opens),
+                    static (key, found) => Find(found, key.Opens),
+                    interceptor
+                )
             )
             .FirstOrDefault(method => method is not null);
 
@@ -48,10 +54,10 @@ internal static class SkippedInterceptors
             )
         ?? [];
 
-    private static string? Find(IInterceptor interceptor)
+    private static string? Find(IInterceptor interceptor, bool opens)
     {
         List<Delegate> skipped = [];
-        if (interceptor is IDbConnectionInterceptor c)
+        if (!opens && interceptor is IDbConnectionInterceptor c)
         {
             skipped.AddRange([
                 c.ConnectionOpening,

@@ -147,6 +147,7 @@ public static class WaverlessDbContextExtensions
             earlier?.Lifetime ?? optionsLifetime
         );
         HostContexts.WatchFactory<TContext>(services);
+        services.TryAddSingleton(_ => new ContextActivator<TContext>(services));
         services.TryAddSingleton<ContextJoiner<TContext>>();
         services.TryAddSingleton<LoneSendCheck>();
         services.TryAddScoped<HostTransactions>();

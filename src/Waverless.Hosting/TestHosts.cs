@@ -31,7 +31,7 @@ internal static class TestHosts
     /// Returns whether a test started the host: the host uses the test server, or the ASP.NET Core
     /// testing library is loaded. The second check detects tests that use Kestrel.
     /// </summary>
-    private static bool IsTest(IServiceProvider services) =>
+    public static bool IsTest(IServiceProvider services) =>
         (
             Type.GetType(ServerType) is { } type
             && services.GetService(type)?.GetType().FullName == TestServer

@@ -290,7 +290,7 @@ public static class WaverlessBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         if (BehaviorSettings.LevelOf(version) >= DefaultsLevel.V12)
         {
-            InjectedServices.AddUnkeyed(builder.Services);
+            InjectedServices.AddUnkeyed(builder.Services, BehaviorSettings.LevelOf(version));
         }
 
         return builder.Configure(options => options.Defaults = version);

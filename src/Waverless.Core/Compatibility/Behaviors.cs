@@ -179,6 +179,12 @@ internal sealed record Behaviors
     /// </summary>
     public bool ExactWorkflowEvents { get; init; }
 
+    /// <summary>
+    /// Whether a send of host code depends on open transactions and unsaved changes, and not on the
+    /// existence of a context. A function with immediate commits then has the contexts of host code.
+    /// </summary>
+    public bool JoinHostCode { get; init; }
+
     /// <summary>Whether libraries continue inside a workflow, and a start replays workflows.</summary>
     public bool StrictReplay { get; init; }
 

@@ -207,4 +207,25 @@ internal enum Failpoint
 
     /// <summary>A removed app's data was deleted, but the end of the deletion was not stored.</summary>
     RemovalErased,
+
+    /// <summary>A message is in an open transaction of the user's database.</summary>
+    RowsInserted,
+
+    /// <summary>Rows of the outbox were read, but not delivered.</summary>
+    RowsListed,
+
+    /// <summary>Rows of the outbox were delivered, but not deleted.</summary>
+    RowsDelivered,
+
+    /// <summary>Rows of the outbox were deleted, but the store still lists them.</summary>
+    RowsDeleted,
+
+    /// <summary>The rows, messages and receipt of a run are not committed yet.</summary>
+    RowsCommitting,
+
+    /// <summary>The rows of a run are committed, but the store lacks its result.</summary>
+    RowsCommitted,
+
+    /// <summary>Rows of the inbox were deleted, but their marks in the store were not.</summary>
+    RowsReceiptDeleted,
 }

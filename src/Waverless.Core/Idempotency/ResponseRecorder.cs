@@ -13,6 +13,8 @@ internal sealed class ResponseRecorder(
 {
     public bool NeedsCommit => true;
 
+    public byte[] IdentifyCall(PartitionId home) => call.RecordKey;
+
     public void Prepare(in InvocationResult result) => rules.DemandStorable(function, result);
 
     public void Append(Commit commit, PartitionId home, in InvocationResult result) =>

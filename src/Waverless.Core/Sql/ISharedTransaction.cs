@@ -1,3 +1,5 @@
+using Waverless.Apps;
+using Waverless.Invocations;
 using Waverless.Kv.Logs;
 
 namespace Waverless.Sql;
@@ -16,6 +18,11 @@ internal interface ISharedTransaction : IExternalTransaction
 
     /// <summary>Called when the transaction has committed with a staged commit. Must not throw.</summary>
     Action? OnStaged { get; set; }
+
+    /// <summary>Receives the result of the run before <see cref="CompleteAsync"/>.</summary>
+    /// <param name="result">The result.</param>
+    /// <param name="step">Identifies a step among those of its function. Null for a function.</param>
+    void SetResult(in InvocationResult result, string? step = null) { }
 
     /// <summary>
     /// Checks deferred constraints after the function has ended. Sets
@@ -37,3 +44,13 @@ internal interface ISharedTransaction : IExternalTransaction
     /// </summary>
     ValueTask CommitAsync();
 }
+
+/// <summary>Finds steps whose rows were committed before a crash, but whose results were not.</summary>
+internal interface IStepReceipts : IPlugin
+{
+    /// <summary>Returns null if the step must run.</summary>
+    ValueTask<StepReceipt?> FindAsync(Invocation turn, string step, CancellationToken ct);
+}
+
+/// <summary>The result of a step, and the transaction that the commit of this result must have.</summary>
+internal sealed record StepReceipt(byte[] Result, ISharedTransaction Transaction);

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Runtime.CompilerServices;
 using Waverless.Apps;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
@@ -23,18 +24,15 @@ internal interface IWorkOutbox
     /// <exception cref="ArgumentException">The transaction belongs to another provider.</exception>
     IHostTransaction Join(DbTransaction transaction);
 
-    /// <summary>Throws if the caller has an ambient transaction.</summary>
-    void RefuseAmbient();
-
     /// <summary>Stores messages in the transaction of an open connection.</summary>
     Task AddAsync(
-        DbConnection connection,
+        HostConnection connection,
         IReadOnlyList<OutboxEntry> entries,
         CancellationToken ct
     );
 
     /// <summary>Returns the messages that the transaction of an open connection has stored.</summary>
-    Task<List<OutboxEntry>> ReadAsync(DbConnection connection, string subject);
+    Task<List<OutboxEntry>> ReadAsync(HostConnection connection, string subject);
 
     /// <summary>Waits until all committed messages have had a delivery attempt.</summary>
     /// <param name="retries">Whether failed deliveries are attempted again at once.</param>
@@ -75,6 +73,9 @@ internal interface IHostTransaction
 /// <summary>A database context of host code, and its current transaction.</summary>
 internal interface IHostContext : IHostTransaction
 {
+    /// <summary>Name of the context's class.</summary>
+    string Name { get; }
+
     /// <summary>Whether a transaction is open, other than one that a save has begun.</summary>
     bool HasTransaction { get; }
 
@@ -103,4 +104,27 @@ internal sealed record OutboxEntry(string App, Message Message)
 
     public static StorageException Waiting(string work) =>
         new(StorageError.Unavailable, $"{work} is still in the outbox. Try again later.");
+}
+
+/// <summary>An open connection of host code.</summary>
+/// <param name="Connection">The connection.</param>
+/// <param name="Transaction">Its local or ambient transaction. Null if it has none.</param>
+internal readonly record struct HostConnection(DbConnection Connection, object? Transaction)
+{
+    private static readonly ConditionalWeakTable<DbConnection, SemaphoreSlim> Mutexes = [];
+
+    /// <summary>Queues concurrent sends, because a connection runs one command at a time.</summary>
+    public async Task<T> UseAsync<T>(Func<Task<T>> use)
+    {
+        var mutex = Mutexes.GetValue(Connection, static _ => new(1));
+        await mutex.WaitAsync();
+        try
+        {
+            return await use();
+        }
+        finally
+        {
+            mutex.Release();
+        }
+    }
 }

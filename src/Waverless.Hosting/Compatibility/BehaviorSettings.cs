@@ -122,6 +122,7 @@ internal static class BehaviorSettings
             ReportFailingFunctions = from13,
             JoinAfterHostedServices = from13,
             ExactWorkflowEvents = from13,
+            JoinHostCode = from13,
             RefuseStaleMembers = from13,
             StrictBatches = from13,
             ScopedWorkflows = from13 && set.StrictCancellation != false,

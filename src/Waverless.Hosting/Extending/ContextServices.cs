@@ -30,7 +30,8 @@ internal sealed class ContextServices(
     ];
 
     private readonly ConcurrentDictionary<(ServiceDescriptor, object?), object> _singletons = new();
-    private readonly bool _hasOutbox = FindOutbox(root) is not null;
+    private readonly bool _readsContexts =
+        FindOutbox(root) is not null || root.GetRequiredService<Behaviors>().JoinHostCode;
 
     /// <summary>An execution context without any <see cref="AsyncLocal{T}"/> values.</summary>
     public static ExecutionContext EmptyContext => field ??= OnNewThread(ExecutionContext.Capture)!;
@@ -90,12 +91,15 @@ internal sealed class ContextServices(
         }
     }
 
-    /// <summary>Binds the senders once the host has both an outbox and contexts that can feed it.</summary>
+    /// <summary>Binds the senders once the host has contexts on which its sends depend.</summary>
     /// <remarks>Other hosts keep their singletons, whose decorators can have state.</remarks>
     public static void BindOutbox(IServiceCollection services)
     {
         if (
-            services.Any(one => one.ServiceType == typeof(IWorkOutbox))
+            services.Any(one =>
+                one.ServiceType == typeof(IWorkOutbox)
+                || one.ImplementationInstance is JoinConsent { Level: >= DefaultsLevel.V13 }
+            )
             && services.Any(one => one.ServiceType == typeof(HostTransactions))
             && services.Any(one => one.ServiceType == typeof(JoinConsent))
         )
@@ -142,7 +146,7 @@ internal sealed class ContextServices(
                     ? service.KeyedImplementationFactory!(root, key)
                     : service.ImplementationFactory!(root)
         );
-        return (rule.ReadsScopes || _hasOutbox) && !container.IsRoot(scope)
+        return (rule.ReadsScopes || _readsContexts) && !container.IsRoot(scope)
             ? ((WorkSender)single).In(scope)
             : single;
     }
@@ -151,4 +155,4 @@ internal sealed class ContextServices(
 }
 
 /// <summary>Marks a host that has chosen to join services while it registers them.</summary>
-internal sealed class JoinConsent;
+internal sealed record JoinConsent(DefaultsLevel? Level);

@@ -69,16 +69,16 @@ internal sealed class InjectedServices(
             || (bool.TryParse(settings["Compatibility:JoinServices"], out var joins) && joins)
         )
         {
-            AddUnkeyed(services);
+            AddUnkeyed(services, BehaviorSettings.LevelOf(settings["Defaults"]));
         }
     }
 
     /// <summary>Needs the host's consent, because it displaces services that TryAdd adds later.</summary>
-    public static void AddUnkeyed(IServiceCollection services)
+    public static void AddUnkeyed(IServiceCollection services, DefaultsLevel? level)
     {
         services.TryAddSingleton<IKvStore>(provider => Of(provider).Store(null));
         services.TryAddSingleton<ITimers>(provider => Of(provider).Timers(null));
-        services.TryAddSingleton(new JoinConsent());
+        services.AddSingleton(new JoinConsent(level));
         ContextServices.BindOutbox(services);
         if (services.Any(one => one.ServiceType == typeof(ContextServices)))
         {

@@ -12,7 +12,7 @@ internal sealed class UnsavedContexts(TrapWarnings traps) : IContextCompletion
     public void OnUndone(List<IUnsavedChanges>? contexts) { }
 
     public ValueTask CompleteAsync(
-        FunctionDatabase database,
+        RunDatabase database,
         FunctionAddress function,
         bool isError,
         CancellationToken ct

@@ -1,6 +1,5 @@
 using System.Data.Common;
 using System.Diagnostics;
-using System.Runtime.CompilerServices;
 using Npgsql;
 using Waverless.Hosting;
 using Waverless.Jobs;
@@ -18,9 +17,6 @@ internal sealed class PostgresOutbox(
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
 
-    // The services allow concurrent calls, but a connection runs one command at a time.
-    private static readonly ConditionalWeakTable<DbConnection, SemaphoreSlim> Mutexes = [];
-
     public bool HasSends => relay.HasSends;
 
     public long LastLoneSend { get; set; }
@@ -28,27 +24,15 @@ internal sealed class PostgresOutbox(
     public bool IsSending(string subject) => relay.IsSending(subject);
 
     public IHostTransaction Join(DbTransaction transaction) =>
-        transaction is NpgsqlTransaction own
-            ? new Chosen(own, own.Connection)
+        transaction is NpgsqlTransaction
+            ? new NamedTransaction(transaction)
             : throw new ArgumentException(
                 $"The transaction is a {transaction.GetType().Name}; expected an NpgsqlTransaction.",
                 nameof(transaction)
             );
 
-    public void RefuseAmbient()
-    {
-        if (System.Transactions.Transaction.Current is not null)
-        {
-            throw new InvalidOperationException(
-                "A service can join a TransactionScope only through a context of AddWaverlessDbContext "
-                    + "or of its factory. Begin an Npgsql transaction and call InTransaction(), or "
-                    + "call OutsideTransaction() on the service."
-            );
-        }
-    }
-
     public async Task AddAsync(
-        DbConnection connection,
+        HostConnection connection,
         IReadOnlyList<OutboxEntry> entries,
         CancellationToken ct
     )
@@ -66,7 +50,7 @@ internal sealed class PostgresOutbox(
         );
     }
 
-    public Task<List<OutboxEntry>> ReadAsync(DbConnection connection, string subject) =>
+    public Task<List<OutboxEntry>> ReadAsync(HostConnection connection, string subject) =>
         IsSending(subject)
             ? RunExclusiveAsync(connection, own => table.ReadOwnAsync(own, subject))
             : Task.FromResult<List<OutboxEntry>>([]);
@@ -132,58 +116,11 @@ internal sealed class PostgresOutbox(
         return null;
     }
 
-    private static async Task<T> RunExclusiveAsync<T>(
-        DbConnection connection,
+    private static Task<T> RunExclusiveAsync<T>(
+        HostConnection on,
         Func<NpgsqlConnection, Task<T>> use
-    )
-    {
-        var mutex = Mutexes.GetValue(connection, static _ => new(1));
-        await mutex.WaitAsync();
-        try
-        {
-            return await use(
-                connection as NpgsqlConnection ?? throw OutboxTable.OtherDatabase(null)
-            );
-        }
-        finally
-        {
-            mutex.Release();
-        }
-    }
-
-    /// <summary>The transaction of <c>InTransaction</c>.</summary>
-    private sealed class Chosen(NpgsqlTransaction transaction, NpgsqlConnection? connection)
-        : IHostTransaction
-    {
-        public object? Identity
-        {
-            get
-            {
-                try
-                {
-                    // The getters throw after the end. Npgsql then reuses the object for other callers.
-                    _ = transaction.IsolationLevel;
-                    return transaction.Connection == connection ? transaction : null;
-                }
-                catch (InvalidOperationException)
-                {
-                    return null;
-                }
-            }
-        }
-
-        public Task AddAsync(
-            IWorkOutbox outbox,
-            IReadOnlyList<OutboxEntry> entries,
-            CancellationToken ct
-        ) =>
-            Identity is null
-                ? throw new InvalidOperationException(
-                    "The transaction of InTransaction has ended. Enqueue the work before the commit."
-                )
-                : outbox.AddAsync(connection!, entries, ct);
-
-        public async Task<List<OutboxEntry>> ReadAsync(IWorkOutbox outbox, string subject) =>
-            Identity is null ? [] : await outbox.ReadAsync(connection!, subject);
-    }
+    ) =>
+        on.UseAsync(() =>
+            use(on.Connection as NpgsqlConnection ?? throw OutboxTable.OtherDatabase(null))
+        );
 }

@@ -13,7 +13,7 @@ internal interface IContextCompletion
 
     /// <summary>Prepares the commit of a run.</summary>
     ValueTask CompleteAsync(
-        FunctionDatabase database,
+        RunDatabase database,
         FunctionAddress function,
         bool isError,
         CancellationToken ct
@@ -29,7 +29,7 @@ internal sealed class SavedContexts : IContextCompletion
         contexts?.ForEach(changes => changes.OnUndone());
 
     public ValueTask CompleteAsync(
-        FunctionDatabase database,
+        RunDatabase database,
         FunctionAddress function,
         bool isError,
         CancellationToken ct

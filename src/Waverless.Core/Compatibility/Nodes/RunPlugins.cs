@@ -22,7 +22,8 @@ internal static class RunPlugins
         plugins.Add(
             behaviors.StrictBatches ? new ManagedBatches() : new InferredBatches(behaviors.Traps),
             behaviors.KeepLargeResults ? new ResultRules(limits) : new SmallResults(limits),
-            behaviors.JoinServices ? new JoinRule() : new SeparateServices(behaviors.Traps)
+            behaviors.JoinServices ? new JoinRule() : new SeparateServices(behaviors.Traps),
+            behaviors.JoinHostCode ? new HostSendRule() : new EarlierHostSends(behaviors.Traps)
         );
         if (behaviors.CompleteReads)
         {

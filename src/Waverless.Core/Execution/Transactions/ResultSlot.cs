@@ -23,6 +23,8 @@ internal sealed class ResultSlot(
     /// <summary>Whether the result was stored as part of the called function's commit.</summary>
     public bool IsRecorded { get; private set; }
 
+    public byte[]? IdentifyCall(PartitionId home) => home == partition ? [.. key, .. hash] : null;
+
     public void Append(Commit commit, PartitionId home, in InvocationResult result)
     {
         if (home == partition)

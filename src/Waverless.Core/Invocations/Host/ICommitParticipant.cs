@@ -9,6 +9,9 @@ internal interface ICommitParticipant
     /// <summary>Whether the run must commit even if its function has written nothing.</summary>
     bool NeedsCommit => false;
 
+    /// <summary>Returns bytes that are equal for repeats of a call that takes effect once, or null.</summary>
+    byte[]? IdentifyCall(PartitionId home) => null;
+
     /// <summary>Checks the function's result before the commit is built.</summary>
     void Prepare(in InvocationResult result) { }
 

@@ -102,9 +102,11 @@ internal sealed class CommitPipeline(
         in CommitOrigin origin,
         CancellationToken ct
     ) =>
-        HasChangingLayouts || this.FindPause(app, origin) is not null
+        commit.Transaction is IPrecedingTransaction first
+            ? first.CommitFirstAsync(home!.Value, commit, origin)
+        : HasChangingLayouts || this.FindPause(app, origin) is not null
             ? LayoutWaits.CommitAsync(this, app, home, commit, origin, ct)
-            : CommitNowAsync(app, home, commit, origin, ct);
+        : CommitNowAsync(app, home, commit, origin, ct);
 
     /// <summary>Like <see cref="CommitAsync"/>, but does not wait for a repartitioning.</summary>
     public ValueTask<CommitResult> CommitNowAsync(

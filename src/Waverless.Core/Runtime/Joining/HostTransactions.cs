@@ -32,6 +32,9 @@ internal sealed class HostTransactions
     private static Calling? Current =>
         Entered.Value is { } one && one.Run == InvocationResources.Running ? one : null;
 
+    /// <summary>Whether the calling code can have a context, apart from those of its request.</summary>
+    public static bool IsEntered => Entered.Value is not null;
+
     /// <summary>Returns a number that orders sends and the beginnings of transactions.</summary>
     public static long NextMoment() => Interlocked.Increment(ref s_moment);
 

@@ -43,6 +43,8 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
     /// <summary>The run in which reads take place. Null to read the committed state.</summary>
     protected FunctionContext? Reader => Caller is null ? null : Rule.Reader;
 
+    private IHostSendRule HostRule => Commits.Catalog.Plugins.Find<IHostSendRule>()!;
+
     private IJoinRule Rule => Commits.Catalog.Plugins.Find<IJoinRule>()!;
 
     /// <summary>The invocation, if the calling code belongs to a transaction that may have ended.</summary>
@@ -62,7 +64,7 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
     public override WorkSender In(IServiceProvider? scope)
     {
         var copy = (JoinedService)base.In(scope);
-        copy._ofScope = outbox is null ? null : scope?.GetService<HostTransactions>();
+        copy._ofScope = scope?.GetService<HostTransactions>();
         copy._ofScope?.Enter();
         return copy;
     }
@@ -81,8 +83,8 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
         return With(
             outbox?.Join(transaction)
                 ?? throw new InvalidOperationException(
-                    "InTransaction needs a host that calls UsePostgres, and that sets 'Waverless:Defaults' "
-                        + "to '1.3' or 'Waverless:Compatibility:JoinServices' to true."
+                    "InTransaction needs a host that calls UsePostgres or UseDbContextOutbox, and that sets "
+                        + "'Waverless:Defaults' to '1.3' or 'Waverless:Compatibility:JoinServices' to true."
                 )
         );
     }
@@ -138,7 +140,7 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
 
     /// <summary>Returns whether a change joins a transaction. The run is null for an outbox.</summary>
     /// <exception cref="InvalidOperationException">
-    /// The run of the calling code has ended, or host code with a context sends without a transaction.
+    /// The run of the calling code has ended, or host code must not commit the change at once.
     /// </exception>
     protected bool Joins(out FunctionContext? run, bool isSend = true)
     {
@@ -148,29 +150,12 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
             return true;
         }
 
-        if (!_isExplicit && outbox is not null)
+        if (!_isExplicit)
         {
-            outbox.RefuseAmbient();
-            if (isSend && HostTransactions.ContextsOf(_ofScope) is not [])
-            {
-                throw new InvalidOperationException(
-                    "The calling code has a DbContext but no transaction, so its rows and this work would "
-                        + "commit separately. Call Database.BeginTransaction first, or name another "
-                        + $"transaction with InTransaction(transaction). {Advice}"
-                );
-            }
-
-            if (isSend && HostTransactions.HasBegun(_ofScope))
-            {
-                throw new InvalidOperationException(
-                    "Another async method of this scope or request has created a DbContext and begun a "
-                        + $"transaction. To join it, name it with InTransaction(transaction). {Advice}"
-                );
-            }
-
+            HostRule.Check(_ofScope, outbox, isSend);
             if (isSend && _ofScope is null)
             {
-                outbox.LastLoneSend = HostTransactions.NextMoment();
+                outbox?.LastLoneSend = HostTransactions.NextMoment();
             }
         }
 

@@ -25,11 +25,7 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
         var restarts = options?.RestartIfEnded == true;
         var delay = options?.Delay ?? default;
         var start =
-            delay > TimeSpan.Zero
-                ? WorkflowMessage.StartOf(host.Records.Now) with
-                {
-                    Name = WorkflowMessage.Announced,
-                }
+            delay > TimeSpan.Zero ? DelayedStarts.StartAt(host.Records.Now)
             : restarts ? WorkflowMessage.Restart
             : new(WorkflowInputKind.Start);
         var message = WorkflowMessage.Bind(
@@ -77,18 +73,7 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
 
             if (delay > TimeSpan.Zero)
             {
-                // The workflow must accept events and cancellations during the delay, and needs a
-                // status record to do so. Send an extra message that creates the record immediately.
-                batch.Add(
-                    message with
-                    {
-                        Payload = restarts ? message.Payload : default,
-                        Options = message.Options with { Delay = TimeSpan.Zero },
-                        Request = WorkflowMessage
-                            .Announce(start.Step, restarts ? delay : null)
-                            .Encode(),
-                    }
-                );
+                batch.Add(DelayedStarts.AnnouncementOf(message, start, restarts));
             }
 
             batch.Add(message);

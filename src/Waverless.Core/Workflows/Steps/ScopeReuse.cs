@@ -7,6 +7,11 @@ internal sealed class ScopeReuse
 {
     private readonly ConcurrentStack<Func<bool>> _resets = new();
 
+    /// <summary>Raised when the last running step has returned. An exception fails that step.</summary>
+    public event Action? StepsReturned;
+
+    public void OnStepsReturned() => StepsReturned?.Invoke();
+
     /// <summary>Adds code that runs after each turn, and returns whether its service can stay.</summary>
     public void Add(Func<bool> tryReset) => _resets.Push(tryReset);
 

@@ -3,6 +3,7 @@ using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Sql;
 
 namespace Waverless.Workflows;
 
@@ -11,7 +12,8 @@ internal sealed class StepRunner(
     TurnContext turn,
     WorkflowDefinition definition,
     WorkflowRun run,
-    RunningSteps steps
+    RunningSteps steps,
+    DateTimeOffset createdAt
 )
 {
     /// <summary>Number of deferrals after which a step's delays grow, to bound its history.</summary>
@@ -19,6 +21,7 @@ internal sealed class StepRunner(
 
     // Completes when the steps that began together on another thread have reached their first await.
     private Task _lastStart = Task.CompletedTask;
+    private int _running;
 
     public StepLimits Limits => field ??= new(turn, run.Open, steps);
 
@@ -84,7 +87,8 @@ internal sealed class StepRunner(
     {
         HistoryItem outcome;
         Exception? thrown = null;
-        var commits = false;
+        var (commits, hasReturned) = (false, false);
+        Interlocked.Increment(ref _running);
         try
         {
             if (!step.Limits.IsEmpty && Limits.FindError(step) is { } invalid)
@@ -99,16 +103,32 @@ internal sealed class StepRunner(
                 turn.Call.TestsConnections = true;
             }
 
+            var receipts = turn.Host.Catalog.Plugins.Find<IStepReceipts>();
+            var name = receipts is null
+                ? null
+                : $"{turn.Id}\n{createdAt.ToUnixTimeMilliseconds()}\n{step.Number}";
+            var finding = receipts?.FindAsync(turn.Call, name!, attempt.Token) ?? default;
+            usesSql |= !finding.IsCompleted;
+            var receipt = await finding;
+            scope.ChangedRows = receipt?.Transaction;
             if (usesSql)
             {
                 await scope.ConnectAsync(attempt.Token);
             }
 
-            outcome = OutcomeOf(step, await RunCodeAsync(step, scope, attempt, usesSql));
+            var result = receipt?.Result ?? await RunCodeAsync(step, scope, attempt, usesSql);
+            hasReturned = true;
+            if (Interlocked.Decrement(ref _running) == 0)
+            {
+                turn.OnStepsReturned();
+            }
+
+            outcome = OutcomeOf(step, result);
             Runtime.FailedUnit.ThrowIfIn(scope.Store?.Host);
             if (outcome.Kind == HistoryKind.Completed && scope.Transaction is { } transaction)
             {
                 definition.AddSqlStep(step.Item.Name);
+                transaction.SetResult(InvocationResult.Completed(result), name);
                 scope.ChangedRows = await transaction.CompleteAsync() ? transaction : null;
                 if (scope.ChangedRows is null)
                 {
@@ -149,6 +169,7 @@ internal sealed class StepRunner(
         finally
         {
             attempt.Permit?.Release();
+            Interlocked.Add(ref _running, hasReturned ? 0 : -1);
         }
 
         if (!commits)

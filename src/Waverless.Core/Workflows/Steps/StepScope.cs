@@ -163,6 +163,10 @@ internal sealed class StepScope(
         }
     }
 
+    /// <inheritdoc cref="ScopeReuse.StepsReturned"/>
+    public void OnStepsReturned() =>
+        (_isReleased ? null : _scope)?.ServiceProvider.GetService<ScopeReuse>()?.OnStepsReturned();
+
     /// <summary>Prepares the services for another turn. Returns false if they cannot stay.</summary>
     public bool TryReset()
     {

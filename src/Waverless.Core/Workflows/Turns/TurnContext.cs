@@ -174,6 +174,15 @@ internal sealed class TurnContext
         return _scopes![^1];
     }
 
+    /// <inheritdoc cref="ScopeReuse.StepsReturned"/>
+    public void OnStepsReturned()
+    {
+        for (var index = 0; index < _scopes?.Count; index++)
+        {
+            _scopes[index].OnStepsReturned();
+        }
+    }
+
     /// <summary>Takes the scope that a run has from an earlier turn.</summary>
     public void AdoptScope(object run, StepScope scope) =>
         (_scopes, _lastRun, UsesScope) = ([scope], run, true);

@@ -297,7 +297,13 @@ internal sealed class WorkflowTurn(
             && (run.Open.HasReadySteps || run.Open.HasHeldSteps || isReply || mustStop)
         )
         {
-            runner = new StepRunner(turn, definition, run, progress.Running);
+            runner = new StepRunner(
+                turn,
+                definition,
+                run,
+                progress.Running,
+                journal.Status.CreatedAt
+            );
             isPaused = !await new StepLoop(turn, journal, timers, run, progress).RunAsync(runner);
         }
 

@@ -1,0 +1,69 @@
+using Waverless.Apps;
+using Waverless.Sql;
+
+namespace Waverless.Runtime;
+
+/// <summary>Decides whether host code that has joined no transaction may commit at once.</summary>
+internal interface IHostSendRule : IPlugin
+{
+    /// <summary>Throws <see cref="InvalidOperationException"/> to refuse a change.</summary>
+    /// <param name="scope">The contexts of the service's scope. Null for a singleton.</param>
+    /// <param name="outbox">Null if the host has none.</param>
+    /// <param name="isSend">False for a change to keys or timers.</param>
+    void Check(HostTransactions? scope, IWorkOutbox? outbox, bool isSend);
+}
+
+/// <summary>Refuses work that would outlive a rollback, or precede the rows that it belongs to.</summary>
+internal sealed class HostSendRule : IHostSendRule
+{
+    private const string NoOutbox =
+        "the host has no outbox. Call UseDbContextOutbox or UsePostgres.";
+
+    /// <summary>Describes an open transaction that a change cannot join. Null if there is none.</summary>
+    public static string? FindUnjoined(HostTransactions? scope, IWorkOutbox? outbox, bool isSend)
+    {
+        if (System.Transactions.Transaction.Current is not null)
+        {
+            return outbox is null
+                ? $"This change cannot join the caller's TransactionScope, because {NoOutbox}"
+                : "A service can join a TransactionScope only through a context of AddWaverlessDbContext "
+                    + "or of its factory. Begin a database transaction and call InTransaction().";
+        }
+
+        if (outbox is null)
+        {
+            return
+                (scope is not null || HostTransactions.IsEntered)
+                && HostTransactions.FindOpen(scope) is { } open
+                ? $"This change cannot join the transaction or save of '{open.Name}', because {NoOutbox}"
+                : null;
+        }
+
+        if (isSend && HostTransactions.HasBegun(scope))
+        {
+            return "Another async method of this scope or request has created a DbContext and begun a "
+                + "transaction. To join it, name it with InTransaction(transaction).";
+        }
+
+        return null;
+    }
+
+    public void Check(HostTransactions? scope, IWorkOutbox? outbox, bool isSend)
+    {
+        if (
+            (FindUnjoined(scope, outbox, isSend) ?? (isSend ? FindUnsaved(scope) : null)) is
+            { } refusal
+        )
+        {
+            throw new InvalidOperationException($"{refusal} {JoinedService.Advice}");
+        }
+    }
+
+    private static string? FindUnsaved(HostTransactions? scope) =>
+        (scope is not null || HostTransactions.IsEntered)
+        && Array.Find(HostTransactions.ContextsOf(scope), one => one.HasUnsavedChanges)
+            is { } changed
+            ? $"'{changed.Name}' has unsaved changes but no transaction, so this work could run without "
+                + "its rows. Call Database.BeginTransaction first, or use IWaverlessUnitOfWork."
+            : null;
+}

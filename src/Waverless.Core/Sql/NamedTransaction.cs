@@ -1,0 +1,42 @@
+using System.Data.Common;
+
+namespace Waverless.Sql;
+
+/// <summary>The transaction of <c>InTransaction</c>.</summary>
+internal sealed class NamedTransaction(DbTransaction transaction) : IHostTransaction
+{
+    private readonly DbConnection? _connection = transaction.Connection;
+
+    public object? Identity
+    {
+        get
+        {
+            try
+            {
+                // Npgsql's getters throw after the end, and it then reuses the object for other callers.
+                _ = transaction.IsolationLevel;
+                return _connection is not null && transaction.Connection == _connection
+                    ? transaction
+                    : null;
+            }
+            catch (InvalidOperationException)
+            {
+                return null;
+            }
+        }
+    }
+
+    public Task AddAsync(
+        IWorkOutbox outbox,
+        IReadOnlyList<OutboxEntry> entries,
+        CancellationToken ct
+    ) =>
+        Identity is null
+            ? throw new InvalidOperationException(
+                "The transaction of InTransaction has ended. Enqueue the work before the commit."
+            )
+            : outbox.AddAsync(new(_connection!, transaction), entries, ct);
+
+    public async Task<List<OutboxEntry>> ReadAsync(IWorkOutbox outbox, string subject) =>
+        Identity is null ? [] : await outbox.ReadAsync(new(_connection!, transaction), subject);
+}

@@ -1,0 +1,234 @@
+using System.Data.Common;
+using System.Runtime.CompilerServices;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
+using Waverless.Invocations;
+using Waverless.Kv.Logs;
+using Waverless.Runtime;
+using Waverless.Runtime.Managed;
+using Waverless.Sql;
+using Waverless.Storage.Postgres.Sql;
+
+namespace Waverless.EntityFrameworkCore.Relational;
+
+/// <summary>The connection that the contexts of a run share in the user's database.</summary>
+/// <remarks>
+/// The transaction begins with the first write. A run that only reads therefore holds no lock, and can
+/// change keys.
+/// </remarks>
+internal sealed class ContextDatabase(
+    OutboxDatabase database,
+    RowOutbox outbox,
+    RowInbox inbox,
+    IServiceProvider scope
+) : RunDatabase(new SavedContexts()), IDisposable
+{
+    // A context that is being disposed no longer resolves its services.
+    private static readonly ConditionalWeakTable<DbConnection, ContextDatabase> Begun = [];
+
+    private readonly Lock _lock = new();
+
+    // Owns the connection, because the code can dispose its own contexts before the commit.
+    private DbContext? _owner;
+    private string? _connectionString;
+    private Task<DbTransaction>? _beginning;
+    private Action<DbTransaction>? _onBegun;
+    private bool _hasPlace;
+    private bool _isOpening;
+    private bool _isBorrowed;
+    private bool _isDisposed;
+
+    public OutboxDatabase Database => database;
+
+    public InvocationRun Run => ((InvocationHost)Context.Host).Run;
+
+    /// <summary>Null before the first write.</summary>
+    public ContextTransaction? Current { get; private set; }
+
+    public override ISharedTransaction? Transaction => Current;
+
+    public override bool IsUnreached => _isOpening;
+
+    public static bool HasTransaction(DbConnection connection) =>
+        Begun.TryGetValue(connection, out var run) && !run._isDisposed;
+
+    public override void Open(FunctionContext context, ITransactionScope? earlier)
+    {
+        base.Open(context, earlier);
+        if (earlier is ContextDatabase lender)
+        {
+            (_owner, _connectionString) = (lender._owner, lender._connectionString);
+            (Current, _beginning, _isBorrowed) = (lender.Current, lender._beginning, true);
+        }
+    }
+
+    /// <summary>Gives a context the run's connection. False if it is meant for another one.</summary>
+    public bool TryConnect(DbContext context)
+    {
+        Context.DemandTransaction();
+        lock (_lock)
+        {
+            if (_owner is null)
+            {
+                _owner = database.Context.Create(scope);
+                _connectionString = _owner.Database.GetConnectionString();
+            }
+
+            if (
+                context.Database.ProviderName != _owner.Database.ProviderName
+                || context.Database.GetConnectionString() != _connectionString
+            )
+            {
+                return false;
+            }
+
+            context.Database.SetDbConnection(_owner.Database.GetDbConnection());
+            return true;
+        }
+    }
+
+    public override void Join(Action<DbTransaction> onBegun)
+    {
+        lock (_lock)
+        {
+            if (Current is null)
+            {
+                _onBegun += onBegun;
+            }
+            else
+            {
+                onBegun(Current.Inner);
+            }
+        }
+    }
+
+    public override DbTransaction Begin() => Current?.Inner ?? Wait(RequestAsync(default));
+
+    public override Task<DbTransaction> RequestAsync(CancellationToken ct)
+    {
+        lock (_lock)
+        {
+            if (_beginning is null or { IsCompleted: true, IsCompletedSuccessfully: false })
+            {
+                _beginning = BeginAsync(ct);
+            }
+
+            return _beginning;
+        }
+    }
+
+    public override void CheckBeforeCommit(Func<string?> check) => Current!.Checks.Add(check);
+
+    // A step that blocks for the lock must not keep its workflow from committing the step that holds it.
+    public override async ValueTask ConnectAsync(CancellationToken ct) => await Task.Yield();
+
+    public override bool KeepConnectionIfUsed() => false;
+
+    public override TransactionFailure? FailureOf(Exception exception)
+    {
+        Current?.Fail(ContextTransaction.Classify(exception));
+        return Current?.Failure;
+    }
+
+    /// <summary>Lets the next run begin its transaction.</summary>
+    public void LeaveQueue()
+    {
+        if (Interlocked.Exchange(ref _hasPlace, false))
+        {
+            database.LastWriter = null;
+            database.Writers.Exit();
+        }
+    }
+
+    public override async ValueTask DisposeAsync()
+    {
+        if (_isBorrowed || Interlocked.Exchange(ref _isDisposed, true) || _owner is null)
+        {
+            return;
+        }
+
+        // The code can have ended without awaiting its statement.
+        await (_beginning ?? Task.CompletedTask).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing
+        );
+        try
+        {
+            await using var owner = _owner;
+            await (Current?.Inner.DisposeAsync() ?? default);
+        }
+        finally
+        {
+            LeaveQueue();
+        }
+    }
+
+    public void Dispose() => ContextOutbox.Wait(DisposeAsync().AsTask());
+
+    protected override ValueTask<bool> HasRowsAsync(CancellationToken ct) => new(true);
+
+    protected override void Fail(TransactionFailure failure) => Current!.Fail(failure);
+
+    private async Task<DbTransaction> BeginAsync(CancellationToken ct)
+    {
+        Concurrency.CallerContext.Leave();
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(
+            Context.CancellationToken,
+            ct
+        );
+        _isOpening = true;
+        await EnterQueueAsync(either.Token).ConfigureAwait(false);
+        try
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            var connection = _owner!.GetService<IRelationalConnection>();
+            await connection.OpenAsync(either.Token).ConfigureAwait(false);
+            _isOpening = false;
+            await database
+                .RequireOwnAsync(connection.DbConnection, either.Token)
+                .ConfigureAwait(false);
+            var transaction = await connection
+                .DbConnection.BeginTransactionAsync(ContextTransaction.Isolation, either.Token)
+                .ConfigureAwait(false);
+            lock (_lock)
+            {
+                Current = new(transaction, this, outbox, inbox);
+                Begun.AddOrUpdate(connection.DbConnection, this);
+                _onBegun?.Invoke(transaction);
+                return transaction;
+            }
+        }
+        catch when (Current is null)
+        {
+            LeaveQueue();
+            throw;
+        }
+    }
+
+    private async Task EnterQueueAsync(CancellationToken ct)
+    {
+        var call = Context.Call;
+        for (
+            var caller = call.Parent;
+            database.IsSqlite && caller is not null;
+            caller = caller.Parent
+        )
+        {
+            if (caller == database.LastWriter && !caller.Function.IsWorkflow)
+            {
+                _isOpening = false;
+                throw new InvalidOperationException(
+                    $"'{call.Address}' cannot write, because its caller '{caller.Address}' holds the only write "
+                        + "lock of SQLite. Make the call before the first save, or enqueue a job."
+                );
+            }
+        }
+
+        // The callers of a function can hold all places.
+        if (database.IsSqlite || call.CallDepth == 0)
+        {
+            await database.Writers.EnterAsync(ct).ConfigureAwait(false);
+            (_hasPlace, database.LastWriter) = (true, call);
+        }
+    }
+}

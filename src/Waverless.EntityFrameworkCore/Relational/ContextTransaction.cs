@@ -1,0 +1,246 @@
+using System.Data;
+using System.Data.Common;
+using Waverless.Diagnostics;
+using Waverless.Invocations;
+using Waverless.Kv;
+using Waverless.Kv.Logs;
+using Waverless.Sql;
+
+namespace Waverless.EntityFrameworkCore.Relational;
+
+/// <summary>The transaction of a function or step in the user's database. Not thread-safe.</summary>
+/// <remarks>It commits the rows, messages and result. The store then only completes the run.</remarks>
+internal sealed class ContextTransaction(
+    DbTransaction transaction,
+    ContextDatabase scope,
+    RowOutbox outbox,
+    RowInbox inbox
+) : ISharedTransaction, IPrecedingTransaction
+{
+    public const IsolationLevel Isolation = IsolationLevel.ReadCommitted;
+
+    private readonly HostConnection _on = new(transaction.Connection!, transaction);
+    private readonly NamedTransaction _state = new(transaction);
+    private (InvocationResult Result, string? Step) _ended;
+    private Receipt[] _receipts = [];
+
+    public DbTransaction Inner => transaction;
+
+    /// <summary>Each check returns why the transaction must not commit, or null.</summary>
+    public List<Func<string?>> Checks { get; } = [];
+
+    public Task WhenIdle => Task.CompletedTask;
+
+    public Action? OnStaged { get; set; }
+
+    public TransactionFailure? Failure { get; private set; }
+
+    public bool IsChecked => true;
+
+    public bool IsIndependent { get; set; }
+
+    /// <summary>Returns the failure for an error after which another run can succeed, or null.</summary>
+    public static TransactionFailure? Classify(Exception? exception) =>
+        exception switch
+        {
+            null => null,
+
+            // The SQL standard reserves this class for transactions that the database has rolled back.
+            DbException { SqlState: ['4', '0', ..] } => new(
+                InvocationStatus.Conflict,
+                exception.Message
+            ),
+            DbException { IsTransient: true } => new(
+                InvocationStatus.Unavailable,
+                exception.Message
+            ),
+            _ => Classify(exception.InnerException),
+        };
+
+    public void Fail(TransactionFailure? failure) => Failure ??= failure;
+
+    /// <summary>Throws if a further statement could commit on its own.</summary>
+    public void RequireOpen()
+    {
+        if (_state.Identity is null)
+        {
+            Fail(
+                new(
+                    InvocationStatus.Failed,
+                    "The function's transaction has ended early. Do not commit it or roll it back."
+                )
+            );
+        }
+
+        if (Failure is { } failure)
+        {
+            throw new InvocationRefusedException(failure.Status, failure.Reason);
+        }
+    }
+
+    public void SetResult(in InvocationResult result, string? step = null) =>
+        _ended = (result, step);
+
+    public async ValueTask<bool> CompleteAsync(bool mayDefer = false)
+    {
+        try
+        {
+            var writer = scope.Writer;
+            if (
+                (
+                    Checks.Select(check => check()).FirstOrDefault(one => one is not null)
+                    ?? FindKeys(writer)
+                ) is
+                { } refusal
+            )
+            {
+                Fail(new(InvocationStatus.Failed, refusal));
+            }
+
+            RequireOpen();
+            _receipts = await inbox.AddAsync(_on, scope.Run, _ended.Step, _ended.Result);
+            if (writer?.Transaction?.Writes is { Messages.Count: > 0 } writes)
+            {
+                await outbox.InsertAsync(_on, writer.Call.Address.App, EntriesOf(writer), default);
+                writes.ClearMessages();
+            }
+            else if (_receipts is [])
+            {
+                // After an error that the code has caught, PostgreSQL would turn the commit into a rollback.
+                await scope.Database.Inbox.FindAsync(_on, "", default);
+            }
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            Fail(
+                Classify(failure)
+                    ?? new(
+                        failure switch
+                        {
+                            KvWriteException write => CommitFailures.StatusOf(write.Result),
+                            StorageException storage => CommitFailures.StatusOf(storage),
+                            _ => InvocationStatus.Failed,
+                        },
+                        failure.Message
+                    )
+            );
+        }
+
+        return true;
+    }
+
+    public async ValueTask CommitAsync()
+    {
+        try
+        {
+            Failpoints.Hit(Failpoint.RowsCommitting);
+            await transaction.CommitAsync();
+            Failpoints.Hit(Failpoint.RowsCommitted);
+            scope.LeaveQueue();
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            Fail(
+                _on.Connection.State != ConnectionState.Open
+                    ? new(
+                        InvocationStatus.StorageFailed,
+                        $"The outcome of the commit is unknown: {failure.Message}"
+                    )
+                    : Classify(failure) ?? new(InvocationStatus.Failed, failure.Message)
+            );
+        }
+    }
+
+    public async ValueTask<CommitResult> CommitFirstAsync(
+        PartitionId home,
+        Commit commit,
+        CommitOrigin origin
+    )
+    {
+        if (await FindObstacleAsync(home, commit, origin) is { } obstacle)
+        {
+            return obstacle;
+        }
+
+        await CommitAsync();
+        if (Failure is { } failure)
+        {
+            return CommitResult.Rejected(CommitRejection.TransactionFailed, failure.Reason);
+        }
+
+        if (_receipts is not [])
+        {
+            return await inbox.SettleAsync(home, commit, origin, _receipts);
+        }
+
+        // A plain call has taken effect, and must not run again. The records of its locks and calls expire.
+        if (commit.OperationCount > commit.ConditionCount)
+        {
+            await ((Task)inbox.SettleAsync(home, commit, origin, []).AsTask()).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing
+            );
+        }
+
+        return CommitResult.Committed(default);
+    }
+
+    private static List<OutboxEntry> EntriesOf(InvocationRun writer)
+    {
+        var (commits, app, origin) = (writer.Commits, writer.Call.Address.App, writer.Origin());
+        var bound = commits.Binder.Bind(
+            commits.Catalog,
+            app,
+            new(),
+            origin with
+            {
+                Messages = writer.Transaction!.Writes.Messages,
+            }
+        );
+        List<OutboxEntry> entries = [];
+        foreach (var one in bound.Messages!)
+        {
+            // An event must be able to end while the backlog is full. Its messages then wait in the table.
+            var message = one with
+            {
+                Target = one.Resolve(app),
+                Sender = new(origin.Context),
+            };
+            if (
+                commits.Check(app, message) is { } refused
+                && !(origin.Context.FollowsEvent && refused.Rejection == CommitRejection.Overloaded)
+            )
+            {
+                throw new KvWriteException(refused);
+            }
+
+            entries.Add(new(app, message));
+        }
+
+        return entries;
+    }
+
+    private string? FindKeys(InvocationRun? writer) =>
+        writer?.Transaction?.Writes is { HasWrites: true, Buffered.OperationCount: > 0 }
+            ? $"'{writer.Call.Address}' changes keys, entities or timers and also the rows of "
+                + $"'{scope.Database.Context.Type.Name}', which cannot commit together. Make one of the "
+                + "changes in a job that the other enqueues, or use UsePostgres."
+            : null;
+
+    /// <summary>Checks the run's reads, event, tenant and locks with a commit that cannot succeed.</summary>
+    private async ValueTask<CommitResult?> FindObstacleAsync(
+        PartitionId home,
+        Commit commit,
+        CommitOrigin origin
+    )
+    {
+        var trial = new Commit { Ownership = commit.Ownership };
+        trial.Append(commit);
+        scope.Run.RequireOpen(trial);
+        origin.Guard?.AppendTo(trial, home);
+        var conditions = trial.ConditionCount;
+        trial.RequireAbsent("trial"u8, KeyArea.System);
+        trial.RequirePresent("trial"u8, KeyArea.System);
+        var result = await scope.Run.Commits.CommitQuietlyAsync(home, trial, default);
+        return result.FailedCondition >= conditions ? null : result;
+    }
+}

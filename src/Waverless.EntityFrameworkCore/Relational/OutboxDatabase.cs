@@ -1,0 +1,143 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Concurrency;
+using Waverless.Sql;
+
+namespace Waverless.EntityFrameworkCore.Relational;
+
+/// <summary>The context of <c>UseDbContextOutbox</c>.</summary>
+/// <param name="Type">Its class.</param>
+/// <param name="Create">Creates an instance that has joined nothing. The caller disposes it.</param>
+internal sealed record OutboxContext(Type Type, Func<IServiceProvider, DbContext> Create);
+
+/// <summary>The user's database with the outbox and the inbox. Thread-safe.</summary>
+internal sealed class OutboxDatabase(OutboxContext context, IServiceScopeFactory scopes)
+{
+    /// <summary>Leaves most connections of a default pool to the application.</summary>
+    private const int WritersMax = 32;
+
+    private Mapping? _mapping;
+    private string? _address;
+
+    public OutboxContext Context => context;
+
+    public OutboxRows Outbox => Map().Outbox;
+
+    public InboxRows Inbox => Map().Inbox;
+
+    /// <summary>Whether the database has one lock for all writers, and ignores a TransactionScope.</summary>
+    public bool IsSqlite => Map().IsSqlite;
+
+    /// <summary>Queues the node's transactions. SQLite's own wait for its lock blocks a thread.</summary>
+    public Gate Writers => Map().Writers;
+
+    /// <summary>With SQLite, the invocation that holds the lock, or null.</summary>
+    public Invocations.Invocation? LastWriter { get; set; }
+
+    /// <summary>Reads the model without a connection.</summary>
+    /// <exception cref="InvalidOperationException">The context cannot have an outbox.</exception>
+    public Mapping Map() =>
+        _mapping ?? LazyInitializer.EnsureInitialized(ref _mapping, CreateMapping);
+
+    /// <summary>Lends a connection without a transaction.</summary>
+    public Task<T> ReadAsync<T>(Func<HostConnection, Task<T>> read, CancellationToken ct)
+    {
+        // The caller's tenant, request and ambient transaction must not reach the connection.
+        using var detached = ExecutionContext.SuppressFlow();
+        return Task.Run(
+            async () =>
+            {
+                await using var scope = scopes.CreateAsyncScope();
+                await using var own = context.Create(scope.ServiceProvider);
+                var connection = own.GetService<IRelationalConnection>();
+                await connection.OpenAsync(ct, errorsExpected: true);
+                _address = AddressOf(connection.DbConnection);
+                return await read(new(connection.DbConnection, null));
+            },
+            ct
+        );
+    }
+
+    /// <summary>Lends a transaction, and commits it.</summary>
+    public async Task WriteAsync(Func<HostConnection, Task> write, CancellationToken ct)
+    {
+        await Writers.EnterNestedAsync(ct);
+        try
+        {
+            await ReadAsync(
+                async on =>
+                {
+                    await using var transaction = await on.Connection.BeginTransactionAsync(
+                        ContextTransaction.Isolation,
+                        ct
+                    );
+                    await write(on with { Transaction = transaction });
+                    await transaction.CommitAsync(ct);
+                    return true;
+                },
+                ct
+            );
+        }
+        finally
+        {
+            Writers.Exit();
+        }
+    }
+
+    /// <summary>Throws unless an open connection leads to this database.</summary>
+    public async ValueTask RequireOwnAsync(DbConnection connection, CancellationToken ct)
+    {
+        var actual = AddressOf(connection);
+        if (actual == _address)
+        {
+            return;
+        }
+
+        var expected = await ReadAsync(on => Task.FromResult(AddressOf(on.Connection)), ct);
+        if (actual != expected)
+        {
+            throw new InvalidOperationException(
+                $"The transaction is in {actual}, but the outbox of '{context.Type.Name}' is in {expected}. "
+                    + "Register the contexts of other databases with AddDbContext."
+            );
+        }
+    }
+
+    private static string AddressOf(DbConnection connection) =>
+        $"the database '{connection.Database}' at '{connection.DataSource}'";
+
+    private Mapping CreateMapping()
+    {
+        var scope = scopes.CreateAsyncScope();
+        try
+        {
+            using var own = context.Create(scope.ServiceProvider);
+            var problem =
+                !own.Database.IsRelational() ? $"uses {own.Database.ProviderName}, which has no SQL"
+                : RelationalOptionsExtension.Extract(own.GetService<IDbContextOptions>())
+                    is { Connection: not null, IsConnectionOwned: false }
+                    ? "has a connection object, which other threads cannot share"
+                : null;
+            if (problem is not null)
+            {
+                throw new InvalidOperationException(
+                    $"'{context.Type.Name}' {problem}. UseDbContextOutbox needs a relational provider with a "
+                        + "connection string. In a test, use SQLite with a temporary file."
+                );
+            }
+
+            // Entity Framework Core identifies its providers by this name.
+            var isSqlite = own.Database.ProviderName == "Microsoft.EntityFrameworkCore.Sqlite";
+            return new(new(own), new(own), isSqlite, new(isSqlite ? 1 : WritersMax, int.MaxValue));
+        }
+        finally
+        {
+            ContextOutbox.Wait(scope.DisposeAsync().AsTask());
+        }
+    }
+
+    internal sealed record Mapping(OutboxRows Outbox, InboxRows Inbox, bool IsSqlite, Gate Writers);
+}

@@ -1,0 +1,144 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using Waverless.Compatibility;
+using Waverless.Concurrency;
+using Waverless.Hosting;
+using Waverless.Hosting.Connectors;
+using Waverless.Storage;
+using Waverless.Storage.Postgres;
+using Waverless.Storage.Postgres.Sql;
+
+namespace Waverless.EntityFrameworkCore.Relational;
+
+/// <summary>Checks the settings of <c>UseDbContextOutbox</c>, and runs its background work.</summary>
+internal sealed class OutboxLifetime(
+    OutboxDatabase database,
+    RowRelay relay,
+    RowCleanup cleanup,
+    HostStop stop,
+    IServiceProvider services
+) : IHostedLifecycleService, IDisposable
+{
+    private static readonly TimeSpan CleanupInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly TaskCompletionSource _started = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+    private Task? _running;
+    private bool _isDisposed;
+
+    public Task StartingAsync(CancellationToken cancellationToken)
+    {
+        if (DesignTime.IsOn(services))
+        {
+            return Task.CompletedTask;
+        }
+
+        if (FindProblem() is { } problem)
+        {
+            throw new InvalidOperationException(
+                $"UseDbContextOutbox<{database.Context.Type.Name}> {problem}."
+            );
+        }
+
+        database.Map();
+        using var detached = ExecutionContext.SuppressFlow();
+        _running = Task.WhenAll(
+            relay.RunAsync(_started.Task, _stopping.Token),
+            CleanAsync(_stopping.Token)
+        );
+        return Task.CompletedTask;
+    }
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    // Any hosted service can create or migrate the database.
+    public Task StartedAsync(CancellationToken cancellationToken)
+    {
+        _started.TrySetResult();
+        return Task.CompletedTask;
+    }
+
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) =>
+        stop.FlushLastAsync(EndAsync, cancellationToken);
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public void Dispose()
+    {
+        if (!Interlocked.Exchange(ref _isDisposed, true))
+        {
+            _stopping.Cancel();
+            _stopping.Dispose();
+        }
+    }
+
+    private string? FindProblem()
+    {
+        var options = services.GetRequiredService<IOptions<WaverlessOptions>>().Value;
+        return services.GetService<ApplicationDatabase>() is not null
+                ? "cannot be combined with UsePostgres, which has its own outbox. Remove one of the calls"
+            : services.GetRequiredService<Behaviors>()
+                is not { JoinHostCode: true, JoinServices: true, CompleteContexts: true }
+                ? "needs the defaults of 1.3, with JoinServices and CompleteContexts. Call UseDefaults(\"1.3\")"
+            : options is { Durability: StorageDurability.Disk, DataFolder: not null }
+            || services.GetService<IConnectorReplacement>() is not null
+            || TestHosts.IsTest(services)
+                ? null
+            : "deletes rows whose work a power failure could lose. Use a data folder, and remove "
+                + "'Waverless:Durability' or set it to 'Disk'. In a test, call AddWaverlessTesting()";
+    }
+
+    private async Task CleanAsync(CancellationToken ct)
+    {
+        await _started.Task.WaitAsync(ct).ConfigureAwait(false);
+        var loop = new BackgroundLoop(
+            TimeProvider.System,
+            new Backoff(CleanupInterval, StopTimeout),
+            ct
+        )
+        {
+            Work = (
+                services.GetRequiredService<BackgroundHealth>(),
+                PostgresWork.HostOutbox,
+                "the outbox and deleting their rows"
+            ),
+            IsTransient = _ => true,
+        };
+        await loop.RunAsync(async () =>
+        {
+            await cleanup.RunAsync(ct);
+            return Round.Later;
+        });
+    }
+
+    // The next start continues with the rows that remain.
+    private async Task EndAsync(CancellationToken cancellationToken)
+    {
+        if (_isDisposed || Interlocked.Exchange(ref _running, null) is not { } running)
+        {
+            return;
+        }
+
+        var ct = _stopping.Token;
+        var last = Task.Run(
+            async () =>
+            {
+                await (relay.HasSends ? relay.FlushAsync(retries: false, ct) : Task.CompletedTask);
+                await cleanup.RunAsync(ct);
+            },
+            ct
+        );
+        await last.WaitAsync(StopTimeout, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Dispose();
+        await Task.WhenAll(last, running)
+            .WaitAsync(StopTimeout, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+}

@@ -1,0 +1,105 @@
+using System.Collections.Concurrent;
+using Waverless.Diagnostics;
+using Waverless.Kv;
+
+namespace Waverless.EntityFrameworkCore.Relational;
+
+/// <summary>Deletes the rows that the store has made needless. Thread-safe.</summary>
+/// <remarks>The delivery does not wait for this, because code that holds locks can await a delivery.</remarks>
+internal sealed class RowCleanup(OutboxDatabase database, StoreRecords records)
+{
+    private const int PageMax = 1_000;
+
+    private readonly ConcurrentDictionary<long, RowHead> _delivered = new();
+    private readonly ConcurrentDictionary<(string App, int Number), long> _settled = new();
+    private bool _hasRecovered;
+
+    public int DeliveredCount => _delivered.Count;
+
+    /// <summary>Returns whether a delivered row still waits for its deletion.</summary>
+    public bool Contains(long token) => _delivered.ContainsKey(token);
+
+    public void OnDelivered(RowHead row) => _delivered[row.Token] = row;
+
+    public void OnSettled(string app, int partition) =>
+        _settled.AddOrUpdate((app, partition), 0, (_, count) => count + 1);
+
+    public async Task RunAsync(CancellationToken ct)
+    {
+        await DeleteDeliveredAsync(ct);
+        var apps = records.Node.Commits.Catalog.Apps;
+        if (!_hasRecovered)
+        {
+            foreach (
+                var app in await database.ReadAsync(on => database.Inbox.ListAppsAsync(on, ct), ct)
+            )
+            {
+                for (
+                    var number = 0;
+                    number < apps.GetValueOrDefault(app)?.Partitions.Count;
+                    number++
+                )
+                {
+                    OnSettled(app, number);
+                }
+            }
+
+            _hasRecovered = true;
+        }
+
+        foreach (var entry in _settled)
+        {
+            var (app, number) = entry.Key;
+            var layout = apps.GetValueOrDefault(app)?.Partitions;
+            if (
+                layout is null
+                || number >= layout.Count
+                || await DeleteSettledAsync(layout.IdOf(number), ct)
+            )
+            {
+                _settled.TryRemove(entry);
+            }
+        }
+    }
+
+    public async Task DeleteDeliveredAsync(CancellationToken ct)
+    {
+        foreach (var page in _delivered.Values.OrderBy(row => row.Id).Chunk(PageMax))
+        {
+            await database.WriteAsync(on => database.Outbox.DeleteAsync(on, page, ct), ct);
+            Failpoints.Hit(Failpoint.RowsDeleted);
+            Array.ForEach(page, row => _delivered.TryRemove(row.Token, out _));
+        }
+    }
+
+    /// <summary>Returns false if the partition has further receipts.</summary>
+    private async Task<bool> DeleteSettledAsync(PartitionId home, CancellationToken ct)
+    {
+        var page = await records.Node.Commits.Engine.ScanAsync(
+            home,
+            KvRange.Prefix(StoreRecords.Settled, PageMax),
+            ReadOptions.System,
+            ct
+        );
+        var (commit, receipts) = (new Commit(), new List<Receipt>());
+        foreach (var mark in page.Entries)
+        {
+            receipts.Add(
+                new(
+                    mark.Key.ToString()[StoreRecords.Settled.Length..],
+                    StoreRecords.Decode(mark.Value)[0]
+                )
+            );
+            commit.DeleteIfRevision(mark.Key.Span, mark.Number, KeyArea.System);
+        }
+
+        if (receipts.Count > 0)
+        {
+            await database.WriteAsync(on => database.Inbox.DeleteAsync(on, receipts, ct), ct);
+            Failpoints.Hit(Failpoint.RowsReceiptDeleted);
+            await records.CommitAsync(home, commit, ct);
+        }
+
+        return page.Next is null;
+    }
+}

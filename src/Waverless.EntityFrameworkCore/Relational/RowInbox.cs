@@ -1,0 +1,205 @@
+using System.Security.Cryptography;
+using System.Text;
+using Waverless.Apps;
+using Waverless.Events;
+using Waverless.Invocations;
+using Waverless.Invocations.Idempotency;
+using Waverless.Kv;
+using Waverless.Sql;
+
+namespace Waverless.EntityFrameworkCore.Relational;
+
+/// <summary>Gives a run whose rows have already committed its first result. Thread-safe.</summary>
+internal sealed class RowInbox(OutboxDatabase database, StoreRecords records, RowCleanup cleanup)
+    : IRunInterceptor,
+        IStepReceipts
+{
+    public bool AppliesTo(DeployedFunction function) =>
+        function is { Commit: CommitMode.Atomic, Manifest.IsWorkflow: false };
+
+    public async ValueTask<InvocationResult> InvokeAsync(RunChain rest, CancellationToken ct)
+    {
+        var (run, call) = (rest.Run, rest.Run.Call);
+        Found? found;
+        try
+        {
+            found = await FindAsync(call, NamesOf(run, call.Batch?.Only), ct);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            return InvocationResult.Fail(
+                ct.IsCancellationRequested
+                    ? InvocationStatus.Cancelled
+                    : InvocationStatus.Unavailable,
+                Describe(failure)
+            );
+        }
+
+        if (found is null)
+        {
+            return await rest.InvokeAsync(ct);
+        }
+
+        if (call.Batch is { Events.Count: > 1 } batch)
+        {
+            batch.TrySplit();
+            return InvocationResult.Fail(
+                InvocationStatus.Unavailable,
+                "Another run has already processed an event in this batch."
+            );
+        }
+
+        rest.Host.Join(new SettledRows(this, found.Receipt), () => default);
+        return found.Result;
+    }
+
+    public async ValueTask<StepReceipt?> FindAsync(
+        Invocation turn,
+        string step,
+        CancellationToken ct
+    ) =>
+        await FindAsync(turn, [Encoding.UTF8.GetBytes(step)], ct) is { } found
+            ? new(found.Result.Body.ToArray(), new SettledRows(this, found.Receipt))
+            : null;
+
+    /// <summary>Stores the result of a run in its transaction. A plain call gets no receipt.</summary>
+    public async Task<Receipt[]> AddAsync(
+        HostConnection on,
+        InvocationRun run,
+        string? step,
+        InvocationResult result
+    )
+    {
+        byte[][] names = step is null
+            ? [.. NamesOf(run, only: null)]
+            : [Encoding.UTF8.GetBytes(step)];
+        if (names is [])
+        {
+            return [];
+        }
+
+        var address = run.Call.Address;
+        var function = await records.EnsureIdAsync(
+            address.App,
+            StoreRecords.Function + address.Function,
+            default
+        );
+        var receipts = Array.ConvertAll(
+            names,
+            name => new Receipt(IdOf(function, name), StoreRecords.NewId())
+        );
+        var isRead = step is not null || run.KeepsResult || !run.Call.IsEventTriggered;
+        var stored = StoredResponse.Of(
+            new byte[StoredResponse.FingerprintBytes],
+            result,
+            isRead ? int.MaxValue : 0
+        );
+        await database.Inbox.InsertAsync(on, address.App, receipts, stored.Encode());
+        return receipts;
+    }
+
+    /// <summary>Commits the result of a run to the store, and releases its receipts with it.</summary>
+    public async ValueTask<CommitResult> SettleAsync(
+        PartitionId home,
+        Commit commit,
+        CommitOrigin origin,
+        Receipt[] receipts
+    )
+    {
+        commit.Transaction = null;
+        Array.ForEach(
+            receipts,
+            one => StoreRecords.Put(commit, StoreRecords.Settled + one.Id, one.Token)
+        );
+        var result = await records.Node.Commits.CommitAsync(
+            home.App,
+            home,
+            commit,
+            origin,
+            default
+        );
+        cleanup.OnSettled(home.App, home.Number);
+        return result;
+    }
+
+    private static string IdOf(long function, byte[] name) =>
+        Convert.ToHexStringLower(
+            SHA256.HashData([.. Encoding.UTF8.GetBytes($"{function:x16}"), .. name]),
+            0,
+            16
+        );
+
+    /// <summary>Names the events of a run, or its call if that takes effect once.</summary>
+    private static IEnumerable<byte[]> NamesOf(InvocationRun run, Runtime.FunctionEvent? only)
+    {
+        var call = run.Call;
+        return call.Replay is not null ? []
+            : call.Batch is { } batch
+                ? (only is null ? batch.Events : [only]).Select(one =>
+                    NameOf(one.Id, batch.Pending[one.Index].Record)
+                )
+            : call.Event is { } record ? [NameOf(call.EventId, record)]
+            : (
+                call.Participant?.IdentifyCall(call.Home)
+                ?? run.Attempt.ResultSlot?.IdentifyCall(call.Home)
+            )
+                is { } name
+                ? [name]
+            : [];
+    }
+
+    // A restored store issues its revisions again.
+    private static byte[] NameOf(EventId id, EventRecord record) =>
+        Encoding.UTF8.GetBytes($"{id}\n{record.CreatedMs}");
+
+    private string Describe(Exception failure) =>
+        $"The inbox of '{database.Context.Type.Name}' could not be read: {failure.Message}";
+
+    private async ValueTask<Found?> FindAsync(
+        Invocation call,
+        IEnumerable<byte[]> names,
+        CancellationToken ct
+    )
+    {
+        // A function that has never written rows runs without the database.
+        long? function = null;
+        foreach (var name in names)
+        {
+            function ??= await records.FindIdAsync(
+                call.Address.App,
+                StoreRecords.Function + call.Address.Function,
+                ct
+            );
+            if (function is null)
+            {
+                break;
+            }
+
+            // The cleanup deletes the row before its mark, so the mark is read first.
+            var id = IdOf(function.Value, name);
+            var (settled, _) = await records.ReadAsync(call.Home, StoreRecords.Settled + id, ct);
+            if (
+                await database.ReadAsync(on => database.Inbox.FindAsync(on, id, ct), ct)
+                is not [var (receipt, result)]
+            )
+            {
+                continue;
+            }
+
+            if (!settled.Contains(receipt.Token))
+            {
+                return new(
+                    receipt,
+                    StoredResponse.Decode(result)?.ToResult(0)
+                        ?? throw new InvalidDataException($"The row '{id}' is damaged.")
+                );
+            }
+
+            await database.WriteAsync(on => database.Inbox.DeleteAsync(on, [receipt], ct), ct);
+        }
+
+        return null;
+    }
+
+    private sealed record Found(Receipt Receipt, InvocationResult Result);
+}

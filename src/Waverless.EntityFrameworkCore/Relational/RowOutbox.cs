@@ -1,0 +1,158 @@
+using System.Data.Common;
+using System.Runtime.CompilerServices;
+using Waverless.Diagnostics;
+using Waverless.Hosting;
+using Waverless.Kv;
+using Waverless.Runtime;
+using Waverless.Sql;
+using Waverless.Storage.Postgres.Sending;
+using Waverless.Workflows;
+
+namespace Waverless.EntityFrameworkCore.Relational;
+
+/// <summary>The outbox of <c>UseDbContextOutbox</c>. Thread-safe.</summary>
+internal sealed class RowOutbox(
+    OutboxDatabase database,
+    StoreRecords records,
+    RowRelay relay,
+    RowDelivery delivery,
+    DesignTime? designTime = null
+) : IWorkOutbox
+{
+    public bool HasSends => relay.HasSends;
+
+    public long LastLoneSend { get; set; }
+
+    public bool IsSending(string subject) =>
+        HasSends && relay.IsSending(OutboxTable.HashOf(subject));
+
+    public IHostTransaction Join(DbTransaction transaction) => new NamedTransaction(transaction);
+
+    public async Task AddAsync(
+        HostConnection connection,
+        IReadOnlyList<OutboxEntry> entries,
+        CancellationToken ct
+    )
+    {
+        if (designTime is not null)
+        {
+            return;
+        }
+
+        if (connection.Transaction is System.Transactions.Transaction && database.IsSqlite)
+        {
+            throw new InvalidOperationException(
+                $"SQLite ignores a TransactionScope. Call Database.BeginTransaction. {JoinedService.Advice}"
+            );
+        }
+
+        var now = records.Node.Commits.Now;
+        await connection.UseAsync(async () =>
+        {
+            await database.RequireOwnAsync(connection.Connection, ct);
+            foreach (var (app, message) in entries)
+            {
+                await InsertAsync(
+                    connection,
+                    app,
+                    DelayedStarts.Split(message, now).Select(one => new OutboxEntry(app, one)),
+                    ct
+                );
+            }
+
+            return true;
+        });
+    }
+
+    /// <summary>Stores the messages of one sender as they are.</summary>
+    public async Task InsertAsync(
+        HostConnection on,
+        string app,
+        IEnumerable<OutboxEntry> entries,
+        CancellationToken ct
+    )
+    {
+        var store = await records.EnsureIdAsync(app, StoreRecords.Store, ct);
+        relay.Watch(on, await database.Outbox.InsertAsync(on, store, entries, ct));
+        Failpoints.Hit(Failpoint.RowsInserted);
+    }
+
+    public async Task<List<OutboxEntry>> ReadAsync(HostConnection connection, string subject)
+    {
+        var rows = IsSending(subject)
+            ? await connection.UseAsync(() =>
+                database.Outbox.FindAsync(connection, OutboxTable.HashOf(subject))
+            )
+            : [];
+        return
+        [
+            .. rows.Where(row => relay.HasSent(connection, row.Token)).Select(row => row.Entry!),
+        ];
+    }
+
+    public Task FlushAsync(bool retries, CancellationToken ct) => relay.FlushAsync(retries, ct);
+
+    public async Task<bool> TryDeliverAsync(Predicate<OutboxEntry> isSelected, CancellationToken ct)
+    {
+        await FlushAsync(retries: true, ct);
+        return !await LoadAsync(delivery.Waiting, ct).AnyAsync(one => isSelected(one.Entry), ct);
+    }
+
+    public async Task DeleteAsync(Predicate<OutboxEntry> isSelected, CancellationToken ct)
+    {
+        List<RowHead> selected = [];
+        await foreach (
+            var (row, entry) in LoadAsync(
+                await database.ReadAsync(on => database.Outbox.ListAsync(on, ct), ct),
+                ct
+            )
+        )
+        {
+            if (
+                isSelected(entry)
+                && row.Store == await records.FindIdAsync(row.App, StoreRecords.Store, ct)
+            )
+            {
+                selected.Add(row);
+            }
+        }
+
+        if (selected.Count > 0)
+        {
+            await database.WriteAsync(on => database.Outbox.DeleteAsync(on, selected, ct), ct);
+        }
+    }
+
+    public async Task<OutboxEntry?> DeliverAsync(
+        string subject,
+        PartitionId home,
+        Commit conditions,
+        CancellationToken ct
+    )
+    {
+        await FlushAsync(retries: false, ct);
+        var hash = OutboxTable.HashOf(subject);
+        return (
+            await LoadAsync(delivery.Waiting.Where(row => row.Job == hash || row.Order == hash), ct)
+                .FirstOrDefaultAsync(ct)
+        ).Entry;
+    }
+
+    private async IAsyncEnumerable<(RowHead Row, OutboxEntry Entry)> LoadAsync(
+        IEnumerable<RowHead> rows,
+        [EnumeratorCancellation] CancellationToken ct
+    )
+    {
+        foreach (var row in rows)
+        {
+            var found = await database.ReadAsync(
+                on => database.Outbox.LoadAsync(on, [row], ct),
+                ct
+            );
+            if (found.GetValueOrDefault(row.Token) is { } entry)
+            {
+                yield return (row, entry);
+            }
+        }
+    }
+}

@@ -1,0 +1,18 @@
+using Waverless.EntityFrameworkCore.Relational;
+
+namespace Microsoft.EntityFrameworkCore;
+
+/// <summary>Extension methods that add the tables of Waverless to a model.</summary>
+public static class WaverlessModelBuilderExtensions
+{
+    /// <summary>Adds the two tables that <c>UseDbContextOutbox</c> needs.</summary>
+    /// <remarks>The default schema and the naming conventions of the model apply to them.</remarks>
+    /// <param name="model">The builder of <c>OnModelCreating</c>.</param>
+    public static ModelBuilder AddWaverlessTables(this ModelBuilder model)
+    {
+        ArgumentNullException.ThrowIfNull(model);
+        OutboxRows.AddTo(model);
+        InboxRows.AddTo(model);
+        return model;
+    }
+}

@@ -1,0 +1,243 @@
+using System.Data.Common;
+using System.Diagnostics.CodeAnalysis;
+using Waverless.Events;
+using Waverless.Hosting.Threads;
+using Waverless.Invocations;
+using Waverless.Kv.Logs;
+using Waverless.Runtime;
+using Waverless.Runtime.Managed;
+using Waverless.Sql;
+using Waverless.Storage.Postgres.Connections;
+using Waverless.Workflows;
+
+namespace Waverless.Storage.Postgres.Sql;
+
+/// <summary>Tracks the unsaved changes and the rollbacks of a run's contexts, in any database.</summary>
+internal abstract class RunDatabase(IContextCompletion completion) : ITransactionScope
+{
+    /// <summary>Most rounds of saves, whose interceptors can make further changes.</summary>
+    private const int SaveRoundsMax = 16;
+
+    private readonly Lock _lock = new();
+    private List<IUnsavedChanges>? _unsaved;
+    private System.Transactions.Transaction? _ambient;
+    private volatile string? _rollback;
+    private FunctionContext? _context;
+
+    public abstract ISharedTransaction? Transaction { get; }
+
+    public abstract bool IsUnreached { get; }
+
+    /// <summary>Whether the service scope belongs to a function or a workflow step.</summary>
+    public bool IsInFunction => _context is not null;
+
+    /// <summary>Whether the function has ordinary contexts, as host code has.</summary>
+    public bool CommitsEachSave =>
+        Context is { Behaviors.JoinHostCode: true, Host: InvocationHost { Run.IsAtomic: false } };
+
+    public bool CompletesContexts => completion is SavedContexts;
+
+    /// <summary>Whether keys or messages would be committed despite a rollback or unsaved rows.</summary>
+    public bool IsTorn => WriteCount > 0 && (_rollback is not null || FindUnsaved() is not []);
+
+    public bool RefusesStaleEntities => Context.Behaviors.StrictBatches;
+
+    public EventBatch? Batch => Context.Call.Batch;
+
+    public bool NeedsSave => (_unsaved is not null || _rollback is not null) && completion.IsNeeded;
+
+    /// <summary>Number of uncommitted writes and messages of the function or the calling step.</summary>
+    public int WriteCount =>
+        Writer is { Transaction: { HasWrites: true } open }
+            ? open.Writes.Messages.Count + open.Writes.Buffered.OperationCount
+            : 0;
+
+    /// <summary>The run that buffers these writes. Null for a step that has used no service.</summary>
+    public InvocationRun? Writer =>
+        (
+            (StepScope.Of(Context) is { } step ? step.Store?.Host : Context.Host) as InvocationHost
+        )?.Run;
+
+    protected FunctionContext Context =>
+        _context
+        ?? throw new InvalidOperationException(
+            "An NpgsqlTransaction was requested outside of a function. It is available only to "
+                + "functions and to the steps of workflows. Other code must open its own connection."
+        );
+
+    private OpenSavepoints Savepoints => field ??= new();
+
+    /// <summary>Returns the instance of a service scope. Null if the host has no database.</summary>
+    public static RunDatabase? Of(IServiceProvider scope) =>
+        scope.GetService(typeof(ITransactionScope)) as RunDatabase;
+
+    public virtual void Open(FunctionContext context, ITransactionScope? earlier) =>
+        _context = context;
+
+    /// <summary>Returns the transaction, and begins it if necessary.</summary>
+    /// <exception cref="InvalidOperationException">No function runs in this scope.</exception>
+    public abstract DbTransaction Begin();
+
+    /// <summary>Begins the transaction if necessary.</summary>
+    public abstract Task RequestAsync(CancellationToken ct);
+
+    /// <summary>Passes the transaction to a user of the connection as soon as it has begun.</summary>
+    public abstract void Join(Action<DbTransaction> onBegun);
+
+    /// <summary>Adds a check that returns why the transaction must not commit, or null.</summary>
+    public abstract void CheckBeforeCommit(Func<string?> check);
+
+    public abstract ValueTask ConnectAsync(CancellationToken ct);
+
+    public abstract bool KeepConnectionIfUsed();
+
+    public abstract TransactionFailure? FailureOf(Exception exception);
+
+    public abstract ValueTask DisposeAsync();
+
+    public void SaveBeforeCommit(IUnsavedChanges changes)
+    {
+        lock (_lock)
+        {
+            // A run can create a context for each row. Sweep only before the list would grow.
+            if (_unsaved?.Count == _unsaved?.Capacity)
+            {
+                _unsaved?.RemoveAll(static one => one.IsFinished);
+            }
+
+            (_unsaved ??= []).Add(changes);
+        }
+    }
+
+    /// <summary>Records a rollback, with the sentences that explain it to the user.</summary>
+    public void OnRollback(string reason) => _rollback ??= reason;
+
+    /// <summary>Records a new savepoint, and returns its name.</summary>
+    public string OnSavepoint(string name)
+    {
+        Savepoints.Add(name, WriteCount);
+        return name;
+    }
+
+    /// <summary>Records the release of a savepoint, and returns its name.</summary>
+    public string OnReleased(string name)
+    {
+        Savepoints.Remove(name);
+        return name;
+    }
+
+    /// <summary>Records a rollback to a savepoint, and returns its name.</summary>
+    public string OnUndone(string name)
+    {
+        if (WriteCount > Savepoints.Remove(name))
+        {
+            OnRollback($"Keys or messages were written after the savepoint '{name}'.");
+        }
+
+        completion.OnUndone(_unsaved);
+
+        return OnSavepoint(name);
+    }
+
+    public void ObserveAmbient()
+    {
+        try
+        {
+            if (System.Transactions.Transaction.Current is { } current && current != _ambient)
+            {
+                _ambient = current;
+                current.TransactionCompleted += (_, ended) =>
+                {
+                    if (
+                        ended.Transaction!.TransactionInformation.Status
+                        != System.Transactions.TransactionStatus.Committed
+                    )
+                    {
+                        OnRollback("A TransactionScope was not completed.");
+                    }
+                };
+            }
+        }
+        catch (InvalidOperationException)
+        {
+            // The scope has been completed, so it no longer has a current transaction.
+        }
+    }
+
+    public ValueTask SaveAsync(bool isError, CancellationToken ct) =>
+        completion.CompleteAsync(this, Context.Address, isError, ct);
+
+    /// <summary>Saves the contexts, or fails the transaction after a rollback.</summary>
+    public async ValueTask SaveContextsAsync(bool isError, CancellationToken ct)
+    {
+        // Code that rejects its input abandons its changes, and with them the work that depends on them.
+        if (isError && FindUnsaved() is not [] && WriteCount > 0)
+        {
+            OnRollback("It ended with an error status and unsaved changes.");
+        }
+
+        for (
+            var round = 0;
+            !isError && _rollback is null && FindUnsaved() is [_, ..] unsaved;
+            round++
+        )
+        {
+            if (round == SaveRoundsMax)
+            {
+                throw new InvalidOperationException(
+                    $"A DbContext still has changes after {SaveRoundsMax} saves. Check its interceptors."
+                );
+            }
+
+            foreach (var changes in unsaved)
+            {
+                await changes.SaveAsync(ct);
+            }
+        }
+
+        if (_rollback is { } reason)
+        {
+            // Code that only reads often disposes its transaction without a commit.
+            await RequestAsync(ct);
+            if (WriteCount > 0 || FindUnsaved() is not [] || await HasRowsAsync(ct))
+            {
+                Fail(
+                    new(InvocationStatus.Failed, $"The whole run was rolled back. {reason}")
+                    {
+                        IsRequested = true,
+                    }
+                );
+                if (!isError)
+                {
+                    throw new InvalidOperationException($"The whole run was rolled back. {reason}");
+                }
+            }
+        }
+    }
+
+    /// <summary>Blocks the thread, and gives the pool another one meanwhile.</summary>
+    [SuppressMessage(
+        "Usage",
+        "VSTHRD002:Avoid problematic synchronous waits",
+        Justification = "Services are resolved synchronously."
+    )]
+    protected static T Wait<T>(Task<T> opening)
+    {
+        var isReplaced = !opening.IsCompleted && PoolReserve.TryChange(1);
+        try
+        {
+            return opening.GetAwaiter().GetResult();
+        }
+        finally
+        {
+            _ = isReplaced && PoolReserve.TryChange(-1);
+        }
+    }
+
+    /// <summary>Returns whether the transaction may have changed or locked rows.</summary>
+    protected abstract ValueTask<bool> HasRowsAsync(CancellationToken ct);
+
+    protected abstract void Fail(TransactionFailure failure);
+
+    private List<IUnsavedChanges> FindUnsaved() => _unsaved?.FindAll(one => one.HasChanges()) ?? [];
+}
