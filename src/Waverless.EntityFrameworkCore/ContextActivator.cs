@@ -1,3 +1,4 @@
+using Waverless.Compatibility;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
@@ -9,32 +10,31 @@ namespace Waverless.EntityFrameworkCore;
 internal sealed class ContextActivator<TContext>(IServiceCollection services)
     where TContext : DbContext
 {
-    // A later AddDbContext adds a scoped configuration, which singleton options cannot resolve.
-    private readonly bool _needsScope =
-        services.LastOrDefault(one => one.ServiceType == typeof(DbContextOptions<TContext>))
-            is { Lifetime: ServiceLifetime.Singleton, ImplementationInstance: null }
-        && services.Any(one =>
-            one.ServiceType == typeof(IDbContextOptionsConfiguration<TContext>)
-            && one.Lifetime == ServiceLifetime.Scoped
-        );
+    // A later AddDbContext adds a scoped configuration, which a singleton cannot resolve.
+    private readonly bool _hasScopedPart = services.Any(one => one.ServiceType == typeof(IDbContextOptionsConfiguration<TContext>) && one.Lifetime == ServiceLifetime.Scoped);
+    private readonly bool _hasSharedOptions = services.LastOrDefault(one => one.ServiceType == typeof(DbContextOptions<TContext>)) is { Lifetime: ServiceLifetime.Singleton, ImplementationInstance: null };
 
     public TContext Create(IServiceProvider scope)
     {
-        var options = _needsScope
-            ? Configure(scope)
-            : scope.GetRequiredService<DbContextOptions<TContext>>();
-        if (
-            !JoinableOptions.AreApplied(options)
-            && scope.GetService<Waverless.Compatibility.Behaviors>() is { JoinHostCode: true }
-        )
+        if (scope.GetService<Behaviors>() is not { JoinHostCode: true })
+        {
+            return ActivatorUtilities.CreateInstance<TContext>(scope);
+        }
+
+        var options = _hasScopedPart && _hasSharedOptions ? Configure(scope) : scope.GetRequiredService<DbContextOptions<TContext>>();
+        if (!JoinableOptions.AreApplied(options))
         {
             var builder = new DbContextOptionsBuilder<TContext>(options);
             JoinableOptions.Apply(builder, scope.GetRequiredService<LoneSendCheck>());
-            return ActivatorUtilities.CreateInstance<TContext>(scope, builder.Options);
+            options = builder.Options;
         }
 
-        return ActivatorUtilities.CreateInstance<TContext>(scope, _needsScope ? [options] : []);
+        return ActivatorUtilities.CreateInstance<TContext>(scope, options);
     }
+
+    /// <summary>Returns a factory for contexts whose options depend on a scope. Otherwise null.</summary>
+    public IDbContextFactory<TContext>? CreateFactory(IServiceProvider provider, ServiceLifetime lifetime) =>
+        !_hasScopedPart ? null : new Factory(this, lifetime == ServiceLifetime.Singleton ? provider.CreateScope().ServiceProvider : provider);
 
     private static DbContextOptions<TContext> Configure(IServiceProvider scope)
     {
@@ -46,4 +46,6 @@ internal sealed class ContextActivator<TContext>(IServiceCollection services)
 
         return builder.Options;
     }
+
+private sealed class Factory(ContextActivator<TContext> activator, IServiceProvider scope) : IDbContextFactory<TContext> { public TContext CreateDbContext() => activator.Create(scope); }
 }

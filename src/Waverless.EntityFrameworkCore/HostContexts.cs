@@ -27,19 +27,20 @@ internal static class HostContexts
 
         object Resolve(IServiceProvider provider)
         {
-            var inner =
+            var joiner = provider.GetRequiredService<ContextJoiner<TContext>>();
+var joinsAll = provider.GetService<Behaviors>() is { JoinHostCode: true };
+var inner =
                 (IDbContextFactory<TContext>)(
                     own.ImplementationFactory?.Invoke(provider)
-                    ?? ActivatorUtilities.CreateInstance(provider, own.ImplementationType!)
+                    ?? (joinsAll ? joiner.Activator.CreateFactory(provider, own.Lifetime) : null) ?? ActivatorUtilities.CreateInstance(provider, own.ImplementationType!)
                 );
             var isWrapped =
                 inner is PooledDbContextFactory<TContext>
-                    ? provider.GetService<Behaviors>() is { JoinHostCode: true }
+                    ? joinsAll
                     : own.ImplementationFactory is null;
             return isWrapped && ContextServices.AreBound(provider)
                 ? new JoiningFactory<TContext>(
-                    inner,
-                    provider.GetRequiredService<ContextJoiner<TContext>>()
+                    inner, joiner
                 )
                 : inner;
         }

@@ -22,7 +22,7 @@ public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
 
     /// <summary>
     /// Prefixes of the places that other tests visit. Those of joins are in JoinCrashTests, and those of
-    /// staged commits in the CrashTests of PostgreSQL.
+    /// staged commits in the CrashTests of PostgreSQL. Rows are in the KillTests of Entity Framework Core.
     /// </summary>
     private static readonly string[] Elsewhere =
     [
@@ -31,6 +31,7 @@ public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
         RemovalCrashTests.Places,
         "Join",
         "Staged",
+"Rows",
     ];
 
     private readonly TemporaryFolder _folder = new();

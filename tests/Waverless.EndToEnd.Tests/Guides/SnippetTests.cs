@@ -19,6 +19,7 @@ public sealed partial class SnippetTests
                     "Waverless.AspNetCore.Tests/Confining",
                     "Waverless.AspNetCore.Tests/Extending",
                     "Waverless.Connectors.Tests/Guides",
+"Waverless.EntityFrameworkCore.Tests/Guides",
                     "Waverless.EndToEnd.Tests/Guides",
                     "Waverless.EndToEnd.Tests/Delegates",
                     "Waverless.Scripts.CSharp.Tests/Guides",
