@@ -1,7 +1,7 @@
-using Waverless.Compatibility;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Compatibility;
 
 namespace Waverless.EntityFrameworkCore;
 
@@ -11,8 +11,13 @@ internal sealed class ContextActivator<TContext>(IServiceCollection services)
     where TContext : DbContext
 {
     // A later AddDbContext adds a scoped configuration, which a singleton cannot resolve.
-    private readonly bool _hasScopedPart = services.Any(one => one.ServiceType == typeof(IDbContextOptionsConfiguration<TContext>) && one.Lifetime == ServiceLifetime.Scoped);
-    private readonly bool _hasSharedOptions = services.LastOrDefault(one => one.ServiceType == typeof(DbContextOptions<TContext>)) is { Lifetime: ServiceLifetime.Singleton, ImplementationInstance: null };
+    private readonly bool _hasScopedPart = services.Any(one =>
+        one.ServiceType == typeof(IDbContextOptionsConfiguration<TContext>)
+        && one.Lifetime == ServiceLifetime.Scoped
+    );
+    private readonly bool _hasSharedOptions =
+        services.LastOrDefault(one => one.ServiceType == typeof(DbContextOptions<TContext>)) is
+        { Lifetime: ServiceLifetime.Singleton, ImplementationInstance: null };
 
     public TContext Create(IServiceProvider scope)
     {
@@ -21,7 +26,10 @@ internal sealed class ContextActivator<TContext>(IServiceCollection services)
             return ActivatorUtilities.CreateInstance<TContext>(scope);
         }
 
-        var options = _hasScopedPart && _hasSharedOptions ? Configure(scope) : scope.GetRequiredService<DbContextOptions<TContext>>();
+        var options =
+            _hasScopedPart && _hasSharedOptions
+                ? Configure(scope)
+                : scope.GetRequiredService<DbContextOptions<TContext>>();
         if (!JoinableOptions.AreApplied(options))
         {
             var builder = new DbContextOptionsBuilder<TContext>(options);
@@ -33,8 +41,18 @@ internal sealed class ContextActivator<TContext>(IServiceCollection services)
     }
 
     /// <summary>Returns a factory for contexts whose options depend on a scope. Otherwise null.</summary>
-    public IDbContextFactory<TContext>? CreateFactory(IServiceProvider provider, ServiceLifetime lifetime) =>
-        !_hasScopedPart ? null : new Factory(this, lifetime == ServiceLifetime.Singleton ? provider.CreateScope().ServiceProvider : provider);
+    public IDbContextFactory<TContext>? CreateFactory(
+        IServiceProvider provider,
+        ServiceLifetime lifetime
+    ) =>
+        !_hasScopedPart
+            ? null
+            : new Factory(
+                this,
+                lifetime == ServiceLifetime.Singleton
+                    ? provider.CreateScope().ServiceProvider
+                    : provider
+            );
 
     private static DbContextOptions<TContext> Configure(IServiceProvider scope)
     {
@@ -47,5 +65,9 @@ internal sealed class ContextActivator<TContext>(IServiceCollection services)
         return builder.Options;
     }
 
-private sealed class Factory(ContextActivator<TContext> activator, IServiceProvider scope) : IDbContextFactory<TContext> { public TContext CreateDbContext() => activator.Create(scope); }
+    private sealed class Factory(ContextActivator<TContext> activator, IServiceProvider scope)
+        : IDbContextFactory<TContext>
+    {
+        public TContext CreateDbContext() => activator.Create(scope);
+    }
 }

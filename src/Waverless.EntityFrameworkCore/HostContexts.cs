@@ -28,20 +28,19 @@ internal static class HostContexts
         object Resolve(IServiceProvider provider)
         {
             var joiner = provider.GetRequiredService<ContextJoiner<TContext>>();
-var joinsAll = provider.GetService<Behaviors>() is { JoinHostCode: true };
-var inner =
+            var joinsAll = provider.GetService<Behaviors>() is { JoinHostCode: true };
+            var inner =
                 (IDbContextFactory<TContext>)(
                     own.ImplementationFactory?.Invoke(provider)
-                    ?? (joinsAll ? joiner.Activator.CreateFactory(provider, own.Lifetime) : null) ?? ActivatorUtilities.CreateInstance(provider, own.ImplementationType!)
+                    ?? (joinsAll ? joiner.Activator.CreateFactory(provider, own.Lifetime) : null)
+                    ?? ActivatorUtilities.CreateInstance(provider, own.ImplementationType!)
                 );
             var isWrapped =
                 inner is PooledDbContextFactory<TContext>
                     ? joinsAll
                     : own.ImplementationFactory is null;
             return isWrapped && ContextServices.AreBound(provider)
-                ? new JoiningFactory<TContext>(
-                    inner, joiner
-                )
+                ? new JoiningFactory<TContext>(inner, joiner)
                 : inner;
         }
     }

@@ -73,9 +73,13 @@ internal sealed class SeparateWrites : IDbCommandInterceptor
     ) => new(NonQueryExecuting(command, eventData, result));
 
     public DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result) =>
-        eventData.CommandSource == CommandSource.Migrations && Run is { Behaviors.JoinHostCode: true } run && ContextTransactions.IsJoined(eventData.Context)
-            ? throw new InvalidOperationException($"'{run.Address}' cannot run migrations or create tables in its transaction. Declare "
-                + "Commit(CommitMode.Immediate), so that its contexts commit by themselves.")
+        eventData.CommandSource == CommandSource.Migrations
+        && Run is { Behaviors.JoinHostCode: true } run
+        && ContextTransactions.IsJoined(eventData.Context)
+            ? throw new InvalidOperationException(
+                $"'{run.Address}' cannot run migrations or create tables in its transaction. Declare "
+                    + "Commit(CommitMode.Immediate), so that its contexts commit by themselves."
+            )
             : result;
 
     public void CommandFailed(DbCommand command, CommandErrorEventData eventData)

@@ -11,7 +11,8 @@ public static class WaverlessDbContextExtensions
 {
     /// <summary>
     /// Registers a scoped context that uses the database transaction of the running function or workflow
-    /// step, and is an ordinary context elsewhere. The context configures itself in <c>OnConfiguring</c>.
+    /// step, and is an ordinary context elsewhere. It keeps the options of an earlier registration, or
+    /// configures itself in <c>OnConfiguring</c>.
     /// </summary>
     /// <remarks>
     /// Also registers a singleton <see cref="IDbContextFactory{TContext}"/>.
@@ -152,10 +153,14 @@ public static class WaverlessDbContextExtensions
         services.TryAddSingleton<LoneSendCheck>();
         services.TryAddScoped<HostTransactions>();
         ContextServices.BindOutbox(services);
-        services.RemoveAll<TContext>();
-        return services.AddScoped(provider =>
-            provider.GetRequiredService<ContextJoiner<TContext>>().Create(provider)
+        var registration = new ContextRegistration(
+            services,
+            ServiceDescriptor.Scoped(provider =>
+                provider.GetRequiredService<ContextJoiner<TContext>>().Create(provider)
+            )
         );
+        registration.Register();
+        return services.AddSingleton(registration);
     }
 
     private static IServiceCollection AddAlias<TService, TContext>(IServiceCollection services)

@@ -24,7 +24,7 @@ public static class WaverlessTransactionExtensions
 
     /// <inheritdoc cref="IJobs.InTransaction"/>
     /// <param name="service">The injected service.</param>
-    /// <param name="transaction">An open transaction in the database of <c>UsePostgres</c>.</param>
+    /// <param name="transaction">An open transaction in the database of the host's outbox.</param>
     public static IJobs InTransaction(this IJobs service, IDbContextTransaction transaction)
     {
         ArgumentNullException.ThrowIfNull(service);
@@ -34,7 +34,7 @@ public static class WaverlessTransactionExtensions
 
     /// <inheritdoc cref="IKvStore.InTransaction"/>
     /// <param name="service">The injected service.</param>
-    /// <param name="transaction">An open transaction in the database of <c>UsePostgres</c>.</param>
+    /// <param name="transaction">An open transaction in the database of the host's outbox.</param>
     public static IKvStore InTransaction(this IKvStore service, IDbContextTransaction transaction)
     {
         ArgumentNullException.ThrowIfNull(service);
@@ -44,7 +44,7 @@ public static class WaverlessTransactionExtensions
 
     /// <inheritdoc cref="IWorkflows.InTransaction"/>
     /// <param name="service">The injected service.</param>
-    /// <param name="transaction">An open transaction in the database of <c>UsePostgres</c>.</param>
+    /// <param name="transaction">An open transaction in the database of the host's outbox.</param>
     public static IWorkflows InTransaction(
         this IWorkflows service,
         IDbContextTransaction transaction

@@ -80,6 +80,7 @@ public static class WaverlessTestingExtensions
             );
         }
 
+        ContextRegistration.RestoreAll(services);
         services.TryAddSingleton<ApplicationClock>();
         services
             .AddOptions<WaverlessTestOptions>()

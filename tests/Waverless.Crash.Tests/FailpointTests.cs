@@ -31,7 +31,7 @@ public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
         RemovalCrashTests.Places,
         "Join",
         "Staged",
-"Rows",
+        "Rows",
     ];
 
     private readonly TemporaryFolder _folder = new();

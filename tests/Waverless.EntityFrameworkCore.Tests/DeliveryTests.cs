@@ -1,9 +1,9 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.EntityFrameworkCore.Support;
-using Waverless.OutboxNode;
 using Waverless.EntityFrameworkCore.Relational;
+using Waverless.EntityFrameworkCore.Support;
 using Waverless.Jobs;
+using Waverless.OutboxNode;
 using static Waverless.EntityFrameworkCore.Support.Shop;
 
 namespace Waverless.EntityFrameworkCore;
@@ -18,7 +18,9 @@ public sealed class DeliveryTests(Databases databases)
         await LeaveRowAsync(database, databases.NewPath(), "note");
         await using var shop = await StartAsync(database, databases.NewPath());
 
-        var problem = await Eventually.FindAsync(() => Task.FromResult(shop.Get<RowDelivery>().Problem));
+        var problem = await Eventually.FindAsync(() =>
+            Task.FromResult(shop.Get<RowDelivery>().Problem)
+        );
         Assert.Empty(await database.ReadAsync());
         await shop.Db.Database.ExecuteSqlRawAsync(problem.Split("run: ")[1], Ct);
 
@@ -57,24 +59,38 @@ public sealed class DeliveryTests(Databases databases)
             await using var transaction = await shop.Db.Database.BeginTransactionAsync(Ct);
             await shop.NoteAsync(text);
             await transaction.CommitAsync(Ct);
-            await Task.WhenAll(shop.Get<RowRelay>().FlushAsync(retries: false, Ct), second.RunAsync(retries: true, Ct), cleanup.RunAsync(Ct));
+            await Task.WhenAll(
+                shop.Get<RowRelay>().FlushAsync(retries: false, Ct),
+                second.RunAsync(retries: true, Ct),
+                cleanup.RunAsync(Ct)
+            );
         }
 
         await shop.Database.ExpectAsync(texts);
     }
 
     private static void AddOld(Hosting.IWaverlessBuilder waverless) =>
-        waverless.AddFunction("shop/old", (string text, ShopDb db) => db.WriteAsync(text), f => f.OnMessage());
+        waverless.AddFunction(
+            "shop/old",
+            (string text, ShopDb db) => db.WriteAsync(text),
+            f => f.OnMessage()
+        );
 
     /// <summary>Commits a job after its host has stopped.</summary>
-    private static async Task<string> LeaveRowAsync(Database database, string folder, string function)
+    private static async Task<string> LeaveRowAsync(
+        Database database,
+        string folder,
+        string function
+    )
     {
         await using var db = database.Open();
         await using var transaction = await db.Database.BeginTransactionAsync(Ct);
         string id;
         await using (var shop = await StartAsync(database, folder, AddOld))
         {
-            id = await shop.Jobs.InTransaction(transaction).EnqueueTextAsync($"shop/{function}", "left", null, Ct);
+            id = await shop
+                .Jobs.InTransaction(transaction)
+                .EnqueueTextAsync($"shop/{function}", "left", null, Ct);
         }
 
         await transaction.CommitAsync(Ct);

@@ -3,9 +3,9 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.EntityFrameworkCore.Support;
-using Waverless.OutboxNode;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.OutboxNode;
 using Waverless.Workflows;
 using static Waverless.EntityFrameworkCore.Support.Shop;
 
@@ -17,7 +17,9 @@ public sealed class HostSendTests(Databases databases)
     public static TheoryData<string> All => ["sqlite", "mariadb", "npgsql", "postgres"];
 
     [Theory, MemberData(nameof(All))]
-    public async Task A_send_joins_a_transaction_and_is_refused_only_with_unsaved_changes(string provider)
+    public async Task A_send_joins_a_transaction_and_is_refused_only_with_unsaved_changes(
+        string provider
+    )
     {
         await using var shop = await StartAsync(databases, provider);
         var db = shop.Db;
@@ -33,14 +35,22 @@ public sealed class HostSendTests(Databases databases)
         await using (await db.Database.BeginTransactionAsync(Ct))
         {
             await shop.NoteAsync("rolled back");
-            await RefusesAsync("cannot change the keys", async () => await shop.Get<IKvStore>().SetTextAsync("a", "b", ct: Ct));
+            await RefusesAsync(
+                "cannot change the keys",
+                async () => await shop.Get<IKvStore>().SetTextAsync("a", "b", ct: Ct)
+            );
         }
 
         await using var transaction = await db.Database.BeginTransactionAsync(Ct);
         var id = await shop.NoteAsync("grüße 🎉");
-        await RefusesAsync("until its transaction commits", async () => await shop.Jobs.FindAsync(id, Ct));
+        await RefusesAsync(
+            "until its transaction commits",
+            async () => await shop.Jobs.FindAsync(id, Ct)
+        );
         await transaction.CreateSavepointAsync("point", Ct);
-        await shop.Jobs.InTransaction(transaction).EnqueueTextAsync("shop/note", "undone", null, Ct);
+        await shop
+            .Jobs.InTransaction(transaction)
+            .EnqueueTextAsync("shop/note", "undone", null, Ct);
         await transaction.RollbackToSavepointAsync("point", Ct);
         await db.SaveChangesAsync(Ct);
         await transaction.CommitAsync(Ct);
@@ -73,7 +83,10 @@ public sealed class HostSendTests(Databases databases)
             using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
             await shop.Db.WriteAsync($"row {completes}");
             await shop.NoteAsync($"job {completes}");
-            if (completes) { scope.Complete(); }
+            if (completes)
+            {
+                scope.Complete();
+            }
         }
 
         await shop.Database.ExpectAsync("row True", "job True");
@@ -83,7 +96,12 @@ public sealed class HostSendTests(Databases databases)
     [ExpectsLog(LogId.ContextNotJoined)]
     public async Task A_host_without_an_outbox_refuses_what_it_cannot_join()
     {
-        await using var shop = await StartAsync(await databases.CreateAsync("sqlite"), databases.NewPath(), Announce.AddTo, hasOutbox: false);
+        await using var shop = await StartAsync(
+            await databases.CreateAsync("sqlite"),
+            databases.NewPath(),
+            Announce.AddTo,
+            hasOutbox: false
+        );
         using (new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
         {
             await RefusesAsync("TransactionScope", () => shop.NoteAsync("a"));
@@ -103,8 +121,19 @@ public sealed class HostSendTests(Databases databases)
     public async Task Ordered_jobs_keep_their_order_across_pages_and_direct_sends(string provider)
     {
         List<string> seen = [];
-        await using var shop = await StartAsync(databases, provider, waverless => waverless.ConfigureApp("shop", app => app.Partitions(4)).AddFunction("shop/see", (string text) => seen.Add(text), f => f.OnMessage()));
-        string[] texts = [.. Enumerable.Range(0, 300).Select(number => $"{number}"), new('x', 900_000)];
+        await using var shop = await StartAsync(
+            databases,
+            provider,
+            waverless =>
+                waverless
+                    .ConfigureApp("shop", app => app.Partitions(4))
+                    .AddFunction("shop/see", (string text) => seen.Add(text), f => f.OnMessage())
+        );
+        string[] texts =
+        [
+            .. Enumerable.Range(0, 300).Select(number => $"{number}"),
+            new('x', 900_000),
+        ];
         var ordered = new JobOptions { OrderingKey = "k" };
         await using var transaction = await shop.Db.Database.BeginTransactionAsync(Ct);
         foreach (var text in texts)
@@ -113,24 +142,56 @@ public sealed class HostSendTests(Databases databases)
         }
 
         await transaction.CommitAsync(Ct);
-        await shop.Jobs.WaitAsync(await shop.Jobs.EnqueueTextAsync("shop/see", "last", ordered, Ct), Ct);
+        await shop.Jobs.WaitAsync(
+            await shop.Jobs.EnqueueTextAsync("shop/see", "last", ordered, Ct),
+            Ct
+        );
 
         Assert.Equal([.. texts, "last"], seen);
     }
 
     [Theory, InlineData("sqlite", 0), InlineData("sqlite", 50), InlineData("postgres", 50)]
-    public async Task A_workflow_gets_the_event_that_was_committed_with_its_start(string provider, int delayMs)
+    public async Task A_workflow_gets_the_event_that_was_committed_with_its_start(
+        string provider,
+        int delayMs
+    )
     {
-        await using var shop = await StartAsync(databases, provider, waverless => waverless.ConfigureApp("shop", app => app.Partitions(4)).AddWorkflow("shop/flow", async (WorkflowContext flow, string input) =>
-        {
-            var text = await flow.WaitForEvent<string>("go");
-            await flow.Step("write", () => flow.Services.GetRequiredService<ShopDb>().WriteAsync(input + text));
-        }));
+        await using var shop = await StartAsync(
+            databases,
+            provider,
+            waverless =>
+                waverless
+                    .ConfigureApp("shop", app => app.Partitions(4))
+                    .AddWorkflow(
+                        "shop/flow",
+                        async (WorkflowContext flow, string input) =>
+                        {
+                            var text = await flow.WaitForEvent<string>("go");
+                            await flow.Step(
+                                "write",
+                                () =>
+                                    flow
+                                        .Services.GetRequiredService<ShopDb>()
+                                        .WriteAsync(input + text)
+                            );
+                        }
+                    )
+        );
         var workflows = shop.Get<IWorkflows>();
         foreach (var input in new[] { "a", "b" })
         {
             await using var transaction = await shop.Db.Database.BeginTransactionAsync(Ct);
-            await workflows.StartAsync("shop/flow", input, new WorkflowOptions { Id = "w", RestartIfEnded = true, Delay = TimeSpan.FromMilliseconds(delayMs) }, Ct);
+            await workflows.StartAsync(
+                "shop/flow",
+                input,
+                new WorkflowOptions
+                {
+                    Id = "w",
+                    RestartIfEnded = true,
+                    Delay = TimeSpan.FromMilliseconds(delayMs),
+                },
+                Ct
+            );
             Assert.True(await workflows.RaiseEventAsync("shop/flow", "w", "go", "!", Ct));
             await transaction.CommitAsync(Ct);
 
@@ -144,15 +205,28 @@ public sealed class HostSendTests(Databases databases)
     private sealed class Announce(IJobs jobs) : SaveChangesInterceptor
     {
         public static void AddTo(Hosting.IWaverlessBuilder waverless) =>
-            waverless.Services.ConfigureDbContext<ShopDb>((scope, options) => options.AddInterceptors(new Announce(scope.GetRequiredService<IJobs>())));
+            waverless.Services.ConfigureDbContext<ShopDb>(
+                (scope, options) =>
+                    options.AddInterceptors(new Announce(scope.GetRequiredService<IJobs>()))
+            );
 
-        public override ValueTask<InterceptionResult<int>> SavingChangesAsync(DbContextEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken = default) => SendAsync("saving", eventData, result);
+        public override ValueTask<InterceptionResult<int>> SavingChangesAsync(
+            DbContextEventData eventData,
+            InterceptionResult<int> result,
+            CancellationToken cancellationToken = default
+        ) => SendAsync("saving", eventData, result);
 
-        public override ValueTask<int> SavedChangesAsync(SaveChangesCompletedEventData eventData, int result, CancellationToken cancellationToken = default) => SendAsync("saved", eventData, result);
+        public override ValueTask<int> SavedChangesAsync(
+            SaveChangesCompletedEventData eventData,
+            int result,
+            CancellationToken cancellationToken = default
+        ) => SendAsync("saved", eventData, result);
 
         private async ValueTask<T> SendAsync<T>(string moment, DbContextEventData save, T result)
         {
-            foreach (var note in save.Context!.Set<Note>().Local.Where(one => one.Text is ['+', ..]))
+            foreach (
+                var note in save.Context!.Set<Note>().Local.Where(one => one.Text is ['+', ..])
+            )
             {
                 await jobs.EnqueueTextAsync("shop/note", $"{moment} {note.Text}");
             }

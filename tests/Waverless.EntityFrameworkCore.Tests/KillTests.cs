@@ -7,14 +7,27 @@ namespace Waverless.EntityFrameworkCore;
 /// <summary>Kills one host at each step, while another host uses the same database.</summary>
 public sealed class KillTests(Databases databases)
 {
-    private static readonly string[] Places = ["Inserted", "Listed", "Delivered", "Deleted", "Committing", "Committed", "ReceiptDeleted"];
+    private static readonly string[] Places =
+    [
+        "Inserted",
+        "Listed",
+        "Delivered",
+        "Deleted",
+        "Committing",
+        "Committed",
+        "ReceiptDeleted",
+    ];
     private static readonly string[] Stages = ["ordered", "packed", "shipped", "billed", "filed"];
 
     [FullRunTheory, InlineData("sqlite"), InlineData("mariadb")]
     public async Task Each_committed_order_passes_each_stage_once(string provider)
     {
         Requires.Unix("exit codes of signals");
-        var (database, folder, random) = (await databases.CreateAsync(provider), databases.NewPath(), new Random(TestSeed.Value));
+        var (database, folder, random) = (
+            await databases.CreateAsync(provider),
+            databases.NewPath(),
+            new Random(TestSeed.Value)
+        );
 
         // A restart continues the order, so that the job, the message and both steps each lose their result.
         string[] kills = DeepRun.IsSelected
@@ -25,7 +38,10 @@ public sealed class KillTests(Databases databases)
             using var victim = new Node(database, folder, "RowsCommitted");
             victim.Order(round == 0 ? ["first"] : []);
             await Eventually.HoldsAsync(victim.WasKilled);
-            Assert.Equal(Stages[..(round + 2)].Select(stage => $"{stage} first"), await database.ReadAsync());
+            Assert.Equal(
+                Stages[..(round + 2)].Select(stage => $"{stage} first"),
+                await database.ReadAsync()
+            );
         }
 
         using var other = new Node(database, databases.NewPath(), "");
@@ -48,23 +64,43 @@ public sealed class KillTests(Databases databases)
         using var last = new Node(database, folder, "");
         last.Order("a");
         other.Order("b");
-        var notes = await Eventually.ReadAsync(database.ReadAsync, found => found.Contains("filed a") && found.Contains("filed b"));
-        await database.ExpectAsync([.. from note in notes where note.StartsWith("ordered", StringComparison.Ordinal) from stage in Stages select stage + note[7..]]);
+        var notes = await Eventually.ReadAsync(
+            database.ReadAsync,
+            found => found.Contains("filed a") && found.Contains("filed b")
+        );
+        await database.ExpectAsync([
+            .. from note in notes
+            where note.StartsWith("ordered", StringComparison.Ordinal)
+            from stage in Stages
+            select stage + note[7..],
+        ]);
     }
 
     private sealed class Node(Database database, string folder, string failpoint) : IDisposable
     {
-        private readonly Process _process = Process.Start(new ProcessStartInfo("dotnet",
-            [typeof(ShopDb).Assembly.Location, $"--provider={database.Provider}", $"--connection={database.Connection}", $"--Waverless:DataFolder={folder}"])
-        {
-            RedirectStandardInput = true,
-            WorkingDirectory = Directory.CreateDirectory($"{folder}-content").FullName,
-            Environment = { ["WAVERLESS_FAILPOINT"] = failpoint },
-        })!;
+        private readonly Process _process = Process.Start(
+            new ProcessStartInfo(
+                "dotnet",
+                [
+                    typeof(ShopDb).Assembly.Location,
+                    $"--provider={database.Provider}",
+                    $"--connection={database.Connection}",
+                    $"--Waverless:DataFolder={folder}",
+                ]
+            )
+            {
+                RedirectStandardInput = true,
+                WorkingDirectory = Directory.CreateDirectory($"{folder}-content").FullName,
+                Environment = { ["WAVERLESS_FAILPOINT"] = failpoint },
+            }
+        )!;
 
         public void Order(params string[] ids)
         {
-            try { Array.ForEach(ids, _process.StandardInput.WriteLine); }
+            try
+            {
+                Array.ForEach(ids, _process.StandardInput.WriteLine);
+            }
             catch (IOException)
             {
                 // The host has reached its failpoint.

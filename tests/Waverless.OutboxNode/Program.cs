@@ -8,29 +8,52 @@ using Waverless.Workflows;
 var builder = Host.CreateApplicationBuilder(args);
 var settings = builder.Configuration;
 builder.Logging.SetMinimumLevel(LogLevel.Warning);
-builder.Services.AddWaverlessDbContext<ShopDb>(options => ShopDb.Connect(options, settings["provider"]!, settings["connection"]!));
-builder.Services.AddWaverless(waverless => waverless
-    .UseDefaults("1.3")
-    .UseDbContextOutbox<ShopDb>()
-    .AddFunction("shop/pack", async (string id, ShopDb db, FunctionContext context) =>
-    {
-        await db.WriteAsync($"packed {id}");
-        await context.EnqueueTextAsync("ship", id);
-    }, f => f.OnMessage().Sends("ship"))
-    .AddFunction("shop/ship", async (string id, ShopDb db, IWorkflows workflows) =>
-    {
-        db.Add(new Note($"shipped {id}"));
-        await workflows.StartAsync("shop/bill", id);
-    }, f => f.OnMessage().Sends("bill"))
-    .AddWorkflow("shop/bill", async (WorkflowContext flow, string id) =>
-    {
-        var row = await flow.Step("bill", () => flow.Services.GetRequiredService<ShopDb>().WriteAsync($"billed {id}"));
-        await flow.Step("file", async () =>
-        {
-            var db = flow.Services.GetRequiredService<ShopDb>();
-            await db.WriteAsync($"filed {(await db.Notes.SingleAsync(note => note.Id == row)).Text[7..]}");
-        });
-    }));
+builder.Services.AddWaverlessDbContext<ShopDb>(options =>
+    ShopDb.Connect(options, settings["provider"]!, settings["connection"]!)
+);
+builder.Services.AddWaverless(waverless =>
+    waverless
+        .UseDefaults("1.3")
+        .UseDbContextOutbox<ShopDb>()
+        .AddFunction(
+            "shop/pack",
+            async (string id, ShopDb db, FunctionContext context) =>
+            {
+                await db.WriteAsync($"packed {id}");
+                await context.EnqueueTextAsync("ship", id);
+            },
+            f => f.OnMessage().Sends("ship")
+        )
+        .AddFunction(
+            "shop/ship",
+            async (string id, ShopDb db, IWorkflows workflows) =>
+            {
+                db.Add(new Note($"shipped {id}"));
+                await workflows.StartAsync("shop/bill", id);
+            },
+            f => f.OnMessage().Sends("bill")
+        )
+        .AddWorkflow(
+            "shop/bill",
+            async (WorkflowContext flow, string id) =>
+            {
+                var row = await flow.Step(
+                    "bill",
+                    () => flow.Services.GetRequiredService<ShopDb>().WriteAsync($"billed {id}")
+                );
+                await flow.Step(
+                    "file",
+                    async () =>
+                    {
+                        var db = flow.Services.GetRequiredService<ShopDb>();
+                        await db.WriteAsync(
+                            $"filed {(await db.Notes.SingleAsync(note => note.Id == row)).Text[7..]}"
+                        );
+                    }
+                );
+            }
+        )
+);
 using var host = builder.Build();
 await host.StartAsync();
 while (await Console.In.ReadLineAsync() is { } id)

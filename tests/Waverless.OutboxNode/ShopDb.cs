@@ -14,7 +14,11 @@ public sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(options
 {
     public DbSet<Note> Notes => Set<Note>();
 
-    public static DbContextOptionsBuilder Connect(DbContextOptionsBuilder options, string provider, string connection) =>
+    public static DbContextOptionsBuilder Connect(
+        DbContextOptionsBuilder options,
+        string provider,
+        string connection
+    ) =>
         provider switch
         {
             "sqlite" => options.UseSqlite(connection),
@@ -29,5 +33,6 @@ public sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(options
         return note.Id;
     }
 
-    protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddWaverlessTables();
+    protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+        modelBuilder.AddWaverlessTables();
 }

@@ -90,7 +90,14 @@ internal sealed class RowOutbox(
         ];
     }
 
-    public Task FlushAsync(bool retries, CancellationToken ct) => relay.FlushAsync(retries, ct);
+    // Before the first send, the application may not have created the tables.
+    public async Task FlushAsync(bool retries, CancellationToken ct)
+    {
+        if (HasSends || await records.HasSentAsync(ct))
+        {
+            await relay.FlushAsync(retries, ct);
+        }
+    }
 
     public async Task<bool> TryDeliverAsync(Predicate<OutboxEntry> isSelected, CancellationToken ct)
     {
@@ -100,6 +107,11 @@ internal sealed class RowOutbox(
 
     public async Task DeleteAsync(Predicate<OutboxEntry> isSelected, CancellationToken ct)
     {
+        if (!await records.HasSentAsync(ct))
+        {
+            return;
+        }
+
         List<RowHead> selected = [];
         await foreach (
             var (row, entry) in LoadAsync(

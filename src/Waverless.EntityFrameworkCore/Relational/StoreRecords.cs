@@ -73,6 +73,12 @@ internal sealed class StoreRecords(IServiceProvider services)
     public async ValueTask<long?> FindIdAsync(string app, KvKey key, CancellationToken ct) =>
         await ReadAsync(FirstOf(app), key, ct) is ([var id], _) ? id : null;
 
+    /// <summary>Returns false if the outbox cannot have rows of this store.</summary>
+    public ValueTask<bool> HasSentAsync(CancellationToken ct) =>
+        Node
+            .Commits.Catalog.Apps.Keys.ToAsyncEnumerable()
+            .AnyAsync(async (app, _) => await FindIdAsync(app, Store, ct) is not null, ct);
+
     public async ValueTask<long> EnsureIdAsync(string app, KvKey key, CancellationToken ct)
     {
         long? id;

@@ -19,10 +19,18 @@ internal static class ContextBehaviors
         : [new CallerSource(), cultures()];
 
     /// <summary>Returns null unless the services of the host can join its transactions.</summary>
-    public static IWorkOutbox? OutboxOf(IServiceProvider services) =>
-        services.GetRequiredService<Behaviors>().JoinServices
-            ? services.GetService<IWorkOutbox>()
-            : null;
+    public static IWorkOutbox? OutboxOf(IServiceProvider services)
+    {
+        var behaviors = services.GetRequiredService<Behaviors>();
+        foreach (
+            var context in behaviors.JoinHostCode ? services.GetServices<ContextRegistration>() : []
+        )
+        {
+            context.ThrowIfReplaced();
+        }
+
+        return behaviors.JoinServices ? services.GetService<IWorkOutbox>() : null;
+    }
 
     /// <summary>Completes "UseTenants ..." if an earlier behavior would mix tenants.</summary>
     public static string? FindTenantError(Behaviors behaviors)

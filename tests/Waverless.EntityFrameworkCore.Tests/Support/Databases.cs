@@ -25,15 +25,24 @@ public sealed class Databases : IDisposable
     /// <param name="provider">sqlite, mariadb, npgsql, or postgres for a host with UsePostgres.</param>
     internal async Task<Database> CreateAsync(string provider)
     {
-        Assert.SkipWhen(provider == "mariadb" && !File.Exists(MariaDb), "MariaDB is not installed.");
-        Assert.SkipWhen(provider is "npgsql" or "postgres" && PostgresServer.MissingReason is not null, $"{PostgresServer.MissingReason}");
+        Assert.SkipWhen(
+            provider == "mariadb" && !File.Exists(MariaDb),
+            "MariaDB is not installed."
+        );
+        Assert.SkipWhen(
+            provider is "npgsql" or "postgres" && PostgresServer.MissingReason is not null,
+            $"{PostgresServer.MissingReason}"
+        );
         var path = NewPath();
-        var database = new Database(provider, provider switch
-        {
-            "sqlite" => $"Data Source={path}",
-            "mariadb" => $"{await _maria.Value};Database={Path.GetFileName(path)}",
-            _ => $"{_postgres.Value.ConnectionString};Database={Path.GetFileName(path)}",
-        });
+        var database = new Database(
+            provider,
+            provider switch
+            {
+                "sqlite" => $"Data Source={path}",
+                "mariadb" => $"{await _maria.Value};Database={Path.GetFileName(path)}",
+                _ => $"{_postgres.Value.ConnectionString};Database={Path.GetFileName(path)}",
+            }
+        );
         await using var db = database.Open();
         await db.Database.EnsureCreatedAsync();
         return database;
@@ -53,9 +62,25 @@ public sealed class Databases : IDisposable
     {
         var data = Directory.CreateDirectory(NewPath()).FullName;
         var connection = $"Server={data}/s;User=root";
-        _process = Process.Start(MariaDb, ["--no-defaults", $"--user={Environment.UserName}", $"--datadir={data}", $"--socket={data}/s", $"--log-error={data}/log.txt",
-            "--skip-networking", "--skip-grant-tables", "--max-connections=1000", "--innodb-flush-log-at-trx-commit=2", "--innodb-log-file-size=16M"]);
-        await Eventually.HoldsAsync(() => File.Exists($"{data}/s"), () => File.ReadAllText($"{data}/log.txt"));
+        _process = Process.Start(
+            MariaDb,
+            [
+                "--no-defaults",
+                $"--user={Environment.UserName}",
+                $"--datadir={data}",
+                $"--socket={data}/s",
+                $"--log-error={data}/log.txt",
+                "--skip-networking",
+                "--skip-grant-tables",
+                "--max-connections=1000",
+                "--innodb-flush-log-at-trx-commit=2",
+                "--innodb-log-file-size=16M",
+            ]
+        );
+        await Eventually.HoldsAsync(
+            () => File.Exists($"{data}/s"),
+            () => File.ReadAllText($"{data}/log.txt")
+        );
         await using var first = new MySqlConnection(connection);
         await first.OpenAsync();
         return connection;
@@ -65,9 +90,11 @@ public sealed class Databases : IDisposable
 /// <summary>A database, as a program without Waverless sees it.</summary>
 internal sealed record Database(string Provider, string Connection)
 {
-    public DbContextOptionsBuilder Connect(DbContextOptionsBuilder options) => ShopDb.Connect(options, Provider, Connection);
+    public DbContextOptionsBuilder Connect(DbContextOptionsBuilder options) =>
+        ShopDb.Connect(options, Provider, Connection);
 
-    public ShopDb Open() => new((DbContextOptions<ShopDb>)Connect(new DbContextOptionsBuilder<ShopDb>()).Options);
+    public ShopDb Open() =>
+        new((DbContextOptions<ShopDb>)Connect(new DbContextOptionsBuilder<ShopDb>()).Options);
 
     public async Task<string[]> ReadAsync()
     {
@@ -85,7 +112,9 @@ internal sealed record Database(string Provider, string Connection)
     public async Task ExpectAsync(params string[] notes)
     {
         await Eventually.ReadAsync(ReadAsync, found => found.Length >= notes.Length);
-        await Eventually.HoldsAsync(async () => await CountAsync("WaverlessOutbox") + await CountAsync("WaverlessInbox") == 0);
+        await Eventually.HoldsAsync(async () =>
+            await CountAsync("WaverlessOutbox") + await CountAsync("WaverlessInbox") == 0
+        );
         Assert.Equal(notes.Order(), (await ReadAsync()).Order());
     }
 }

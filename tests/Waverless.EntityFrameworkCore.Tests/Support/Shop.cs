@@ -20,22 +20,45 @@ internal sealed class Shop(IHost host, Database database) : IAsyncDisposable
 
     public IJobs Jobs => Get<IJobs>();
 
-    public static async Task<Shop> StartAsync(Databases databases, string provider, Action<IWaverlessBuilder>? configure = null) =>
-        await StartAsync(await databases.CreateAsync(provider), databases.NewPath(), configure);
+    public static async Task<Shop> StartAsync(
+        Databases databases,
+        string provider,
+        Action<IWaverlessBuilder>? configure = null
+    ) => await StartAsync(await databases.CreateAsync(provider), databases.NewPath(), configure);
 
-    public static async Task<Shop> StartAsync(Database database, string folder, Action<IWaverlessBuilder>? configure = null, Action<IServiceCollection>? register = null, bool hasOutbox = true)
+    public static async Task<Shop> StartAsync(
+        Database database,
+        string folder,
+        Action<IWaverlessBuilder>? configure = null,
+        Action<IServiceCollection>? register = null,
+        bool hasOutbox = true
+    )
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.ConfigureContainer(new DefaultServiceProviderFactory(new() { ValidateScopes = true, ValidateOnBuild = true }));
+        builder.ConfigureContainer(
+            new DefaultServiceProviderFactory(
+                new() { ValidateScopes = true, ValidateOnBuild = true }
+            )
+        );
         builder.Configuration["Waverless:DataFolder"] = folder;
-        register ??= services => services.AddWaverlessDbContext<ShopDb>((_, options) => database.Connect(options));
+        register ??= services =>
+            services.AddWaverlessDbContext<ShopDb>((_, options) => database.Connect(options));
         register(builder.Services);
         builder.Services.AddWaverless(waverless =>
         {
-            waverless.UseDefaults("1.3").AddFunction("shop/note", (string text, ShopDb db) => db.WriteAsync(text), f => f.OnMessage().Rpc().Retry(attempts: 1));
+            waverless
+                .UseDefaults("1.3")
+                .AddFunction(
+                    "shop/note",
+                    (string text, ShopDb db) => db.WriteAsync(text),
+                    f => f.OnMessage().Rpc().Retry(attempts: 1)
+                );
             if (hasOutbox)
             {
-                _ = database.Provider == "postgres" ? waverless.UsePostgres(database.Connection) : waverless.UseDbContextOutbox<ShopDb>();
+                _ =
+                    database.Provider == "postgres"
+                        ? waverless.UsePostgres(database.Connection)
+                        : waverless.UseDbContextOutbox<ShopDb>();
             }
 
             configure?.Invoke(waverless);
@@ -54,15 +77,26 @@ internal sealed class Shop(IHost host, Database database) : IAsyncDisposable
     }
 
     public static async Task RefusesAsync(string advice, Func<Task> action) =>
-        Assert.Contains(advice, (await Assert.ThrowsAsync<InvalidOperationException>(action)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            advice,
+            (await Assert.ThrowsAsync<InvalidOperationException>(action)).Message,
+            StringComparison.Ordinal
+        );
 
-    public T Get<T>() where T : notnull => _scope.ServiceProvider.GetRequiredService<T>();
+    public T Get<T>()
+        where T : notnull => _scope.ServiceProvider.GetRequiredService<T>();
 
-    public Task<string> NoteAsync(string text, JobOptions? options = null) => Jobs.EnqueueTextAsync("shop/note", text, options, Ct).AsTask();
+    public Task<string> NoteAsync(string text, JobOptions? options = null) =>
+        Jobs.EnqueueTextAsync("shop/note", text, options, Ct).AsTask();
 
     /// <summary>Runs a job, and returns its error or null.</summary>
     public async Task<string?> RunAsync(string function, string text = "x") =>
-        (await Jobs.WaitAsync(await Jobs.EnqueueTextAsync($"shop/{function}", text, null, Ct), Ct))!.Error;
+        (
+            await Jobs.WaitAsync(
+                await Jobs.EnqueueTextAsync($"shop/{function}", text, null, Ct),
+                Ct
+            )
+        )!.Error;
 
     public async ValueTask DisposeAsync()
     {
