@@ -20,7 +20,7 @@ internal sealed class FirstUseFacade(
     {
         get
         {
-            (inner.TransactionManager as ContextTransactions)?.Database?.Begin();
+            (inner.TransactionManager as ContextTransactions)?.Database?.BeginWrites();
             return inner.RelationalConnection;
         }
     }

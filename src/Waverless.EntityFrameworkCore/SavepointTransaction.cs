@@ -29,7 +29,8 @@ internal sealed class SavepointTransaction(DbTransaction outer, RunDatabase data
 
     public bool SupportsSavepoints => true;
 
-    public DbTransaction Instance => outer;
+    public DbTransaction Instance =>
+        (database as Relational.ContextDatabase)?.BeginWrites() ?? outer;
 
     private bool NeedsRollback
     {

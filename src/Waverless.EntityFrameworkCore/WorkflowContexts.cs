@@ -28,7 +28,9 @@ internal static class WorkflowContexts
         if (HostContexts.SourceOf(context).Find() is { HasUnsavedChanges: true } changed)
         {
             context.ChangeTracker.Clear();
-            throw new InvalidOperationException(
+
+            // A retry would succeed without the changes of a parallel step.
+            throw new StepFailedException(
                 $"'{changed.Name}' has unsaved changes at the end of a step. {Advice}"
             );
         }

@@ -2,13 +2,17 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.EntityFrameworkCore.Relational;
 using Waverless.EntityFrameworkCore.Support;
+using Waverless.Hosting;
 using Waverless.Jobs;
+using Waverless.Kv;
 using Waverless.OutboxNode;
+using Waverless.Runtime;
+using Waverless.Tenancy;
 using static Waverless.EntityFrameworkCore.Support.Shop;
 
 namespace Waverless.EntityFrameworkCore;
 
-/// <summary>Rows that outlive the host that has sent them.</summary>
+/// <summary>The way of rows from the tables to the store.</summary>
 public sealed class DeliveryTests(Databases databases)
 {
     [Fact]
@@ -69,7 +73,128 @@ public sealed class DeliveryTests(Databases databases)
         await shop.Database.ExpectAsync(texts);
     }
 
-    private static void AddOld(Hosting.IWaverlessBuilder waverless) =>
+    [Fact]
+    public async Task Sends_with_and_without_rows_keep_their_order()
+    {
+        var ordered = new JobOptions { OrderingKey = "k" };
+        await using var shop = await StartAsync(
+            databases,
+            "sqlite",
+            waverless =>
+                waverless.AddFunction(
+                    "shop/f",
+                    async (int number, ShopDb db, IJobs jobs) =>
+                    {
+                        await (
+                            number % 2 == 0
+                                ? db.Notes.Where(note => note.Id < 0).ExecuteDeleteAsync()
+                                : Task.CompletedTask
+                        );
+                        await jobs.EnqueueTextAsync("shop/note", $"{number}", ordered);
+                    },
+                    f => f.OnMessage().Sends("note")
+                )
+        );
+        string[] texts = [.. Enumerable.Range(0, 20).Select(number => $"{number}")];
+        foreach (var text in texts)
+        {
+            await shop.Jobs.EnqueueTextAsync("shop/f", text, ordered, Ct);
+        }
+
+        await shop.Database.ExpectAsync(texts);
+        Assert.Equal(texts, await shop.Database.ReadAsync());
+    }
+
+    [Fact]
+    public async Task A_chain_of_jobs_keeps_its_depth_so_that_a_loop_ends()
+    {
+        await using var shop = await StartAsync(
+            databases,
+            "sqlite",
+            waverless =>
+                waverless.AddFunction(
+                    "shop/f",
+                    async (int left, ShopDb db, IJobs jobs, FunctionContext context) =>
+                    {
+                        await db.WriteAsync($"depth {context.Call.Cascade.Depth}");
+                        if (left > 0)
+                        {
+                            await jobs.EnqueueJsonAsync("shop/f", left - 1);
+                        }
+                    },
+                    f => f.OnMessage().Sends("f")
+                )
+        );
+
+        await shop.RunAsync("f", "2");
+
+        await shop.Database.ExpectAsync("depth 1", "depth 2", "depth 3");
+    }
+
+    [Fact]
+    public async Task A_unit_of_work_commits_rows_with_sends_and_keys_with_queries()
+    {
+        await using var shop = await StartAsync(databases, "sqlite");
+        var work = shop.Get<IWaverlessUnitOfWork>();
+
+        await work.RunAsync(
+            async (ShopDb db) =>
+            {
+                db.Add(new Note("row"));
+                await shop.NoteAsync("job");
+            },
+            Ct
+        );
+        await shop.Database.ExpectAsync("row", "job");
+        await work.RunAsync(
+            async (ShopDb db, IKvStore store) =>
+            {
+                await using var transaction = await db.Database.BeginTransactionAsync(Ct);
+                await store.SetTextAsync("count", $"{await db.Notes.CountAsync(Ct)}", ct: Ct);
+                await transaction.CommitAsync(Ct);
+            },
+            Ct
+        );
+
+        Assert.Equal("2", await shop.Get<IKvStore>().GetTextAsync("count", Ct));
+    }
+
+    [Fact]
+    public async Task An_erasure_deletes_the_results_that_a_crash_has_left_of_its_tenant()
+    {
+        await using var shop = await StartAsync(
+            databases,
+            "sqlite",
+            waverless => waverless.UseTenants(tenants => tenants.FromClaim("tid"))
+        );
+        var database = shop.Get<OutboxDatabase>();
+        var store = await shop.Get<StoreRecords>().EnsureIdAsync("shop", "sql/store", Ct);
+        foreach (var tenant in new[] { "acme", "other" })
+        {
+            await database.WriteAsync(
+                on =>
+                    database.Inbox.InsertAsync(
+                        on,
+                        new(store, new("shop", "note"), tenant),
+                        [new(tenant, 1)],
+                        [1]
+                    ),
+                Ct
+            );
+        }
+
+        using var across = TenantScope.BeginAcross();
+        await shop.Get<ITenants>().EraseAsync("acme", ct: Ct);
+
+        Assert.Equal(
+            "other",
+            Assert
+                .Single(await database.ReadAsync(on => database.Inbox.ListAsync(on, Ct), Ct))
+                .Owner.Tenant
+        );
+    }
+
+    private static void AddOld(IWaverlessBuilder waverless) =>
         waverless.AddFunction(
             "shop/old",
             (string text, ShopDb db) => db.WriteAsync(text),

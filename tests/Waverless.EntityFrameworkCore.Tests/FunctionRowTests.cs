@@ -20,6 +20,7 @@ public sealed class FunctionRowTests(Databases databases)
 {
     public const int CommandFailed = 20102;
     public const int SaveFailed = 10000;
+    public const int TransactionFailed = 20205;
 
     public static TheoryData<string> All => HostSendTests.All;
 
@@ -179,7 +180,7 @@ public sealed class FunctionRowTests(Databases databases)
     }
 
     [Fact]
-    [ExpectsLog(CommandFailed, SaveFailed)]
+    [ExpectsLog(CommandFailed, SaveFailed, TransactionFailed)]
     public async Task A_deadlock_that_the_code_catches_reruns_the_whole_function()
     {
         var (locked, both) = (0, new TaskCompletionSource());

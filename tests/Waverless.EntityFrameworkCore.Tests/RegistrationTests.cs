@@ -173,7 +173,9 @@ public sealed class RegistrationTests(Databases databases)
         );
         Assert.Contains(
             "CREATE TABLE [shop].[WaverlessInbox] ( [ID] nvarchar(32) NOT NULL, [TOKEN] bigint NOT NULL, "
-                + "[APP] nvarchar(256) NOT NULL, [RESULT] varbinary(max) NOT NULL,",
+                + "[STORE] bigint NOT NULL, [APP] nvarchar(256) NOT NULL, "
+                + "[FUNCTION] nvarchar(256) NOT NULL, [TENANT] nvarchar(256) NOT NULL, "
+                + "[RESULT] varbinary(max) NOT NULL,",
             script,
             StringComparison.Ordinal
         );
@@ -187,8 +189,8 @@ public sealed class RegistrationTests(Databases databases)
             outbox.Translate(OutboxRows.Delete)
         );
         Assert.Equal(
-            "INSERT INTO [shop].[WaverlessInbox] ([ID], [TOKEN], [APP], [RESULT]) "
-                + "VALUES (@p0, @p1, @p2, @p3)",
+            "INSERT INTO [shop].[WaverlessInbox] ([ID], [TOKEN], [STORE], [APP], [FUNCTION], [TENANT], "
+                + "[RESULT]) VALUES (@p0, @p1, @p2, @p3, @p4, @p5, @p6)",
             inbox.Translate(InboxRows.Insert)
         );
     }

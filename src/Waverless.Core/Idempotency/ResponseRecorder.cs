@@ -13,7 +13,8 @@ internal sealed class ResponseRecorder(
 {
     public bool NeedsCommit => true;
 
-    public byte[] IdentifyCall(PartitionId home) => call.RecordKey;
+    public byte[] IdentifyCall(PartitionId home) =>
+        [.. call.RecordKey, .. call.Fingerprint.Normalized];
 
     public void Prepare(in InvocationResult result) => rules.DemandStorable(function, result);
 

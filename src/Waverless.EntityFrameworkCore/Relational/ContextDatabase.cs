@@ -9,6 +9,7 @@ using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 using Waverless.Sql;
 using Waverless.Storage.Postgres.Sql;
+using Waverless.Workflows;
 
 namespace Waverless.EntityFrameworkCore.Relational;
 
@@ -105,6 +106,13 @@ internal sealed class ContextDatabase(
 
     public override DbTransaction Begin() => Current?.Inner ?? Wait(RequestAsync(default));
 
+    public override DbTransaction BeginWrites()
+    {
+        var transaction = Begin();
+        Current!.MayHaveWritten = true;
+        return transaction;
+    }
+
     public override Task<DbTransaction> RequestAsync(CancellationToken ct)
     {
         lock (_lock)
@@ -165,7 +173,8 @@ internal sealed class ContextDatabase(
 
     public void Dispose() => ContextOutbox.Wait(DisposeAsync().AsTask());
 
-    protected override ValueTask<bool> HasRowsAsync(CancellationToken ct) => new(true);
+    protected override ValueTask<bool> HasRowsAsync(CancellationToken ct) =>
+        new(Current!.MayHaveWritten);
 
     protected override void Fail(TransactionFailure failure) => Current!.Fail(failure);
 
@@ -208,27 +217,24 @@ internal sealed class ContextDatabase(
     private async Task EnterQueueAsync(CancellationToken ct)
     {
         var call = Context.Call;
-        for (
-            var caller = call.Parent;
-            database.IsSqlite && caller is not null;
-            caller = caller.Parent
+        IStrand strand = StepScope.Of(Context) is { } step ? step.Strand : call;
+        if (
+            database is { IsSqlite: true, LastWriter: { } holder }
+            && strand.Outer?.IsWithin(holder) == true
         )
         {
-            if (caller == database.LastWriter && !caller.Function.IsWorkflow)
-            {
-                _isOpening = false;
-                throw new InvalidOperationException(
-                    $"'{call.Address}' cannot write, because its caller '{caller.Address}' holds the only write "
-                        + "lock of SQLite. Make the call before the first save, or enqueue a job."
-                );
-            }
+            _isOpening = false;
+            throw new InvalidOperationException(
+                $"'{call.Address}' cannot write, because its caller '{holder.Call.Address}' holds the "
+                    + "only write lock of SQLite. Make the call before the first save, or enqueue a job."
+            );
         }
 
         // The callers of a function can hold all places.
         if (database.IsSqlite || call.CallDepth == 0)
         {
             await database.Writers.EnterAsync(ct).ConfigureAwait(false);
-            (_hasPlace, database.LastWriter) = (true, call);
+            (_hasPlace, database.LastWriter) = (true, strand);
         }
     }
 }

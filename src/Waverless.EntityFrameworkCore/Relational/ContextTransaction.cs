@@ -23,11 +23,15 @@ internal sealed class ContextTransaction(
     private readonly NamedTransaction _state = new(transaction);
     private (InvocationResult Result, string? Step) _ended;
     private Receipt[] _receipts = [];
+    private bool _hasOrderedSends;
 
     public DbTransaction Inner => transaction;
 
     /// <summary>Each check returns why the transaction must not commit, or null.</summary>
     public List<Func<string?>> Checks { get; } = [];
+
+    /// <summary>Whether the code has run more than LINQ queries, or has had the connection.</summary>
+    public bool MayHaveWritten { get; set; }
 
     public Task WhenIdle => Task.CompletedTask;
 
@@ -85,7 +89,7 @@ internal sealed class ContextTransaction(
     {
         try
         {
-            var writer = scope.Writer;
+            var writer = MayHaveWritten ? scope.Writer : null;
             if (
                 (
                     Checks.Select(check => check()).FirstOrDefault(one => one is not null)
@@ -98,10 +102,16 @@ internal sealed class ContextTransaction(
             }
 
             RequireOpen();
+            if (!MayHaveWritten)
+            {
+                return false;
+            }
+
             _receipts = await inbox.AddAsync(_on, scope.Run, _ended.Step, _ended.Result);
             if (writer?.Transaction?.Writes is { Messages.Count: > 0 } writes)
             {
                 await outbox.InsertAsync(_on, writer.Call.Address.App, EntriesOf(writer), default);
+                _hasOrderedSends = writes.Messages.Any(one => one.Options.OrderingKey is not null);
                 writes.ClearMessages();
             }
             else if (_receipts is [])
@@ -157,6 +167,11 @@ internal sealed class ContextTransaction(
         CommitOrigin origin
     )
     {
+        if (!MayHaveWritten)
+        {
+            return await inbox.SettleAsync(home, commit, origin, []);
+        }
+
         if (await FindObstacleAsync(home, commit, origin) is { } obstacle)
         {
             return obstacle;
@@ -168,6 +183,7 @@ internal sealed class ContextTransaction(
             return CommitResult.Rejected(CommitRejection.TransactionFailed, failure.Reason);
         }
 
+        await (_hasOrderedSends ? inbox.FollowOutboxAsync() : Task.CompletedTask);
         if (_receipts is not [])
         {
             return await inbox.SettleAsync(home, commit, origin, _receipts);
@@ -204,6 +220,7 @@ internal sealed class ContextTransaction(
             {
                 Target = one.Resolve(app),
                 Sender = new(origin.Context),
+                SenderDepth = (ushort)(one.LeavesCascade ? 0 : origin.Cascade.Depth),
             };
             if (
                 commits.Check(app, message) is { } refused
@@ -221,9 +238,9 @@ internal sealed class ContextTransaction(
 
     private string? FindKeys(InvocationRun? writer) =>
         writer?.Transaction?.Writes is { HasWrites: true, Buffered.OperationCount: > 0 }
-            ? $"'{writer.Call.Address}' changes keys, entities or timers and also the rows of "
-                + $"'{scope.Database.Context.Type.Name}', which cannot commit together. Make one of the "
-                + "changes in a job that the other enqueues, or use UsePostgres."
+            ? $"'{writer.Call.Address}' writes rows of '{scope.Database.Context.Type.Name}', and also keys, "
+                + "entities, timers or a job's idempotency key. These cannot commit together. Make one of "
+                + "the changes in a message that the other sends, or call UsePostgres."
             : null;
 
     /// <summary>Checks the run's reads, event, tenant and locks with a commit that cannot succeed.</summary>

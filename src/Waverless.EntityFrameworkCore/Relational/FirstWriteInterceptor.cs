@@ -108,7 +108,10 @@ internal sealed class FirstWriteInterceptor
             && (database.Current is not null || data.CommandSource != CommandSource.LinqQuery)
         )
         {
-            var transaction = database.Begin();
+            var transaction =
+                data.CommandSource == CommandSource.LinqQuery
+                    ? database.Begin()
+                    : database.BeginWrites();
             database.Current!.RequireOpen();
             command.Transaction = transaction;
         }

@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore;
+using Waverless.Apps;
 using Waverless.Sql;
 
 namespace Waverless.EntityFrameworkCore.Relational;
@@ -7,9 +8,10 @@ namespace Waverless.EntityFrameworkCore.Relational;
 internal sealed class InboxRows(DbContext context)
 {
     public const string Insert =
-        "INSERT INTO [] ([Id], [Token], [App], [Result]) VALUES (@0, @1, @2, @3)";
+        "INSERT INTO [] ([Id], [Token], [Store], [App], [Function], [Tenant], [Result]) "
+        + "VALUES (@0, @1, @2, @3, @4, @5, @6)";
     public const string Find = "SELECT [Token], [Result] FROM [] WHERE [Id] = @0";
-    public const string ListApps = "SELECT DISTINCT [App] FROM []";
+    public const string List = "SELECT [Id], [Token], [Store], [App], [Function], [Tenant] FROM []";
     public const string Delete = "DELETE FROM [] WHERE [Id] = @0 AND [Token] = @1";
 
     private const string Entity = "WaverlessInbox";
@@ -26,25 +28,41 @@ internal sealed class InboxRows(DbContext context)
             .ValueGeneratedNever()
             .HasColumnOrder(0);
         table.IndexerProperty<long>("Token").HasColumnOrder(1);
-        table.IndexerProperty<string>("App").HasMaxLength(256).IsRequired().HasColumnOrder(2);
+        table.IndexerProperty<long>("Store").HasColumnOrder(2);
+        table.IndexerProperty<string>("App").HasMaxLength(256).IsRequired().HasColumnOrder(3);
+        table.IndexerProperty<string>("Function").HasMaxLength(256).IsRequired().HasColumnOrder(4);
+        table.IndexerProperty<string>("Tenant").HasMaxLength(256).IsRequired().HasColumnOrder(5);
         table
             .IndexerProperty<byte[]>("Result")
             .IsRequired()
-            .HasColumnOrder(3)
+            .HasColumnOrder(6)
             .Metadata.SetMaxLength(null);
         table.HasKey("Id");
     }
 
     public Task InsertAsync(
         HostConnection on,
-        string app,
+        ReceiptOwner owner,
         IEnumerable<Receipt> receipts,
         byte[] result
     ) =>
         Table.ExecuteAsync(
             on,
             Insert,
-            [.. receipts.Select(one => new object[] { one.Id, one.Token, app, result })],
+            [
+                .. receipts.Select(one =>
+                    new object[]
+                    {
+                        one.Id,
+                        one.Token,
+                        owner.Store,
+                        owner.Address.App,
+                        owner.Address.Function,
+                        owner.Tenant,
+                        result,
+                    }
+                ),
+            ],
             default
         );
 
@@ -61,8 +79,25 @@ internal sealed class InboxRows(DbContext context)
             ct
         );
 
-    public Task<List<string>> ListAppsAsync(HostConnection on, CancellationToken ct) =>
-        Table.QueryAsync(on, ListApps, [], row => row.GetString(0), ct);
+    public Task<List<(Receipt Receipt, ReceiptOwner Owner)>> ListAsync(
+        HostConnection on,
+        CancellationToken ct
+    ) =>
+        Table.QueryAsync(
+            on,
+            List,
+            [],
+            row =>
+                (
+                    new Receipt(row.GetString(0), row.GetInt64(1)),
+                    new ReceiptOwner(
+                        row.GetInt64(2),
+                        new(row.GetString(3), row.GetString(4)),
+                        row.GetString(5)
+                    )
+                ),
+            ct
+        );
 
     public Task DeleteAsync(
         HostConnection on,
@@ -81,3 +116,9 @@ internal sealed class InboxRows(DbContext context)
 /// <param name="Id">Hash that is equal for all attempts of an event, step or idempotent call.</param>
 /// <param name="Token">Random identity of the row. A workflow that is retried uses an id again.</param>
 internal readonly record struct Receipt(string Id, long Token);
+
+/// <summary>The run to which a row of the inbox belongs.</summary>
+/// <param name="Store">Identity of the app in its store.</param>
+/// <param name="Address">The function.</param>
+/// <param name="Tenant">Empty if the run has no tenant.</param>
+internal sealed record ReceiptOwner(long Store, FunctionAddress Address, string Tenant);

@@ -34,8 +34,8 @@ internal sealed class OutboxDatabase(OutboxContext context, IServiceScopeFactory
     /// <summary>Queues the node's transactions. SQLite's own wait for its lock blocks a thread.</summary>
     public Gate Writers => Map().Writers;
 
-    /// <summary>With SQLite, the invocation that holds the lock, or null.</summary>
-    public Invocations.Invocation? LastWriter { get; set; }
+    /// <summary>With SQLite, the function or step that holds the lock, or null.</summary>
+    public Invocations.IStrand? LastWriter { get; set; }
 
     /// <summary>Reads the model without a connection.</summary>
     /// <exception cref="InvalidOperationException">The context cannot have an outbox.</exception>

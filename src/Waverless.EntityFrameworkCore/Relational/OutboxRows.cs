@@ -132,6 +132,7 @@ internal sealed class OutboxRows(DbContext context)
         writer.Write(entry.Message.PartitionKey ?? "");
         writer.Write(entry.Message.LongKey ?? "");
         writer.Write(entry.Message.HasGivenId);
+        writer.Write(entry.Message.SenderDepth);
         writer.Write(OutboxCodec.Encode(entry));
         return bytes.ToArray();
     }
@@ -145,11 +146,12 @@ internal sealed class OutboxRows(DbContext context)
         string? Text() => reader.ReadString() is { Length: > 0 } text ? text : null;
         try
         {
-            var (version, key, longKey, hasGivenId) = (
+            var (version, key, longKey, hasGivenId, depth) = (
                 reader.ReadByte(),
                 Text(),
                 Text(),
-                reader.ReadBoolean()
+                reader.ReadBoolean(),
+                reader.ReadUInt16()
             );
             return
                 version == Version
@@ -163,6 +165,7 @@ internal sealed class OutboxRows(DbContext context)
                         LongKey = longKey,
                         IsBound = key is not null,
                         HasGivenId = hasGivenId,
+                        SenderDepth = depth,
                     }
                 )
                 : null;

@@ -30,9 +30,8 @@ internal sealed class RowCleanup(OutboxDatabase database, StoreRecords records)
         var apps = records.Node.Commits.Catalog.Apps;
         if (!_hasRecovered)
         {
-            foreach (
-                var app in await database.ReadAsync(on => database.Inbox.ListAppsAsync(on, ct), ct)
-            )
+            var receipts = await database.ReadAsync(on => database.Inbox.ListAsync(on, ct), ct);
+            foreach (var app in receipts.Select(one => one.Owner.Address.App).Distinct())
             {
                 for (
                     var number = 0;

@@ -10,9 +10,12 @@ using Waverless.Sql;
 namespace Waverless.EntityFrameworkCore.Relational;
 
 /// <summary>Gives a run whose rows have already committed its first result. Thread-safe.</summary>
-internal sealed class RowInbox(OutboxDatabase database, StoreRecords records, RowCleanup cleanup)
-    : IRunInterceptor,
-        IStepReceipts
+internal sealed class RowInbox(
+    OutboxDatabase database,
+    StoreRecords records,
+    RowCleanup cleanup,
+    RowRelay relay
+) : IRunInterceptor, IStepReceipts
 {
     public bool AppliesTo(DeployedFunction function) =>
         function is { Commit: CommitMode.Atomic, Manifest.IsWorkflow: false };
@@ -94,9 +97,21 @@ internal sealed class RowInbox(OutboxDatabase database, StoreRecords records, Ro
             result,
             isRead ? int.MaxValue : 0
         );
-        await database.Inbox.InsertAsync(on, address.App, receipts, stored.Encode());
+        var store = await records.EnsureIdAsync(address.App, StoreRecords.Store, default);
+        await database.Inbox.InsertAsync(
+            on,
+            new(store, address, run.Call.Compartment ?? ""),
+            receipts,
+            stored.Encode()
+        );
         return receipts;
     }
+
+    /// <summary>Keeps the sends of later runs from overtaking those in the outbox.</summary>
+    public async Task FollowOutboxAsync() =>
+        await relay
+            .FlushAsync(retries: false, default)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <summary>Commits the result of a run to the store, and releases its receipts with it.</summary>
     public async ValueTask<CommitResult> SettleAsync(

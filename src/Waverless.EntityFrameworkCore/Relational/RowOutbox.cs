@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Waverless.Diagnostics;
 using Waverless.Hosting;
 using Waverless.Kv;
+using Waverless.Kv.Messages;
 using Waverless.Runtime;
 using Waverless.Sql;
 using Waverless.Storage.Postgres.Sending;
@@ -129,9 +130,36 @@ internal sealed class RowOutbox(
             }
         }
 
-        if (selected.Count > 0)
+        // A receipt has the result of a run, and belongs to the same data as a message to that run.
+        List<Receipt> receipts = [];
+        foreach (
+            var (receipt, (store, function, tenant)) in await database.ReadAsync(
+                on => database.Inbox.ListAsync(on, ct),
+                ct
+            )
+        )
         {
-            await database.WriteAsync(on => database.Outbox.DeleteAsync(on, selected, ct), ct);
+            var message = new Message(function, default, new()) { Sender = new() };
+            message.Sender.Value = message.Sender.Value.InCompartment(tenant is "" ? null : tenant);
+            if (
+                isSelected(new(function.App, message))
+                && store == await records.FindIdAsync(function.App, StoreRecords.Store, ct)
+            )
+            {
+                receipts.Add(receipt);
+            }
+        }
+
+        if (selected.Count + receipts.Count > 0)
+        {
+            await database.WriteAsync(
+                async on =>
+                {
+                    await database.Outbox.DeleteAsync(on, selected, ct);
+                    await database.Inbox.DeleteAsync(on, receipts, ct);
+                },
+                ct
+            );
         }
     }
 

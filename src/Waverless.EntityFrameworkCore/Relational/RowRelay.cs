@@ -151,7 +151,7 @@ internal sealed class RowRelay(RowDelivery delivery, StoreRecords records)
             _pollAt = isDue ? Environment.TickCount64 + PollIntervalMs : _pollAt;
         }
 
-        string? error = null;
+        var (error, began) = (default(string), Environment.TickCount64);
         try
         {
             if (isDue || flush is not null || ended.Count > 0)
@@ -162,6 +162,11 @@ internal sealed class RowRelay(RowDelivery delivery, StoreRecords records)
             lock (_gate)
             {
                 _sending.RemoveAll(ended.Contains);
+                if (isDue && _flush is null && delivery.Waiting is not [])
+                {
+                    // Many waiting rows must not occupy a processor with their retries.
+                    _pollAt = Math.Max(_pollAt, began + (5 * (Environment.TickCount64 - began)));
+                }
             }
         }
         catch (Exception e) when (e is not OutOfMemoryException)

@@ -23,9 +23,13 @@ internal sealed class SettledRows(RowInbox inbox, Receipt receipt)
 
     public ValueTask CommitAsync() => default;
 
-    public ValueTask<CommitResult> CommitFirstAsync(
+    public async ValueTask<CommitResult> CommitFirstAsync(
         PartitionId home,
         Commit commit,
         CommitOrigin origin
-    ) => inbox.SettleAsync(home, commit, origin, [receipt]);
+    )
+    {
+        await inbox.FollowOutboxAsync();
+        return await inbox.SettleAsync(home, commit, origin, [receipt]);
+    }
 }

@@ -13,7 +13,7 @@ internal sealed class StoreRecords(IServiceProvider services)
 {
     public const string Prefix = "sql/";
 
-    /// <summary>In partition 0, the random identity that the app's rows in the outbox have.</summary>
+    /// <summary>In partition 0, the random identity that the app's rows in both tables have.</summary>
     public const string Store = Prefix + "store";
 
     /// <summary>In partition 0, the tokens of delivered rows that can still exist.</summary>
@@ -73,7 +73,7 @@ internal sealed class StoreRecords(IServiceProvider services)
     public async ValueTask<long?> FindIdAsync(string app, KvKey key, CancellationToken ct) =>
         await ReadAsync(FirstOf(app), key, ct) is ([var id], _) ? id : null;
 
-    /// <summary>Returns false if the outbox cannot have rows of this store.</summary>
+    /// <summary>Returns false if the tables cannot have rows of this store.</summary>
     public ValueTask<bool> HasSentAsync(CancellationToken ct) =>
         Node
             .Commits.Catalog.Apps.Keys.ToAsyncEnumerable()

@@ -33,7 +33,12 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
 
     /// <summary>Whether the function has ordinary contexts, as host code has.</summary>
     public bool CommitsEachSave =>
-        Context is { Behaviors.JoinHostCode: true, Host: InvocationHost { Run.IsAtomic: false } };
+        Context
+            is {
+                Behaviors.JoinHostCode: true,
+                Call.IsDryRun: false,
+                Host: InvocationHost { Run.IsAtomic: false }
+            };
 
     public bool CompletesContexts => completion is SavedContexts;
 
@@ -77,6 +82,9 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
     /// <summary>Returns the transaction, and begins it if necessary.</summary>
     /// <exception cref="InvalidOperationException">No function runs in this scope.</exception>
     public abstract DbTransaction Begin();
+
+    /// <summary>Like <see cref="Begin"/>, for code that can run any statement.</summary>
+    public virtual DbTransaction BeginWrites() => Begin();
 
     /// <summary>Begins the transaction if necessary.</summary>
     public abstract Task RequestAsync(CancellationToken ct);

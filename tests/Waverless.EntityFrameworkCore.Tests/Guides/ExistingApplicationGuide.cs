@@ -2,7 +2,6 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Waverless.EntityFrameworkCore.Support;
-using Waverless.Functions;
 using Waverless.Jobs;
 using Waverless.OutboxNode;
 
@@ -20,7 +19,18 @@ public sealed class ExistingApplicationGuide(Databases databases)
         );
         builder.Services.AddWaverlessDbContext<ShopDb>();
         builder.Services.AddWaverless(waverless =>
-            waverless.UseDefaults("1.3").UseDbContextOutbox<ShopDb>().AddGeneratedFunctions()
+            waverless.UseDefaults("1.3").UseDbContextOutbox<ShopDb>()
+        );
+        builder.Services.AddWaverless(waverless =>
+            waverless.AddFunction(
+                "shop/confirm",
+                async (int order, ShopDb db) =>
+                {
+                    db.Notes.Add(new($"Order {order} is confirmed."));
+                    await db.SaveChangesAsync();
+                },
+                f => f.OnMessage()
+            )
         );
         builder
             .Services.AddDbContext<ShopDb>(options => database.Connect(options))
@@ -53,16 +63,5 @@ public sealed class ExistingApplicationGuide(Databases databases)
         await db.SaveChangesAsync();
         await jobs.EnqueueJsonAsync("shop/confirm", order.Id);
         await transaction.CommitAsync();
-    }
-}
-
-[Functions("shop")]
-public sealed class Mails(ShopDb db)
-{
-    [QueueTrigger]
-    public async Task Confirm(int order)
-    {
-        db.Notes.Add(new($"Order {order} is confirmed."));
-        await db.SaveChangesAsync();
     }
 }

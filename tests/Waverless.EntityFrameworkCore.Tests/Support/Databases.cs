@@ -70,6 +70,7 @@ public sealed class Databases : IDisposable
                 $"--datadir={data}",
                 $"--socket={data}/s",
                 $"--log-error={data}/log.txt",
+                "--table-open-cache=100",
                 "--skip-networking",
                 "--skip-grant-tables",
                 "--max-connections=1000",

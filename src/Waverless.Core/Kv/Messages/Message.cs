@@ -102,6 +102,9 @@ internal sealed record Message(
     /// <summary>Context of a message from the outbox. Null for that of the commit's writer.</summary>
     public StrongBox<WorkContext>? Sender { get; init; }
 
+    /// <summary>Depth in its cascade of the function that has put the message into an outbox.</summary>
+    public ushort SenderDepth { get; init; }
+
     public Baggage BaggageWith(Baggage writer) => Options.Baggage.Over(SenderBaggage ?? writer);
 
     /// <summary>Rejects a message whose own and inherited headers together exceed a limit.</summary>

@@ -22,6 +22,7 @@ internal sealed class StepRunner(
     // Completes when the steps that began together on another thread have reached their first await.
     private Task _lastStart = Task.CompletedTask;
     private int _running;
+    private bool _hasReturned;
 
     public StepLimits Limits => field ??= new(turn, run.Open, steps);
 
@@ -87,8 +88,7 @@ internal sealed class StepRunner(
     {
         HistoryItem outcome;
         Exception? thrown = null;
-        var (commits, hasReturned) = (false, false);
-        Interlocked.Increment(ref _running);
+        var (commits, isUnknown) = (false, false);
         try
         {
             if (!step.Limits.IsEmpty && Limits.FindError(step) is { } invalid)
@@ -107,22 +107,18 @@ internal sealed class StepRunner(
             var name = receipts is null
                 ? null
                 : $"{turn.Id}\n{createdAt.ToUnixTimeMilliseconds()}\n{step.Number}";
-            var finding = receipts?.FindAsync(turn.Call, name!, attempt.Token) ?? default;
-            usesSql |= !finding.IsCompleted;
+            var finding =
+                receipts?.FindAsync(turn.Call, name!, turn.Function.Resources.InterruptToken)
+                ?? default;
+            (usesSql, isUnknown) = (usesSql || !finding.IsCompleted, true);
             var receipt = await finding;
-            scope.ChangedRows = receipt?.Transaction;
+            (scope.ChangedRows, isUnknown) = (receipt?.Transaction, false);
             if (usesSql)
             {
                 await scope.ConnectAsync(attempt.Token);
             }
 
-            var result = receipt?.Result ?? await RunCodeAsync(step, scope, attempt, usesSql);
-            hasReturned = true;
-            if (Interlocked.Decrement(ref _running) == 0)
-            {
-                turn.OnStepsReturned();
-            }
-
+            var result = receipt?.Result ?? await RunAndCheckAsync(step, scope, attempt, usesSql);
             outcome = OutcomeOf(step, result);
             Runtime.FailedUnit.ThrowIfIn(scope.Store?.Host);
             if (outcome.Kind == HistoryKind.Completed && scope.Transaction is { } transaction)
@@ -144,6 +140,11 @@ internal sealed class StepRunner(
             await scope.CloseAsync();
             commits = outcome.Kind == HistoryKind.Completed && scope.HasWrites;
             attempt.Permit?.Succeeded();
+        }
+        catch (Exception failure) when (isUnknown)
+        {
+            // The step can already have committed, so it must not fail.
+            (outcome, thrown) = (Deferral(step, Throttle.Default, failure.Message), failure);
         }
         catch (Exception failure) when (scope.MustRunAgain)
         {
@@ -169,7 +170,6 @@ internal sealed class StepRunner(
         finally
         {
             attempt.Permit?.Release();
-            Interlocked.Add(ref _running, hasReturned ? 0 : -1);
         }
 
         if (!commits)
@@ -191,6 +191,33 @@ internal sealed class StepRunner(
         };
         steps.OnEnded(end);
         return end;
+    }
+
+    /// <summary>Checks the workflow's own services after a success, once no step can be using them.</summary>
+    private async ValueTask<byte[]> RunAndCheckAsync(
+        OpenStep step,
+        StepScope scope,
+        StepAttempt attempt,
+        bool usesSql
+    )
+    {
+        Interlocked.Increment(ref _running);
+        try
+        {
+            var result = await RunCodeAsync(step, scope, attempt, usesSql);
+            _hasReturned = true;
+            return result;
+        }
+        finally
+        {
+            if (
+                Interlocked.Decrement(ref _running) == 0
+                && Interlocked.Exchange(ref _hasReturned, false)
+            )
+            {
+                turn.OnStepsReturned();
+            }
+        }
     }
 
     private async Task<byte[]> RunCodeAsync(

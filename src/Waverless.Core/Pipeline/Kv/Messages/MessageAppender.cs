@@ -68,7 +68,7 @@ internal readonly ref struct MessageAppender(
             message.IsReply ? -1
             : message.ForwardedFromMs is null ? 1
             : 0;
-        var depth = isRoot ? 0 : Math.Max(0, origin.Cascade.Depth + step);
+        var depth = isRoot ? 0 : Math.Max(0, origin.Cascade.Depth + message.SenderDepth + step);
         var isTooDeep = depth > CascadeLimits.DepthMax;
         var state =
             isTooDeep || message.Error is not null ? EventState.Dead
