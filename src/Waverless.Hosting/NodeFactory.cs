@@ -24,6 +24,7 @@ using Waverless.Kv.Logs;
 using Waverless.Kv.Transfer;
 using Waverless.Maintenance;
 using Waverless.Nodes;
+using Waverless.Runtime;
 using Waverless.Runtime.Middleware;
 using Waverless.Scheduling;
 using Waverless.Storage;
@@ -167,7 +168,27 @@ internal static class NodeFactory
                 },
                 Outbox = ContextServices.FindOutbox(services),
             }
-        );
+        )
+        {
+            HasOwner = services.GetRequiredService<DeferredStart>().HasSource,
+        };
+    }
+
+    /// <summary>Resolves the services that must outlive a node which is created later.</summary>
+    /// <remarks>The container disposes its services in the reverse order of their creation.</remarks>
+    public static void Prepare(IServiceProvider services)
+    {
+        services.GetRequiredService<MemberRuleClaim>();
+        services.GetRequiredService<ClusterSetup>();
+        services.GetRequiredService<ISharedDatabase>().Prepare();
+        services.GetRequiredService<IStorageEngine>();
+        HostExtensions.Resolve<IFunctionRuntime>(services);
+        services.GetService<MiddlewarePipeline>();
+        services.GetRequiredService<GuestThreads>();
+        services.GetRequiredService<EventThreads>();
+        _ = PreciseTimeOf(services);
+        _ = services.GetServices<IPlugin>();
+        _ = ContextServices.FindOutbox(services);
     }
 
     public static BackgroundHealth CreateHealth(IServiceProvider services) =>

@@ -68,14 +68,17 @@ internal sealed class PostgresCluster(
         lock (_gate)
         {
             // Services are resolved on the caller's thread, which may hold locks of the container.
-            var sources = _sources ??= DataSourceChoice.Choose(
-                options,
-                deadlines,
-                services,
-                _logger
-            );
+            Prepare();
             JoinWarmup.Start();
-            return _joined ??= Task.Run(() => JoinAsync(sources)).GetAwaiter().GetResult();
+            return _joined ??= Task.Run(() => JoinAsync(_sources!)).GetAwaiter().GetResult();
+        }
+    }
+
+    public void Prepare()
+    {
+        lock (_gate)
+        {
+            _sources ??= DataSourceChoice.Choose(options, deadlines, services, _logger);
         }
     }
 

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using OpenTelemetry.Trace;
+using Waverless.Compatibility;
 using Waverless.Hosting;
 using Waverless.Hosting.Logs;
 using Waverless.Telemetry.Loki;
@@ -26,10 +27,18 @@ internal sealed class HostTelemetry : IDisposable
 
         var options = OptionsOf(services);
 
-        // The exports are labelled with the node's id.
-        services
-            .GetRequiredService<DeferredStart>()
-            .WhenJoined(() => Export(services, options, trace));
+        // An export is labelled with the node's id, for which the node connects to its database.
+        if (
+            services.GetService<DeferredStart>() is { HasDatabase: true } start
+            && services.GetRequiredService<Behaviors>().JoinAfterHostedServices
+        )
+        {
+            start.WhenJoined(() => Export(services, options, trace));
+        }
+        else
+        {
+            Export(services, options, trace);
+        }
     }
 
     public static PackageSection Section { get; } =

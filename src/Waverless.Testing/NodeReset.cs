@@ -34,6 +34,14 @@ internal sealed class NodeReset(Node node, IdleWait idle, IServiceProvider servi
             // A delivery that has read its rows before their deletion must end while the apps are closed.
             await (node.Parts.Outbox?.FlushAsync(retries: true, ct) ?? Task.CompletedTask);
             await ClearRulesAsync(ct);
+            foreach (
+                var function in node.Catalog.Current.Apps.Values.SelectMany(app =>
+                    app.Functions.Values
+                )
+            )
+            {
+                function.Failures.Clear();
+            }
         }
         finally
         {

@@ -1,8 +1,10 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
 using Waverless.Apps;
 using Waverless.Entities;
 using Waverless.Flow;
+using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
@@ -29,6 +31,26 @@ public sealed class SharedHostTests
         Assert.Same(clock, host.Services.GetRequiredService<TimeProvider>());
         Assert.Equal(clock.GetUtcNow(), Assert.Single(host.Invocations).Time);
         await Assert.ThrowsAsync<InvalidOperationException>(() => host.AdvanceAsync(TimeSpan.Zero));
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.FunctionThrew)]
+    public async Task A_reset_ends_the_report_of_a_failing_function()
+    {
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+            waverless.UseDefaults("1.3").AddFunction("a/run", int () => throw new IOException())
+        );
+        var health = host.Services.GetRequiredService<HealthCheckService>();
+        for (var run = 0; run < 3; run++)
+        {
+            await host
+                .Services.GetRequiredService<IFunctionInvoker>()
+                .InvokeAsync(new("a/run", default));
+        }
+
+        Assert.Equal(HealthStatus.Degraded, (await health.CheckHealthAsync()).Status);
+        await host.ResetAsync();
+        Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync()).Status);
     }
 
     [Fact]

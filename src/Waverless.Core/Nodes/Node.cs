@@ -328,11 +328,16 @@ internal sealed class Node : IAsyncDisposable
     /// <summary>Like <see cref="StopAsync"/>, but leaves the store open for host code.</summary>
     public Task DrainAsync(CancellationToken ct) => RunOnce(ref _drained, () => DrainOnceAsync(ct));
 
+    /// <summary>Whether an owner calls <see cref="ReleaseAsync"/>, in place of the container.</summary>
+    public bool HasOwner { get; init; }
+
+    public ValueTask DisposeAsync() => HasOwner ? default : ReleaseAsync();
+
     /// <summary>
     /// Stops the node if it is still running, and releases its resources. Cancels running functions
     /// immediately.
     /// </summary>
-    public async ValueTask DisposeAsync()
+    public async ValueTask ReleaseAsync()
     {
         CallerContext.Leave();
         if (Interlocked.Exchange(ref _disposals, 1) != 0)

@@ -14,6 +14,9 @@ internal interface ISharedDatabase
     /// <summary>Registers this host as a node of the cluster. Later calls return the same result.</summary>
     /// <exception cref="ClusterSetupException">The database cannot be used.</exception>
     SharedCluster Join();
+
+    /// <summary>Resolves the services that <see cref="Join"/> needs. Opens no connection.</summary>
+    void Prepare();
 }
 
 /// <summary>A cluster that a host has joined through a database.</summary>

@@ -70,7 +70,7 @@ internal static class HostExtensions
             services.GetRequiredService<NodeLoggers>().CreateLogger("Waverless.Hosting.Extending")
         );
 
-    private static List<T> Resolve<T>(IServiceProvider services)
+    public static List<T> Resolve<T>(IServiceProvider services)
         where T : class
     {
         // The service provider does not detect a cycle through factories, and would hang.

@@ -17,6 +17,9 @@ internal sealed class DeferredStart(ISharedDatabase? database = null)
 
     public bool HasDatabase => database is not null;
 
+    /// <summary>Whether a <see cref="NodeSource"/> disposes a node that is created from now on.</summary>
+    public bool HasSource { get; set; }
+
     /// <summary>Null until the node has been created.</summary>
     public Node? Node { get; set; }
 

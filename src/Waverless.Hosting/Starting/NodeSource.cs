@@ -11,7 +11,7 @@ namespace Waverless.Hosting;
 /// A node gets its id from its database, which the application may still have to create. Such a node is
 /// therefore created at its first use. Other nodes are created with this object.
 /// </remarks>
-internal sealed class NodeSource : INodeSource
+internal sealed class NodeSource : INodeSource, IAsyncDisposable
 {
     private readonly IServiceProvider _services;
     private readonly DeferredStart _start;
@@ -21,7 +21,8 @@ internal sealed class NodeSource : INodeSource
         (_services, _start) = (services, start);
         if (start.HasDatabase)
         {
-            services.GetRequiredService<MemberRuleClaim>();
+            NodeFactory.Prepare(services);
+            start.HasSource = true;
         }
         else
         {
@@ -45,6 +46,10 @@ internal sealed class NodeSource : INodeSource
             ? select(node)
             : createProxy(() => selected ??= select(Node));
     }
+
+    // The container would dispose a late node before the services that have injected this object.
+    public ValueTask DisposeAsync() =>
+        _start.Node is { HasOwner: true } node ? node.ReleaseAsync() : default;
 
     private Node Create()
     {

@@ -154,7 +154,8 @@ public sealed class AutofacTests
     [Fact]
     public async Task At_level_1_2_a_job_gets_its_list_and_a_request_binds_as_in_a_minimal_API()
     {
-        var count = (Line[] all) => all.Length;
+        var count = (Line[] all, IReadOnlyList<IFormattable> optional) =>
+            all.Length + optional.Count;
         await using var node = await StartAsync(
             w =>
                 w.AddFunction("shop/job", count, f => f.OnMessage())

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.EntityFrameworkCore;
@@ -9,6 +10,7 @@ using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
 using Waverless.Invocations;
 using Waverless.Jobs;
+using Waverless.Kv;
 using Waverless.Nodes;
 using Waverless.Runtime;
 using Waverless.Storage.Postgres.EntityFramework;
@@ -171,6 +173,42 @@ public sealed class LateDatabaseTests : IDisposable
         await app.StopAsync();
     }
 
+    [FullRunFact]
+    public async Task A_service_is_disposed_before_the_node_that_it_has_injected()
+    {
+        var services = new ServiceCollection().AddSingleton<Batcher>();
+        services.AddSingleton(_ => NpgsqlDataSource.Create(_database));
+        AddNode(services, "1.2");
+        var provider = services.BuildServiceProvider();
+        var batcher = provider.GetRequiredService<Batcher>();
+        await RecreateAsync(provider);
+        await batcher.FlushAsync();
+        var node = provider.GetRequiredService<Node>();
+
+        await provider.DisposeAsync();
+
+        Assert.Equal(2, batcher.Flushes);
+        Assert.False(node.IsReady);
+    }
+
+    [FullRunFact]
+    public async Task At_level_1_2_the_export_includes_the_spans_of_startup_code()
+    {
+        using var source = new ActivitySource(SharedServer.NewName());
+        await using var collector = CreateWeb().Build();
+        await collector.StartAsync();
+        var builder = CreateWeb();
+        builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"] = collector.Urls.Single();
+        builder.Configuration["OTEL_EXPORTER_OTLP_PROTOCOL"] = "http/protobuf";
+        builder.Configuration["Waverless:Telemetry:Sources:0"] = source.Name;
+        AddNode(builder.Services, "1.2");
+        await using var app = builder.Build();
+
+        app.MapWaverless();
+
+        Assert.True(source.HasListeners());
+    }
+
     public void Dispose()
     {
         using var connection = new NpgsqlConnection(_database);
@@ -227,6 +265,19 @@ public sealed class LateDatabaseTests : IDisposable
                         .UseNpgsql(_database)
                         .AddInterceptors(provider.GetRequiredService<OrderEvents>())
             );
+
+    private sealed class Batcher([FromKeyedServices("shop")] IKvStore store) : IAsyncDisposable
+    {
+        public int Flushes { get; private set; }
+
+        public async Task FlushAsync()
+        {
+            await store.SetTextAsync("batch", "rows");
+            Flushes++;
+        }
+
+        public ValueTask DisposeAsync() => new(FlushAsync());
+    }
 
     private sealed class Step(Func<Task> run) : IHostedService
     {

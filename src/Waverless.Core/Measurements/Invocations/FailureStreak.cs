@@ -34,6 +34,8 @@ internal sealed class FailureStreak
 
     public void RecordFailure() => Interlocked.Increment(ref _count);
 
+    public void Clear() => (_count, _hasSucceeded) = (0, false);
+
     public void RecordSuccess()
     {
         // Parallel runs of a healthy function only read the fields.

@@ -1,4 +1,6 @@
 using System.Collections;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Compatibility;
@@ -46,7 +48,15 @@ internal sealed class KnownServices(IServiceProviderIsService known, IServicePro
     public bool IsImplicitList(Type type) =>
         ElementOf(type) is { } element
         && (!IsService(element) || IsImplicitList(element))
+        && (!IsContract(element) || services.GetService<Behaviors>() is { BindListsFromBody: true })
         && !HasRegistration(type);
+
+    // Earlier levels inject an empty list of optional services.
+    private static bool IsContract(Type element) =>
+        element.IsAbstract
+        && !typeof(IEnumerable).IsAssignableFrom(element)
+        && !typeof(JsonNode).IsAssignableFrom(element)
+        && !element.IsDefined(typeof(JsonAttribute), inherit: false);
 
     private static Type? ElementOf(Type type) =>
         type.IsGenericType && Lists.Contains(type.GetGenericTypeDefinition())
