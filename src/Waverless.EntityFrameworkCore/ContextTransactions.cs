@@ -71,7 +71,7 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
 
             connection.UseTransaction(transaction);
             _whole = database.CompletesContexts
-                ? new(transaction, database) { IsWhole = true }
+                ? new(WithSavepoints(transaction, database), database) { IsWhole = true }
                 : null;
             database.CheckBeforeCommit(CreateCheck(_savepoints, context));
         });
@@ -188,6 +188,9 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
         return connection.ResetStateAsync(cancellationToken);
     }
 
+    private static DbTransaction WithSavepoints(DbTransaction transaction, RunDatabase database) =>
+        (database as ContextDatabase)?.Database.SavepointsOf(transaction) ?? transaction;
+
     // The check lives until the commit, so it must not reference the context.
     private static Func<string?> CreateCheck(
         List<SavepointTransaction> savepoints,
@@ -232,7 +235,7 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
         }
 
         _savepoints.RemoveAll(static savepoint => savepoint.HasEnded);
-        return new SavepointTransaction(joined, Database!);
+        return new SavepointTransaction(WithSavepoints(joined, Database!), Database!);
     }
 
     private IDbContextTransaction? Keep(DbTransaction? transaction) =>

@@ -100,10 +100,14 @@ internal sealed class FirstUseInterceptor : IDbConnectionInterceptor, ISaveChang
     }
 
     /// <summary>Returns null outside of functions.</summary>
-    private static RunDatabase? FindUnopened(ConnectionEventData opening) =>
+    private static FunctionDatabase? FindUnopened(ConnectionEventData opening) =>
         ContextTransactions.Of(opening.Context) switch
         {
             // A new connection would commit each statement on its own.
+            { Database: ContextDatabase, IsWaiting: false } => throw new InvalidOperationException(
+                "The function's connection was lost or closed, or the function has ended. Do not dispose "
+                    + "the result of GetDbConnection()."
+            ),
             { Database: not null, IsWaiting: false } => throw new NpgsqlException(
                 "The function's connection was lost, or the function has ended. Its transaction cannot "
                     + "continue."

@@ -2,8 +2,10 @@ using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Npgsql;
+using Waverless.EntityFrameworkCore.Relational;
 using Waverless.Invocations;
 using Waverless.Runtime;
+using Waverless.Storage.Postgres.Sql;
 
 namespace Waverless.EntityFrameworkCore;
 
@@ -46,6 +48,14 @@ internal sealed class SeparateWrites : IDbCommandInterceptor
                                 + "AddWaverlessDbContext."
                     )
                     + " To commit separately, call OutsideTransaction() on a factory."
+            );
+        }
+
+        if (RunDatabase.Of(run.Services) is ContextDatabase database && database.Blocks(context))
+        {
+            throw new InvalidOperationException(
+                $"'{run.Address}' holds the only write lock of SQLite, so it cannot write outside its "
+                    + "transaction. Write there first, or declare Commit(CommitMode.Immediate)."
             );
         }
 

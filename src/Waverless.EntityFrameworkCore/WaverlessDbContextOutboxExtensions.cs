@@ -67,7 +67,7 @@ public static class WaverlessDbContextOutboxExtensions
         services.AddSingleton<RowRelay>();
         services.AddSingleton<RowInbox>();
         services.AddSingleton<RowOutbox>();
-        services.AddHostedService<OutboxLifetime>();
+        services.AddHostedService<OutboxLifetime>().KeepInTests();
         services.TryAddSingleton<IWorkOutbox>(provider => provider.GetRequiredService<RowOutbox>());
         services.AddSingleton<IPlugin>(provider => provider.GetRequiredService<RowInbox>());
         services.AddSingleton<IPlugin>(new UnownedKind(StoreRecords.Prefix));

@@ -215,8 +215,8 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton<IClusterNodes, ClusterNodes>();
         services.AddSingleton(IndexBuilds.CreateCatalog);
         HostStop.AddTo(services);
-        services.AddHostedService<NodeLifetime>();
-        services.AddHostedService<IndexBuilds>();
+        services.AddHostedService<NodeLifetime>().KeepInTests();
+        services.AddHostedService<IndexBuilds>().KeepInTests();
     }
 
     private static GuestThreads CreateGuestThreads(WaverlessOptions options)

@@ -56,6 +56,8 @@ public static class WaverlessScriptExtensions
         services.AddSingleton<IFunctionRuntime>(provider =>
             provider.GetRequiredService<ScriptRuntime>()
         );
-        services.AddHostedService(provider => provider.GetRequiredService<ScriptRuntime>());
+        services
+            .AddHostedService(provider => provider.GetRequiredService<ScriptRuntime>())
+            .KeepInTests();
     }
 }

@@ -49,7 +49,7 @@ public static class WaverlessEntityTableExtensions
         }
 
         services.TryAddSingleton<IEntityTables, EntityTableService>();
-        services.AddHostedService<EntityTableService>();
+        services.AddHostedService<EntityTableService>().KeepInTests();
         return builder;
     }
 }

@@ -137,7 +137,9 @@ public static class WaverlessPostgresExtensions
         services.TryAddSingleton<ApplicationDatabase>();
         services.TryAddSingleton<OutboxTable>();
         services.TryAddSingleton<OutboxRelay>();
-        services.AddHostedService(provider => provider.GetRequiredService<OutboxRelay>());
+        services
+            .AddHostedService(provider => provider.GetRequiredService<OutboxRelay>())
+            .KeepInTests();
         services.TryAddSingleton<IWorkOutbox, PostgresOutbox>();
         ContextServices.BindOutbox(services);
         services.TryAddSingleton(new AmbientSuppression(DataSources.SuppressAmbientTransaction));

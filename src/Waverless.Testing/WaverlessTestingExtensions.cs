@@ -81,6 +81,7 @@ public static class WaverlessTestingExtensions
         }
 
         ContextRegistration.RestoreAll(services);
+        OwnHostedServices.Restore(services);
         services.TryAddSingleton<ApplicationClock>();
         services
             .AddOptions<WaverlessTestOptions>()

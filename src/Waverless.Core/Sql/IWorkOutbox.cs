@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Runtime.CompilerServices;
 using Waverless.Apps;
+using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 
@@ -111,20 +112,20 @@ internal sealed record OutboxEntry(string App, Message Message)
 /// <param name="Transaction">Its local or ambient transaction. Null if it has none.</param>
 internal readonly record struct HostConnection(DbConnection Connection, object? Transaction)
 {
-    private static readonly ConditionalWeakTable<DbConnection, SemaphoreSlim> Mutexes = [];
+    private static readonly ConditionalWeakTable<DbConnection, Gate> Mutexes = [];
 
     /// <summary>Queues concurrent sends, because a connection runs one command at a time.</summary>
     public async Task<T> UseAsync<T>(Func<Task<T>> use)
     {
-        var mutex = Mutexes.GetValue(Connection, static _ => new(1));
-        await mutex.WaitAsync();
+        var mutex = Mutexes.GetValue(Connection, static _ => new(1, queueMax: int.MaxValue));
+        await mutex.EnterAsync(default);
         try
         {
             return await use();
         }
         finally
         {
-            mutex.Release();
+            mutex.Exit();
         }
     }
 }

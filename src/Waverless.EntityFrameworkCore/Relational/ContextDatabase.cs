@@ -109,7 +109,7 @@ internal sealed class ContextDatabase(
     public override DbTransaction BeginWrites()
     {
         var transaction = Begin();
-        Current!.MayHaveWritten = true;
+        Current!.MayHaveWritten = Current.HasOwnSql = true;
         return transaction;
     }
 
@@ -136,8 +136,29 @@ internal sealed class ContextDatabase(
     public override TransactionFailure? FailureOf(Exception exception)
     {
         Current?.Fail(ContextTransaction.Classify(exception));
+        if (
+            Current is { HasOwnSql: true, LastError: null }
+            && exception.GetBaseException() is not DbException
+        )
+        {
+            try
+            {
+                ContextOutbox.Wait(Current.ProbeAsync());
+            }
+            catch (InvalidOperationException)
+            {
+                // The code has left a reader open, so its own exception is the result.
+            }
+        }
+
         return Current?.Failure;
     }
+
+    /// <summary>Returns whether another connection would wait for the end of this run to write.</summary>
+    public bool Blocks(DbContext other) =>
+        database.IsSqlite
+        && Current is not null
+        && other.Database.GetConnectionString() == _connectionString;
 
     /// <summary>Lets the next run begin its transaction.</summary>
     public void LeaveQueue()
@@ -186,7 +207,7 @@ internal sealed class ContextDatabase(
             ct
         );
         _isOpening = true;
-        await EnterQueueAsync(either.Token).ConfigureAwait(false);
+        await HoldEventsDuringAsync(EnterQueueAsync(either.Token)).ConfigureAwait(false);
         try
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -214,7 +235,7 @@ internal sealed class ContextDatabase(
         }
     }
 
-    private async Task EnterQueueAsync(CancellationToken ct)
+    private async ValueTask EnterQueueAsync(CancellationToken ct)
     {
         var call = Context.Call;
         IStrand strand = StepScope.Of(Context) is { } step ? step.Strand : call;

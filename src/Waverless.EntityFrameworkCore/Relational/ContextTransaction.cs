@@ -33,6 +33,12 @@ internal sealed class ContextTransaction(
     /// <summary>Whether the code has run more than LINQ queries, or has had the connection.</summary>
     public bool MayHaveWritten { get; set; }
 
+    /// <summary>Whether the code has run SQL text, or has had the connection.</summary>
+    public bool HasOwnSql { get; set; }
+
+    /// <summary>The last error that the database has reported, or null.</summary>
+    public string? LastError { get; set; }
+
     public Task WhenIdle => Task.CompletedTask;
 
     public Action? OnStaged { get; set; }
@@ -63,19 +69,46 @@ internal sealed class ContextTransaction(
 
     public void Fail(TransactionFailure? failure) => Failure ??= failure;
 
-    /// <summary>Throws if a further statement could commit on its own.</summary>
-    public void RequireOpen()
+    /// <summary>Sets <see cref="Failure"/> if the transaction has ended early.</summary>
+    public async Task ProbeAsync()
     {
-        if (_state.Identity is null)
-        {
-            Fail(
-                new(
-                    InvocationStatus.Failed,
-                    "The function's transaction has ended early. Do not commit it or roll it back."
+        var mayHaveEnded = (HasOwnSql || LastError is not null) && !scope.Database.IsSqlite;
+        if (
+            Failure is not null
+            || (
+                _state.Identity is not null
+                && (
+                    !mayHaveEnded
+                    || await scope
+                        .Database.SavepointsOf(transaction)
+                        .IsOpenAsync()
+                        .ConfigureAwait(false)
                 )
-            );
+            )
+        )
+        {
+            return;
         }
 
+        // Without an error, the rows may have been committed, and a retry would repeat them.
+        Fail(
+            LastError is not null || _on.Connection.State != ConnectionState.Open
+                ? new(
+                    InvocationStatus.Failed,
+                    $"The function's transaction was rolled back. {LastError ?? "Its connection is closed."}"
+                )
+                : new(
+                    InvocationStatus.PermissionDenied,
+                    "The function's own SQL has ended its transaction, by a commit, a DDL statement or an error "
+                        + "that it has caught. Some rows may remain. Declare Commit(CommitMode.Immediate)."
+                )
+        );
+    }
+
+    /// <summary>Throws if a further statement could commit on its own.</summary>
+    public async Task RequireOpenAsync()
+    {
+        await ProbeAsync().ConfigureAwait(false);
         if (Failure is { } failure)
         {
             throw new InvocationRefusedException(failure.Status, failure.Reason);
@@ -101,7 +134,7 @@ internal sealed class ContextTransaction(
                 Fail(new(InvocationStatus.Failed, refusal));
             }
 
-            RequireOpen();
+            await RequireOpenAsync();
             if (!MayHaveWritten)
             {
                 return false;
@@ -113,11 +146,6 @@ internal sealed class ContextTransaction(
                 await outbox.InsertAsync(_on, writer.Call.Address.App, EntriesOf(writer), default);
                 _hasOrderedSends = writes.Messages.Any(one => one.Options.OrderingKey is not null);
                 writes.ClearMessages();
-            }
-            else if (_receipts is [])
-            {
-                // After an error that the code has caught, PostgreSQL would turn the commit into a rollback.
-                await scope.Database.Inbox.FindAsync(_on, "", default);
             }
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)

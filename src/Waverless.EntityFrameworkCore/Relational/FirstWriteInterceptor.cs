@@ -52,8 +52,14 @@ internal sealed class FirstWriteInterceptor
     ) => EnlistAsync(command, eventData, result, cancellationToken);
 
     // After a deadlock, MySQL commits each further statement on its own.
-    public void CommandFailed(DbCommand command, CommandErrorEventData eventData) =>
-        Of(eventData)?.FailureOf(eventData.Exception);
+    public void CommandFailed(DbCommand command, CommandErrorEventData eventData)
+    {
+        if (Of(eventData)?.Current is { } current)
+        {
+            current.LastError = eventData.Exception.Message;
+            current.Fail(ContextTransaction.Classify(eventData.Exception));
+        }
+    }
 
     public Task CommandFailedAsync(
         DbCommand command,
@@ -70,7 +76,7 @@ internal sealed class FirstWriteInterceptor
         Of(eventData)
             ?.Current?.Fail(
                 new(
-                    InvocationStatus.Unavailable,
+                    InvocationStatus.Failed,
                     $"The database has ended the transaction. {eventData.Exception.Message}"
                 )
             );
@@ -103,17 +109,10 @@ internal sealed class FirstWriteInterceptor
 
     private static T Enlist<T>(DbCommand command, CommandEventData data, T result)
     {
-        if (
-            Of(data) is { } database
-            && (database.Current is not null || data.CommandSource != CommandSource.LinqQuery)
-        )
+        if (data.CommandSource != CommandSource.LinqQuery && Of(data) is { } database)
         {
-            var transaction =
-                data.CommandSource == CommandSource.LinqQuery
-                    ? database.Begin()
-                    : database.BeginWrites();
-            database.Current!.RequireOpen();
-            command.Transaction = transaction;
+            database.Begin();
+            ContextOutbox.Wait(EnlistAsync(command, data, result, default).AsTask());
         }
 
         return result;
@@ -128,9 +127,14 @@ internal sealed class FirstWriteInterceptor
     {
         if (data.CommandSource != CommandSource.LinqQuery && Of(data) is { } database)
         {
-            await database.RequestAsync(ct).ConfigureAwait(false);
+            command.Transaction = await database.RequestAsync(ct).ConfigureAwait(false);
+            var current = database.Current!;
+            await current.RequireOpenAsync().ConfigureAwait(false);
+            (current.MayHaveWritten, current.LastError) = (true, null);
+            current.HasOwnSql |=
+                data.CommandSource is CommandSource.ExecuteSqlRaw or CommandSource.FromSqlQuery;
         }
 
-        return Enlist(command, data, result);
+        return result;
     }
 }

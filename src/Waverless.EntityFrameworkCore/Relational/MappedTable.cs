@@ -28,6 +28,8 @@ internal sealed partial class MappedTable(DbContext context, string entity)
     [GeneratedRegex(@"\[(\w*)\]|@(\d)")]
     private static partial Regex Placeholder { get; }
 
+    public ISqlGenerationHelper Syntax => _syntax;
+
     public string Translate(string sql) =>
         _translated.GetOrAdd(sql, _ => Placeholder.Replace(sql, Translate));
 

@@ -42,6 +42,9 @@ internal sealed class OutboxDatabase(OutboxContext context, IServiceScopeFactory
     public Mapping Map() =>
         _mapping ?? LazyInitializer.EnsureInitialized(ref _mapping, CreateMapping);
 
+    public SqlSavepoints SavepointsOf(DbTransaction transaction) =>
+        new(transaction, Outbox.Table.Syntax);
+
     /// <summary>Lends a connection without a transaction.</summary>
     public Task<T> ReadAsync<T>(Func<HostConnection, Task<T>> read, CancellationToken ct)
     {

@@ -24,9 +24,6 @@ internal sealed class OutboxLifetime(
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
 
     private readonly CancellationTokenSource _stopping = new();
-    private readonly TaskCompletionSource _started = new(
-        TaskCreationOptions.RunContinuationsAsynchronously
-    );
     private Task? _running;
     private bool _isDisposed;
 
@@ -45,11 +42,6 @@ internal sealed class OutboxLifetime(
         }
 
         database.Map();
-        using var detached = ExecutionContext.SuppressFlow();
-        _running = Task.WhenAll(
-            relay.RunAsync(_started.Task, _stopping.Token),
-            CleanAsync(_stopping.Token)
-        );
         return Task.CompletedTask;
     }
 
@@ -58,7 +50,14 @@ internal sealed class OutboxLifetime(
     // Any hosted service can create or migrate the database.
     public Task StartedAsync(CancellationToken cancellationToken)
     {
-        _started.TrySetResult();
+        if (!DesignTime.IsOn(services))
+        {
+            relay.Wake();
+            var ct = _stopping.Token;
+            using var detached = ExecutionContext.SuppressFlow();
+            _running = Task.Run(() => CleanAsync(ct), ct);
+        }
+
         return Task.CompletedTask;
     }
 
@@ -73,6 +72,7 @@ internal sealed class OutboxLifetime(
     {
         if (!Interlocked.Exchange(ref _isDisposed, true))
         {
+            relay.Dispose();
             _stopping.Cancel();
             _stopping.Dispose();
         }
@@ -96,7 +96,6 @@ internal sealed class OutboxLifetime(
 
     private async Task CleanAsync(CancellationToken ct)
     {
-        await _started.Task.WaitAsync(ct).ConfigureAwait(false);
         var loop = new BackgroundLoop(
             TimeProvider.System,
             new Backoff(CleanupInterval, StopTimeout),
@@ -137,7 +136,7 @@ internal sealed class OutboxLifetime(
         await last.WaitAsync(StopTimeout, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Dispose();
-        await Task.WhenAll(last, running)
+        await Task.WhenAll(last, running, relay.Running!)
             .WaitAsync(StopTimeout, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

@@ -24,6 +24,10 @@ internal sealed class RowInbox(
     {
         var (run, call) = (rest.Run, rest.Run.Call);
         Found? found;
+
+        // Otherwise, a whole backlog would start, and take the connections of the application.
+        var threads = rest.Host.Threads;
+        threads?.BeginConnectionWait();
         try
         {
             found = await FindAsync(call, NamesOf(run, call.Batch?.Only), ct);
@@ -36,6 +40,10 @@ internal sealed class RowInbox(
                     : InvocationStatus.Unavailable,
                 Describe(failure)
             );
+        }
+        finally
+        {
+            threads?.EndConnectionWait();
         }
 
         if (found is null)

@@ -51,6 +51,18 @@ internal sealed class RowOutbox(
         await connection.UseAsync(async () =>
         {
             await database.RequireOwnAsync(connection.Connection, ct);
+            if (
+                connection.Transaction is DbTransaction local
+                && !database.IsSqlite
+                && !await database.SavepointsOf(local).IsOpenAsync()
+            )
+            {
+                throw new InvalidOperationException(
+                    "The database has ended the transaction, for example at a deadlock or a DDL statement. "
+                        + "Begin a new transaction."
+                );
+            }
+
             foreach (var (app, message) in entries)
             {
                 await InsertAsync(

@@ -10,7 +10,7 @@ namespace Waverless.EntityFrameworkCore.Relational;
 
 /// <summary>Decides when this host delivers the rows of the outbox. Thread-safe.</summary>
 /// <remarks>ADO.NET reports no commits, so the relay checks the objects of open transactions.</remarks>
-internal sealed class RowRelay(RowDelivery delivery, StoreRecords records)
+internal sealed class RowRelay(RowDelivery delivery, StoreRecords records) : IDisposable
 {
     private const int PollIntervalMs = 1_000;
     private const int WatchIntervalMaxMs = 50;
@@ -18,12 +18,16 @@ internal sealed class RowRelay(RowDelivery delivery, StoreRecords records)
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
+    private readonly CancellationTokenSource _stopping = new();
     private readonly List<Sending> _sending = [];
     private TaskCompletionSource _wake = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource<string?>? _flush;
     private long _sentAt;
     private long _pollAt;
-    private bool _isRunning;
+    private bool _isStopped;
+
+    /// <summary>Null before the first send or the start of the host.</summary>
+    public Task? Running { get; private set; }
 
     public bool HasSends => _sending.Count > 0;
 
@@ -57,7 +61,7 @@ internal sealed class RowRelay(RowDelivery delivery, StoreRecords records)
             sending.Tokens.UnionWith(rows.Select(row => row.Token));
             sending.Subjects.UnionWith(rows.SelectMany(row => (long[])[row.Order, row.Job]));
             _sentAt = Stopwatch.GetTimestamp();
-            _wake.TrySetResult();
+            Wake();
         }
     }
 
@@ -67,14 +71,14 @@ internal sealed class RowRelay(RowDelivery delivery, StoreRecords records)
         Task<string?> flushed;
         lock (_gate)
         {
-            if (!_isRunning)
+            if (_isStopped)
             {
                 return;
             }
 
             flushed = (_flush ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
             _pollAt = retries ? 0 : _pollAt;
-            _wake.TrySetResult();
+            Wake();
         }
 
         await ((Task)flushed)
@@ -97,17 +101,41 @@ internal sealed class RowRelay(RowDelivery delivery, StoreRecords records)
         }
     }
 
-    /// <param name="started">Completes when the application has had its time to create the tables.</param>
-    /// <param name="ct">Stops the relay.</param>
-    public async Task RunAsync(Task started, CancellationToken ct)
+    public void Wake()
     {
-        _isRunning = true;
+        lock (_gate)
+        {
+            _wake.TrySetResult();
+            if (Running is null && !_isStopped)
+            {
+                var ct = _stopping.Token;
+                using var detached = ExecutionContext.SuppressFlow();
+                Running = Task.Run(() => RunAsync(ct), CancellationToken.None);
+            }
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            if (_isStopped)
+            {
+                return;
+            }
+
+            _isStopped = true;
+        }
+
+        _stopping.Cancel();
+        _stopping.Dispose();
+    }
+
+    private async Task RunAsync(CancellationToken ct)
+    {
         try
         {
-            await Task.WhenAny(started, _wake.Task)
-                .WaitAsync(ct)
-                .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            await records.Node.Readiness.Task.WaitAsync(ct);
+            await records.Node.Readiness.EnsureOpen().WaitAsync(ct);
             while (!ct.IsCancellationRequested)
             {
                 var delay =
@@ -128,7 +156,7 @@ internal sealed class RowRelay(RowDelivery delivery, StoreRecords records)
         {
             lock (_gate)
             {
-                _isRunning = false;
+                _isStopped = true;
                 _flush?.SetResult(null);
             }
         }

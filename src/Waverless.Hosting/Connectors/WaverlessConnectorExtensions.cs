@@ -29,7 +29,7 @@ public static class WaverlessConnectorExtensions
         var source = Add(builder, name, function, isSink: false);
         builder.Services.AddKeyedSingleton(source, (services, _) => create(services));
         builder.Services.AddSingleton(new SourceTarget(source.Function));
-        builder.Services.AddHostedService<SourceRunner>();
+        builder.Services.AddHostedService<SourceRunner>().KeepInTests();
         return builder;
     }
 

@@ -259,29 +259,16 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
         {
             Step = StepScope.Of(Context)?.Strand,
         };
-        var (threads, key) = (host?.Threads, Context.Call.FairnessKey);
         (_lastRequested, _isOpening) = (slot, true);
-        var opening = Connections.OpenAsync(slot, connection, ct);
-        var queue = opening.IsCompleted || key is null ? null : host?.Run.Attempt.Lane?.Queue;
-        queue?.CountConnectionWait(key!, 1, threads);
-        if (queue is null)
-        {
-            threads?.BeginConnectionWait();
-        }
-
         try
         {
-            await opening.ConfigureAwait(false);
+            await HoldEventsDuringAsync(Connections.OpenAsync(slot, connection, ct))
+                .ConfigureAwait(false);
             return slot;
         }
         finally
         {
             _isOpening = false;
-            queue?.CountConnectionWait(key!, -1, threads);
-            if (queue is null)
-            {
-                threads?.EndConnectionWait();
-            }
         }
     }
 }

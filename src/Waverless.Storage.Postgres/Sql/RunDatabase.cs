@@ -247,5 +247,31 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
 
     protected abstract void Fail(TransactionFailure failure);
 
+    /// <summary>Counts a wait for the database, so that a backlog does not start and time out.</summary>
+    protected async ValueTask HoldEventsDuringAsync(ValueTask waiting)
+    {
+        var host = Context.Host as InvocationHost;
+        var (threads, key) = (host?.Threads, Context.Call.FairnessKey);
+        var queue = waiting.IsCompleted || key is null ? null : host?.Run.Attempt.Lane?.Queue;
+        queue?.CountConnectionWait(key!, 1, threads);
+        if (queue is null)
+        {
+            threads?.BeginConnectionWait();
+        }
+
+        try
+        {
+            await waiting.ConfigureAwait(false);
+        }
+        finally
+        {
+            queue?.CountConnectionWait(key!, -1, threads);
+            if (queue is null)
+            {
+                threads?.EndConnectionWait();
+            }
+        }
+    }
+
     private List<IUnsavedChanges> FindUnsaved() => _unsaved?.FindAll(one => one.HasChanges()) ?? [];
 }

@@ -1,5 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Waverless.EntityFrameworkCore.Support;
 using Waverless.Jobs;
@@ -34,8 +35,20 @@ public sealed class ExistingApplicationGuide(Databases databases)
         );
         builder
             .Services.AddDbContext<ShopDb>(options => database.Connect(options))
+            .RemoveAll<IHostedService>()
             .AddWaverlessIntegrationTesting();
         using var host = builder.Build();
+        await using (var seeding = host.Services.CreateAsyncScope())
+        {
+            var jobs = seeding.ServiceProvider.GetRequiredService<IJobs>();
+            await using var transaction = await seeding
+                .ServiceProvider.GetRequiredService<ShopDb>()
+                .Database.BeginTransactionAsync(Shop.Ct);
+            var id = await jobs.EnqueueTextAsync("shop/confirm", "0", null, Shop.Ct);
+            await transaction.CommitAsync(Shop.Ct);
+            Assert.NotNull(await jobs.FindAsync(id, Shop.Ct));
+        }
+
         await host.StartAsync(Shop.Ct);
 
         foreach (var order in new[] { new Note("first"), new Note("second") })

@@ -113,22 +113,24 @@ public sealed class UnitOfWorkTests
         using var source = new CancellationTokenSource();
         var work = WorkOf(host).WithTimeout(TimeSpan.FromMinutes(2));
 
-        var running = Record.ExceptionAsync(() => work.RunAsync(
+        var running = Record.ExceptionAsync(() =>
+            work.RunAsync(
                 async (IKvStore store, CancellationToken token) =>
                 {
                     await Task.WhenAny(Task.Delay(TimeSpan.FromHours(1), host.Time, token));
-                    await store.SetTextAsync("key", "value");
+                    await store.SetTextAsync("key", "value", ct: CancellationToken.None);
                 },
                 source.Token
             )
         );
 
         await host.AdvanceAsync(TimeSpan.FromMinutes(1));
-Assert.False(running.IsCompleted);
-await (cancels ? source.CancelAsync() : host.AdvanceAsync(TimeSpan.FromMinutes(1)));
+        Assert.False(running.IsCompleted);
+        await (cancels ? source.CancelAsync() : host.AdvanceAsync(TimeSpan.FromMinutes(1)));
 
-var thrown = await running;
-Assert.True( cancels
+        var thrown = await running;
+        Assert.True(
+            cancels
                 ? (thrown as OperationCanceledException)?.CancellationToken == source.Token
                 : thrown is InvocationRefusedException { Status: InvocationStatus.TimedOut },
             $"{thrown}"
@@ -217,7 +219,7 @@ Assert.True( cancels
             var store = scope.GetRequiredService<IKvStore>();
             await store.SaveAsync(new Deal("x", 1, 5), ct: ct);
             Assert.Single((await store.ScanAsync(KvRange.Prefix("deal_x_"), ct: ct)).Entries);
-            Assert.Equal(1, await store.Query<Deal>().CountAsync());
+            Assert.Equal(1, await store.Query<Deal>(ct).CountAsync());
             return 0;
         }
     }
