@@ -41,17 +41,19 @@ internal sealed class ContextActivator<TContext>(IServiceCollection services)
     }
 
     /// <summary>Returns a factory for contexts whose options depend on a scope. Otherwise null.</summary>
+    /// <remarks>The callers of a singleton must not share scoped services, such as their tenant.</remarks>
     public IDbContextFactory<TContext>? CreateFactory(
         IServiceProvider provider,
         ServiceLifetime lifetime
     ) =>
         !_hasScopedPart
             ? null
-            : new Factory(
-                this,
-                lifetime == ServiceLifetime.Singleton
-                    ? provider.CreateScope().ServiceProvider
-                    : provider
+            : new Factory(() =>
+                Create(
+                    lifetime != ServiceLifetime.Singleton
+                        ? provider
+                        : SeparateWrites.Run?.Services ?? provider.CreateScope().ServiceProvider
+                )
             );
 
     private static DbContextOptions<TContext> Configure(IServiceProvider scope)
@@ -65,9 +67,8 @@ internal sealed class ContextActivator<TContext>(IServiceCollection services)
         return builder.Options;
     }
 
-    private sealed class Factory(ContextActivator<TContext> activator, IServiceProvider scope)
-        : IDbContextFactory<TContext>
+    private sealed class Factory(Func<TContext> create) : IDbContextFactory<TContext>
     {
-        public TContext CreateDbContext() => activator.Create(scope);
+        public TContext CreateDbContext() => create();
     }
 }

@@ -114,7 +114,7 @@ internal sealed class ContextJoiner<TContext>(ContextActivator<TContext> activat
     private static InvalidOperationException WithoutPostgres() =>
         Refusal(
             "the host does not call UsePostgres, so each rerun would repeat the changes. Call "
-                + $"UsePostgres or UseDbContextOutbox<{Name}>, also in a test. To commit the context "
+                + $"UsePostgres, also in a test, or UseDbContextOutbox<{Name}>. To commit the context "
                 + "separately, register it with AddDbContext."
         );
 

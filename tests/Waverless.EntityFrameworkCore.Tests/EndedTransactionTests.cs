@@ -17,7 +17,7 @@ public sealed class EndedTransactionTests(Databases databases)
 {
     private const string Ddl = "CREATE TABLE IF NOT EXISTS Other (Id int)";
 
-    [Theory, InlineData("save"), InlineData("throw"), InlineData("return")]
+    [Theory, InlineData("save"), InlineData("throw"), InlineData("return"), InlineData("fail")]
     public async Task A_function_fails_without_a_retry_after_an_implicit_commit(string next)
     {
         await using var shop = await StartAsync(
@@ -29,7 +29,9 @@ public sealed class EndedTransactionTests(Databases databases)
                     async (string text, ShopDb db) =>
                     {
                         await db.WriteAsync("before");
-                        await db.Database.ExecuteSqlRawAsync(Ddl);
+                        await db.Database.ExecuteSqlRawAsync(
+                            next == "fail" ? "DROP TABLE Missing" : Ddl
+                        );
                         return next == "throw" ? throw new IOException("planned")
                             : next == "save" ? await db.WriteAsync(text)
                             : 0;

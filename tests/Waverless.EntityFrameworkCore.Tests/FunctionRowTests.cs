@@ -309,6 +309,10 @@ public sealed class FunctionRowTests(Databases databases)
                     {
                         var db = flow.Services.GetRequiredService<ShopDb>();
                         await flow.Step("read", () => db.Notes.CountAsync());
+                        _ =
+                            provider == "sqlite"
+                                ? flow.Step("slow", ct => Task.Delay(200, ct))
+                                : null;
                         await flow.Step(
                             "write",
                             () =>

@@ -136,16 +136,14 @@ internal sealed class ContextDatabase(
     public override TransactionFailure? FailureOf(Exception exception)
     {
         Current?.Fail(ContextTransaction.Classify(exception));
-        if (
-            Current is { HasOwnSql: true, LastError: null }
-            && exception.GetBaseException() is not DbException
-        )
+        if (Current is { HasOwnSql: true })
         {
+            Current.LastError ??= (exception.GetBaseException() as DbException)?.Message;
             try
             {
                 ContextOutbox.Wait(Current.ProbeAsync());
             }
-            catch (InvalidOperationException)
+            catch (Exception busy) when (busy is InvalidOperationException or DbException)
             {
                 // The code has left a reader open, so its own exception is the result.
             }

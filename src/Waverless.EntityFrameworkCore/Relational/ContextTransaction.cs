@@ -72,35 +72,29 @@ internal sealed class ContextTransaction(
     /// <summary>Sets <see cref="Failure"/> if the transaction has ended early.</summary>
     public async Task ProbeAsync()
     {
-        var mayHaveEnded = (HasOwnSql || LastError is not null) && !scope.Database.IsSqlite;
-        if (
-            Failure is not null
-            || (
-                _state.Identity is not null
-                && (
-                    !mayHaveEnded
-                    || await scope
-                        .Database.SavepointsOf(transaction)
-                        .IsOpenAsync()
-                        .ConfigureAwait(false)
-                )
-            )
-        )
+        var state =
+            Failure is not null || _on.Connection.State == ConnectionState.Closed
+                ? ServerState.RolledBack
+            : _state.Identity is null
+                ? (LastError is null ? ServerState.CommitsEach : ServerState.RolledBack)
+            : scope.Database.IsSqlite || (!HasOwnSql && LastError is null) ? ServerState.Open
+            : await scope.Database.SavepointsOf(transaction).ProbeAsync().ConfigureAwait(false);
+        if (state == ServerState.Open)
         {
             return;
         }
 
-        // Without an error, the rows may have been committed, and a retry would repeat them.
+        // A retry would repeat rows that the code's own SQL has committed.
         Fail(
-            LastError is not null || _on.Connection.State != ConnectionState.Open
+            state == ServerState.RolledBack || !HasOwnSql
                 ? new(
                     InvocationStatus.Failed,
-                    $"The function's transaction was rolled back. {LastError ?? "Its connection is closed."}"
+                    $"The function's transaction was rolled back. {LastError}"
                 )
                 : new(
                     InvocationStatus.PermissionDenied,
-                    "The function's own SQL has ended its transaction, by a commit, a DDL statement or an error "
-                        + "that it has caught. Some rows may remain. Declare Commit(CommitMode.Immediate)."
+                    "The function's own SQL has ended its transaction, by a commit, DDL or a deadlock. "
+                        + $"Some rows may remain. Declare Commit(CommitMode.Immediate). {LastError}"
                 )
         );
     }

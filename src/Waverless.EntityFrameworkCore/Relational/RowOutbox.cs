@@ -54,7 +54,7 @@ internal sealed class RowOutbox(
             if (
                 connection.Transaction is DbTransaction local
                 && !database.IsSqlite
-                && !await database.SavepointsOf(local).IsOpenAsync()
+                && await database.SavepointsOf(local).ProbeAsync() != ServerState.Open
             )
             {
                 throw new InvalidOperationException(

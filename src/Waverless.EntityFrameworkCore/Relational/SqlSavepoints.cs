@@ -14,17 +14,19 @@ internal sealed class SqlSavepoints(DbTransaction inner, ISqlGenerationHelper sy
 
     /// <summary>Asks the server whether the transaction can continue.</summary>
     /// <remarks>MySQL ends it at a deadlock or a DDL statement, and then commits each statement.</remarks>
-    public async Task<bool> IsOpenAsync()
+    public async Task<ServerState> ProbeAsync()
     {
+        var state = ServerState.RolledBack;
         try
         {
             await SaveAsync("wv_probe").ConfigureAwait(false);
+            state = ServerState.CommitsEach;
             await ReleaseAsync("wv_probe").ConfigureAwait(false);
-            return true;
+            return ServerState.Open;
         }
-        catch (DbException)
+        catch (DbException failure) when (failure is not Npgsql.NpgsqlOperationInProgressException)
         {
-            return false;
+            return state;
         }
     }
 
@@ -75,4 +77,14 @@ internal sealed class SqlSavepoints(DbTransaction inner, ISqlGenerationHelper sy
         (command.CommandText, command.Transaction) = (sql, inner);
         await command.ExecuteNonQueryAsync(ct).ConfigureAwait(false);
     }
+}
+
+/// <summary>The state of a transaction on its server.</summary>
+internal enum ServerState
+{
+    Open,
+    RolledBack,
+
+    /// <summary>The transaction has ended, possibly with a commit, and the connection has none.</summary>
+    CommitsEach,
 }

@@ -33,12 +33,7 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
 
     /// <summary>Whether the function has ordinary contexts, as host code has.</summary>
     public bool CommitsEachSave =>
-        Context
-            is {
-                Behaviors.JoinHostCode: true,
-                Call.IsDryRun: false,
-                Host: InvocationHost { Run.IsAtomic: false }
-            };
+        Context is { Behaviors.JoinHostCode: true, Host: InvocationHost { Run.IsAtomic: false } };
 
     public bool CompletesContexts => completion is SavedContexts;
 

@@ -280,9 +280,7 @@ public class DbContextTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_self_configuring_context_works_in_functions_unless_retries_are_enabled(
-        bool retries
-    )
+    public async Task A_self_configuring_context_works_in_functions_also_with_retries(bool retries)
     {
         await StartAsync(services =>
             services
@@ -294,14 +292,8 @@ public class DbContextTests : IAsyncDisposable
             db.Database.ExecuteSqlRawAsync("INSERT INTO orders VALUES (1, 'tea')")
         );
 
-        Assert.Equal(
-            retries,
-            result.Error?.Contains(
-                "Move the call of EnableRetryOnFailure",
-                StringComparison.Ordinal
-            ) == true
-        );
-        Assert.Equal(retries ? "" : "1", await IdsAsync());
+        Assert.True(result.IsCompleted, result.Error);
+        Assert.Equal("1", await IdsAsync());
     }
 
     [Fact]

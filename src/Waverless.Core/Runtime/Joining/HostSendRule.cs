@@ -51,7 +51,7 @@ internal sealed class HostSendRule : IHostSendRule
     public void Check(HostTransactions? scope, IWorkOutbox? outbox, bool isSend)
     {
         if (
-            (FindUnjoined(scope, outbox, isSend) ?? (isSend ? FindUnsaved(scope) : null)) is
+            (FindUnjoined(scope, outbox, isSend) ?? (isSend ? FindUnsaved(scope, outbox) : null)) is
             { } refusal
         )
         {
@@ -59,11 +59,15 @@ internal sealed class HostSendRule : IHostSendRule
         }
     }
 
-    private static string? FindUnsaved(HostTransactions? scope) =>
+    private static string? FindUnsaved(HostTransactions? scope, IWorkOutbox? outbox) =>
         (scope is not null || HostTransactions.IsEntered)
         && Array.Find(HostTransactions.ContextsOf(scope), one => one.HasUnsavedChanges)
             is { } changed
             ? $"'{changed.Name}' has unsaved changes but no transaction, so this work could run without "
-                + "its rows. Call Database.BeginTransaction first, or use IWaverlessUnitOfWork."
+                + (
+                    outbox is null
+                        ? "its rows. Call SaveChanges first."
+                        : "its rows. Call Database.BeginTransaction first, or use IWaverlessUnitOfWork."
+                )
             : null;
 }

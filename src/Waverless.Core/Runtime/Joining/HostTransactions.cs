@@ -108,10 +108,11 @@ internal sealed class HostTransactions
     }
 
     /// <summary>Returns every context of a scope, of the request and of the calling code.</summary>
-    public static IHostContext[] AllOf(HostTransactions? scope) =>
+    public static Source[] AllOf(HostTransactions? scope) =>
         [
-            .. Find(scope?._sources, OfRequest?._sources)
-                .Union(Find(Current?.Created, Current?.Enclosing)),
+            .. new[] { scope?._sources, OfRequest?._sources, Current?.Created, Current?.Enclosing }
+                .SelectMany(Alive)
+                .Distinct(),
         ];
 
     /// <summary>Makes this scope that of the calling asynchronous method.</summary>

@@ -15,7 +15,7 @@ internal sealed class UnitCaller
     private readonly CultureInfo _formats = CultureInfo.CurrentCulture;
     private readonly CultureInfo _texts = CultureInfo.CurrentUICulture;
     private readonly HostTransactions?[] _scopes;
-    private readonly IHostContext[] _contexts;
+    private readonly HostTransactions.Source[] _contexts;
 
     /// <param name="scope">The contexts of the service's scope. Null for a singleton.</param>
     /// <exception cref="InvalidOperationException">The code has changes that cannot join.</exception>
@@ -60,16 +60,10 @@ internal sealed class UnitCaller
         }
     }
 
-    // Parallel units of one request inspect the same contexts, which are not thread-safe.
+    // A context can be disposed, or return to its pool, while the unit runs.
     private bool Any(Predicate<IHostContext> matches) =>
         Array.Exists(
             _contexts,
-            context =>
-            {
-                lock (context)
-                {
-                    return matches(context);
-                }
-            }
+            source => source.IsAlive() && source.Find() is { } context && matches(context)
         );
 }

@@ -104,12 +104,13 @@ internal sealed class UnitOfWork(
             );
         if (
             (_app is not null && _app != call.Address.App)
+            || ((InvocationHost)context.Host).Run.SelectedCompartment is not null
             || (_key is not null && call.App!.Manifest.EncodeKey(_key) != call.PartitionKey)
         )
         {
             throw new InvalidOperationException(
-                $"A unit of work cannot join the transaction of '{call.Address}', which has another app or "
-                    + "partition key. Send a message to a function for that data."
+                $"A unit of work cannot join the transaction of '{call.Address}', which has another app, "
+                    + "tenant or partition key. Send a message to a function for that data."
             );
         }
 
@@ -119,7 +120,9 @@ internal sealed class UnitOfWork(
         );
         try
         {
-            return await work(context.Services, either.Token);
+            var result = await work(context.Services, either.Token);
+            ct.ThrowIfCancellationRequested();
+            return result;
         }
         catch (Exception failure) when (!context.Gate.IsClosed)
         {

@@ -193,7 +193,7 @@ internal sealed class StepRunner(
         return end;
     }
 
-    /// <summary>Checks the workflow's own services after a success, once no step can be using them.</summary>
+    /// <summary>Lets the workflow's own services check what the step has done to them.</summary>
     private async ValueTask<byte[]> RunAndCheckAsync(
         OpenStep step,
         StepScope scope,
@@ -201,11 +201,16 @@ internal sealed class StepRunner(
         bool usesSql
     )
     {
-        Interlocked.Increment(ref _running);
+        var hasReturned = false;
         try
         {
+            if (Interlocked.Increment(ref _running) == 1)
+            {
+                turn.OnSteps(StepMoment.FirstStarting);
+            }
+
             var result = await RunCodeAsync(step, scope, attempt, usesSql);
-            _hasReturned = true;
+            _hasReturned = hasReturned = true;
             return result;
         }
         finally
@@ -215,7 +220,11 @@ internal sealed class StepRunner(
                 && Interlocked.Exchange(ref _hasReturned, false)
             )
             {
-                turn.OnStepsReturned();
+                turn.OnSteps(StepMoment.LastEnded);
+            }
+            else if (hasReturned)
+            {
+                turn.OnSteps(StepMoment.OneReturned);
             }
         }
     }

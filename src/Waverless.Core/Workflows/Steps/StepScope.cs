@@ -163,9 +163,9 @@ internal sealed class StepScope(
         }
     }
 
-    /// <inheritdoc cref="ScopeReuse.StepsReturned"/>
-    public void OnStepsReturned() =>
-        (_isReleased ? null : _scope)?.ServiceProvider.GetService<ScopeReuse>()?.OnStepsReturned();
+    /// <inheritdoc cref="ScopeReuse.StepsChanged"/>
+    public void OnSteps(StepMoment moment) =>
+        (_isReleased ? null : _scope)?.ServiceProvider.GetService<ScopeReuse>()?.OnSteps(moment);
 
     /// <summary>Prepares the services for another turn. Returns false if they cannot stay.</summary>
     public bool TryReset()

@@ -174,12 +174,12 @@ internal sealed class TurnContext
         return _scopes![^1];
     }
 
-    /// <inheritdoc cref="ScopeReuse.StepsReturned"/>
-    public void OnStepsReturned()
+    /// <inheritdoc cref="ScopeReuse.StepsChanged"/>
+    public void OnSteps(StepMoment moment)
     {
         for (var index = 0; index < _scopes?.Count; index++)
         {
-            _scopes[index].OnStepsReturned();
+            _scopes[index].OnSteps(moment);
         }
     }
 
