@@ -4,6 +4,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Npgsql;
+using Waverless.EntityFrameworkCore.Registration;
 using Waverless.EntityFrameworkCore.Relational;
 using Waverless.Hosting;
 using Waverless.Runtime;

@@ -1,6 +1,7 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Waverless.EntityFrameworkCore;
+using Waverless.EntityFrameworkCore.Registration;
 using Waverless.Hosting;
 using Waverless.Runtime;
 

@@ -2,7 +2,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Waverless.Apps;
-using Waverless.EntityFrameworkCore;
+using Waverless.EntityFrameworkCore.Registration;
 using Waverless.EntityFrameworkCore.Relational;
 using Waverless.Hosting;
 using Waverless.Kv;

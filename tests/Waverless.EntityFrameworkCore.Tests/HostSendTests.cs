@@ -202,6 +202,63 @@ public sealed class HostSendTests(Databases databases)
         await shop.Database.ExpectAsync("a!", "b!");
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_send_is_refused_in_the_transaction_or_save_of_a_plain_context(bool isPooled)
+    {
+        var database = await databases.CreateAsync("sqlite");
+        void Configure(IServiceProvider services, DbContextOptionsBuilder options) =>
+            database
+                .Connect(options)
+                .AddInterceptors(new Announce(services.GetRequiredService<IJobs>()));
+        await using var shop = await StartAsync(
+            database,
+            databases.NewPath(),
+            register: services =>
+                _ = isPooled
+                    ? services.AddDbContextPool<ShopDb>(Configure)
+                    : services.AddDbContext<ShopDb>(Configure),
+            hasOutbox: false
+        );
+        await shop.NoteAsync("before");
+
+        await using (await shop.Db.Database.BeginTransactionAsync(Ct))
+        {
+            await RefusesAsync("AddWaverlessDbContext<ShopDb>", () => shop.NoteAsync("lost"));
+        }
+
+        await RefusesAsync("AddWaverlessDbContext<ShopDb>", () => shop.Db.WriteAsync("+lost"));
+        shop.Db.ChangeTracker.Clear();
+        await shop.Db.WriteAsync("row");
+        await shop.NoteAsync("after");
+
+        await database.ExpectAsync("before", "row", "after");
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.TrapMet)]
+    public async Task At_level_1_2_a_send_in_a_TransactionScope_commits_with_a_warning()
+    {
+        var database = await databases.CreateAsync("sqlite");
+        await using var shop = await StartAsync(
+            database,
+            databases.NewPath(),
+            waverless => waverless.UseDefaults("1.2"),
+            services => services.AddDbContext<ShopDb>(options => database.Connect(options)),
+            hasOutbox: false
+        );
+
+        using (new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
+        {
+            await shop.NoteAsync("sent");
+        }
+
+        await database.ExpectAsync("sent");
+        Assert.Contains(
+            NodeLog.Current.Recent,
+            line => line.Contains("also runs after a rollback", StringComparison.Ordinal)
+        );
+    }
+
     private sealed class Announce(IJobs jobs) : SaveChangesInterceptor
     {
         public static void AddTo(Hosting.IWaverlessBuilder waverless) =>

@@ -25,7 +25,14 @@ public sealed class DefaultsTests
 
         Assert.Equal(BehaviorsOf(inCode), BehaviorsOf(configured));
         Assert.True(BehaviorsOf(inCode).StrictBinding);
-        Assert.Equal(new(), BehaviorsOf(released) with { Traps = TrapWarnings.None });
+        Assert.Equal(
+            new(),
+            BehaviorsOf(released) with
+            {
+                Traps = TrapWarnings.None,
+                JoinTraps = TrapWarnings.None,
+            }
+        );
     }
 
     [Theory]

@@ -185,6 +185,9 @@ internal sealed record Behaviors
     /// </summary>
     public bool JoinHostCode { get; init; }
 
+    /// <summary>Like <see cref="Traps"/>, but also at level 1.2, whose services join transactions.</summary>
+    public TrapWarnings JoinTraps { get; init; } = TrapWarnings.None;
+
     /// <summary>Whether libraries continue inside a workflow, and a start replays workflows.</summary>
     public bool StrictReplay { get; init; }
 

@@ -37,6 +37,9 @@ internal static class BehaviorSettings
         {
             Level = level,
             Traps = level == DefaultsLevel.None ? WatchTraps(set, loggers) : TrapWarnings.None,
+            JoinTraps = level is DefaultsLevel.None or DefaultsLevel.V12
+                ? new(loggers.CreateLogger("Waverless.Defaults"))
+                : TrapWarnings.None,
 
             ResumeCancelledBranches = set.ResumeCancelledBranches ?? only10,
             SharedBacklog = set.SharedBacklog ?? only10,

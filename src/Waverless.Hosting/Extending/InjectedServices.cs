@@ -79,6 +79,16 @@ internal sealed class InjectedServices(
         services.TryAddSingleton<IKvStore>(provider => Of(provider).Store(null));
         services.TryAddSingleton<ITimers>(provider => Of(provider).Timers(null));
         services.AddSingleton(new JoinConsent(level));
+        if (level >= DefaultsLevel.V13)
+        {
+            // The host may call nothing in that package, and a reference would be circular.
+            Type.GetType(
+                    "Waverless.EntityFrameworkCore.Registration.PlainContexts, Waverless.EntityFrameworkCore"
+                )
+                ?.GetMethod("Register")
+                ?.Invoke(null, [services]);
+        }
+
         ContextServices.BindOutbox(services);
         if (services.Any(one => one.ServiceType == typeof(ContextServices)))
         {

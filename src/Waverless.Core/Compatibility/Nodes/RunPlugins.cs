@@ -23,7 +23,7 @@ internal static class RunPlugins
             behaviors.StrictBatches ? new ManagedBatches() : new InferredBatches(behaviors.Traps),
             behaviors.KeepLargeResults ? new ResultRules(limits) : new SmallResults(limits),
             behaviors.JoinServices ? new JoinRule() : new SeparateServices(behaviors.Traps),
-            behaviors.JoinHostCode ? new HostSendRule() : new EarlierHostSends(behaviors.Traps)
+            behaviors.JoinHostCode ? new HostSendRule() : new EarlierHostSends(behaviors.JoinTraps)
         );
         if (behaviors.CompleteReads)
         {

@@ -51,13 +51,22 @@ internal sealed class HostSendRule : IHostSendRule
     public void Check(HostTransactions? scope, IWorkOutbox? outbox, bool isSend)
     {
         if (
-            (FindUnjoined(scope, outbox, isSend) ?? (isSend ? FindUnsaved(scope, outbox) : null)) is
+            (
+                FindUnjoined(scope, outbox, isSend)
+                ?? (isSend ? FindForeign(scope) ?? FindUnsaved(scope, outbox) : null)
+            ) is
             { } refusal
         )
         {
             throw new InvalidOperationException($"{refusal} {JoinedService.Advice}");
         }
     }
+
+    private static string? FindForeign(HostTransactions? scope) =>
+        HostTransactions.FindForeign(scope) is { } name
+            ? $"This work cannot join the transaction or save of '{name}'. Call "
+                + $"AddWaverlessDbContext<{name}>(), or name a transaction with InTransaction(transaction)."
+            : null;
 
     private static string? FindUnsaved(HostTransactions? scope, IWorkOutbox? outbox) =>
         (scope is not null || HostTransactions.IsEntered)

@@ -8,6 +8,7 @@ namespace Waverless.Runtime;
 internal sealed class HostTransactions
 {
     private static readonly AsyncLocal<Calling?> Entered = new();
+    private static readonly AsyncLocal<Foreign?> ForeignSave = new();
     private static long s_moment;
 
     private readonly Lock _gate = new();
@@ -15,6 +16,7 @@ internal sealed class HostTransactions
 
     // The execution context does not carry a transaction out of the async method that has begun it.
     private volatile Source[] _begun = [];
+    private volatile (object Connection, Foreign Transaction)[] _foreign = [];
 
     /// <summary>The context whose save interceptor is the calling code.</summary>
     public static IHostContext? OfSave
@@ -66,6 +68,37 @@ internal sealed class HostTransactions
             }
         }
     }
+
+    /// <summary>Marks the calling code as a part of a save that cannot be joined.</summary>
+    public static void OnForeignSave(Foreign save) => ForeignSave.Value = save;
+
+    /// <summary>Records a transaction that cannot be joined, in its scope or else in the caller's.</summary>
+    public static void OnForeignTransaction(
+        HostTransactions? scope,
+        object connection,
+        Foreign transaction
+    )
+    {
+        if ((scope ?? Current?.Scope ?? OfRequest) is { } owner)
+        {
+            lock (owner._gate)
+            {
+                owner._foreign =
+                [
+                    .. owner._foreign.Where(one =>
+                        one.Connection != connection && one.Transaction.IsOpen()
+                    ),
+                    (connection, transaction),
+                ];
+            }
+        }
+    }
+
+    /// <summary>Returns the name of a context whose save or transaction cannot be joined, or null.</summary>
+    public static string? FindForeign(HostTransactions? scope) =>
+        ForeignSave.Value is { } save && save.IsOpen()
+            ? save.Name
+            : Array.Find(scope?._foreign ?? [], one => one.Transaction.IsOpen()).Transaction?.Name;
 
     /// <summary>Returns whether any code of a scope or of the request has an open transaction.</summary>
     public static bool HasBegun(HostTransactions? scope) =>
@@ -151,6 +184,9 @@ internal sealed class HostTransactions
     /// <param name="IsAlive">Returns whether the context still counts, without configuring it.</param>
     /// <param name="Find">Returns null if the context has no relational provider.</param>
     internal sealed record Source(Func<bool> IsAlive, Func<IHostContext?> Find);
+
+    /// <summary>A save or transaction of a context that is not registered for Waverless.</summary>
+    internal sealed record Foreign(string Name, Func<bool> IsOpen);
 
     private sealed record Calling(
         object? Run,

@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Compatibility;
 
-namespace Waverless.EntityFrameworkCore;
+namespace Waverless.EntityFrameworkCore.Registration;
 
 /// <summary>Creates contexts that can join, also if later code has replaced their options.</summary>
 /// <param name="services">The final registrations of the host.</param>

@@ -5,7 +5,7 @@ using Microsoft.EntityFrameworkCore.Storage;
 using Waverless.EntityFrameworkCore.Relational;
 using Waverless.Storage.Postgres.Connections;
 
-namespace Waverless.EntityFrameworkCore;
+namespace Waverless.EntityFrameworkCore.Registration;
 
 /// <summary>
 /// Prepares the options of a context for use in functions. The additions have no effect until a
