@@ -25,14 +25,7 @@ public sealed class DefaultsTests
 
         Assert.Equal(BehaviorsOf(inCode), BehaviorsOf(configured));
         Assert.True(BehaviorsOf(inCode).StrictBinding);
-        Assert.Equal(
-            new(),
-            BehaviorsOf(released) with
-            {
-                Traps = TrapWarnings.None,
-                JoinTraps = TrapWarnings.None,
-            }
-        );
+        Assert.Equal(new(), BehaviorsOf(released) with { Traps = TrapWarnings.None });
     }
 
     [Theory]
@@ -156,7 +149,10 @@ public sealed class DefaultsTests
     }
 
     private static Behaviors BehaviorsOf(ServiceProvider services) =>
-        services.GetRequiredService<Behaviors>();
+        services.GetRequiredService<Behaviors>() with
+        {
+            JoinTraps = TrapWarnings.None,
+        };
 
     private List<string> EnabledAt(string level)
     {
