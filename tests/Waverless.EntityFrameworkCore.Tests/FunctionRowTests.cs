@@ -43,7 +43,7 @@ public sealed class FunctionRowTests(Databases databases)
                     f => f.OnMessage().Sends("note").Retry(attempts: 1)
                 )
         );
-        string[] ways = ["save", "unsaved", "sql", "factory", "nested", "caught"];
+        string[] ways = ["save", "unsaved", "sql", "returning", "factory", "nested", "caught"];
 
         foreach (var how in ways)
         {
@@ -399,6 +399,16 @@ public sealed class FunctionRowTests(Databases databases)
                         )
                         : db.Database.ExecuteSqlAsync($"INSERT INTO Notes (Text) VALUES ({how})")
                 );
+                break;
+            case "returning":
+                var sql =
+                    """INSERT INTO "Notes" ("Text") VALUES ({0}) RETURNING "Id" AS "Value";""";
+                await db
+                    .Database.SqlQueryRaw<int>(
+                        db.Database.IsMySql() ? sql.Replace('"', '`') : sql,
+                        how
+                    )
+                    .ToListAsync();
                 break;
             case "factory":
                 await using (var other = await factory.CreateDbContextAsync())

@@ -6,6 +6,7 @@ using Waverless.EntityFrameworkCore.Support;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.OutboxNode;
+using Waverless.Runtime;
 using Waverless.Workflows;
 using static Waverless.EntityFrameworkCore.Support.Shop;
 
@@ -224,6 +225,10 @@ public sealed class HostSendTests(Databases databases)
         await using (await shop.Db.Database.BeginTransactionAsync(Ct))
         {
             await RefusesAsync("AddWaverlessDbContext<ShopDb>", () => shop.NoteAsync("lost"));
+            await RefusesAsync(
+                "cannot begin",
+                () => shop.Get<IWaverlessUnitOfWork>().RunAsync(() => shop.NoteAsync("lost"), Ct)
+            );
         }
 
         await RefusesAsync("AddWaverlessDbContext<ShopDb>", () => shop.Db.WriteAsync("+lost"));

@@ -83,6 +83,23 @@ public sealed class RegistrationTests(Databases databases)
     }
 
     [Fact]
+    public async Task Retries_that_are_configured_later_also_work_at_level_1_2()
+    {
+        await using var shop = await StartAsync(
+            databases,
+            "postgres",
+            waverless =>
+                waverless
+                    .UseDefaults("1.2")
+                    .Services.ConfigureDbContext<ShopDb>(options =>
+                        options.UseNpgsql(npgsql => npgsql.EnableRetryOnFailure())
+                    )
+        );
+
+        Assert.Null(await shop.RunAsync("note"));
+    }
+
+    [Fact]
     public async Task A_setup_that_could_lose_work_stops_the_start()
     {
         var database = await databases.CreateAsync("sqlite");

@@ -280,7 +280,9 @@ public class DbContextTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_self_configuring_context_works_in_functions_also_with_retries(bool retries)
+    public async Task A_self_configuring_context_works_in_functions_unless_retries_are_enabled(
+        bool retries
+    )
     {
         await StartAsync(services =>
             services
@@ -292,8 +294,14 @@ public class DbContextTests : IAsyncDisposable
             db.Database.ExecuteSqlRawAsync("INSERT INTO orders VALUES (1, 'tea')")
         );
 
-        Assert.True(result.IsCompleted, result.Error);
-        Assert.Equal("1", await IdsAsync());
+        Assert.Equal(
+            retries,
+            result.Error?.Contains(
+                "Move the call of EnableRetryOnFailure",
+                StringComparison.Ordinal
+            ) == true
+        );
+        Assert.Equal(retries ? "" : "1", await IdsAsync());
     }
 
     [Fact]

@@ -27,6 +27,7 @@ internal sealed class UnitCaller
             System.Transactions.Transaction.Current is not null
             || HostTransactions.OfSave is { IsIntercepting: true }
             || HostTransactions.HasBegun(scope)
+            || HostTransactions.FindForeign(scope) is not null
             || Any(context => context.HasTransaction)
         )
         {
