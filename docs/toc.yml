@@ -3,6 +3,7 @@
 - name: Start
   items:
     - { name: "Tutorial in C#", href: start/tutorial.md }
+    - { name: "Add Waverless to an existing application", href: start/existing-application.md }
     - { name: "Concepts", href: start/concepts.md }
     - { name: "Coming from Azure Functions, Hangfire or Temporal", href: start/coming-from.md }
     - { name: "Samples", href: start/samples.md }
@@ -27,6 +28,7 @@
         - { name: "Tenants", href: guides/tenants.md }
         - { name: "Partitions", href: guides/partitions.md }
         - { name: "Entity Framework Core", href: guides/ef-core.md }
+        - { name: "SQLite, MySQL and other databases", href: guides/databases.md }
     - name: Work in the background
       items:
         - { name: "Key triggers", href: guides/events.md }

@@ -38,7 +38,8 @@ internal sealed record DataAlert(string Code, string Text)
         new(
             "tables_lost",
             "The 'wv_' tables of Waverless were emptied or dropped while this host was running, so the "
-                + "host serves no data. Restart it, after a restore if you need the data. Exclude these tables "
+                + "host serves no data. "
+                + "Restart it, after a restore if you need the data. Exclude these tables "
                 + "when you reset the database, and recreate it only before the first use of Waverless. In "
                 + "tests, call AddWaverlessIntegrationTesting() and the test host's ResetAsync()."
         );

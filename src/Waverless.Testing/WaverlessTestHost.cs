@@ -286,7 +286,8 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         {
             throw new InvalidOperationException(
                 "AdvanceAsync cannot move the application's clock. Advance that clock and call "
-                    + "RunUntilIdleAsync, or call AddWaverlessTesting instead of AddWaverlessIntegrationTesting."
+                    + "RunUntilIdleAsync, or call AddWaverlessTesting instead of "
+                    + "AddWaverlessIntegrationTesting."
             );
         }
 

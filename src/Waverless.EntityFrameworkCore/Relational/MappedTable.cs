@@ -9,7 +9,7 @@ using Waverless.Sql;
 
 namespace Waverless.EntityFrameworkCore.Relational;
 
-/// <summary>Runs standard SQL on a table of the user's model, in its provider's syntax. Thread-safe.</summary>
+/// <summary>Runs standard SQL on a table of the model, in its provider's syntax. Thread-safe.</summary>
 /// <remarks>
 /// In a statement, <c>[]</c> is the table, <c>[Name]</c> is a column, and <c>@0</c> is the first value. The
 /// statements bypass the context, so that its change tracker, filters and command log do not see them.

@@ -85,7 +85,8 @@ internal sealed class OutboxLifetime(
                 ? "cannot be combined with UsePostgres, which has its own outbox. Remove one of the calls"
             : services.GetRequiredService<Behaviors>()
                 is not { JoinHostCode: true, JoinServices: true, CompleteContexts: true }
-                ? "needs the defaults of 1.3, with JoinServices and CompleteContexts. Call UseDefaults(\"1.3\")"
+                ? "needs the defaults of 1.3, with JoinServices and CompleteContexts. "
+                    + "Call UseDefaults(\"1.3\")"
             : options is { Durability: StorageDurability.Disk, DataFolder: not null }
             || services.GetService<IConnectorReplacement>() is not null
             || TestHosts.IsTest(services)

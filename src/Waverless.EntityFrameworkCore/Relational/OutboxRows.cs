@@ -73,7 +73,7 @@ internal sealed class OutboxRows(DbContext context)
         return heads;
     }
 
-    /// <summary>Uses one statement, so that a row never appears without the earlier ones of its order.</summary>
+    /// <summary>Uses one statement, so that no row appears without the earlier ones of its order.</summary>
     public Task<List<RowHead>> ListAsync(HostConnection on, CancellationToken ct) =>
         Table.QueryAsync(
             on,

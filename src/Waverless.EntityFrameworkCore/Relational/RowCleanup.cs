@@ -5,7 +5,7 @@ using Waverless.Kv;
 namespace Waverless.EntityFrameworkCore.Relational;
 
 /// <summary>Deletes the rows that the store has made needless. Thread-safe.</summary>
-/// <remarks>The delivery does not wait for this, because code that holds locks can await a delivery.</remarks>
+/// <remarks>The delivery does not wait for this, because code with locks can await a delivery.</remarks>
 internal sealed class RowCleanup(OutboxDatabase database, StoreRecords records)
 {
     private const int PageMax = 1_000;

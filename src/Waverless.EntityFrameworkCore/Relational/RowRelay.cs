@@ -201,7 +201,8 @@ internal sealed class RowRelay(RowDelivery delivery, StoreRecords records) : IDi
         {
             error =
                 e is DbException
-                    ? $"{e.Message} Check that the database is available, and has the tables of AddWaverlessTables."
+                    ? $"{e.Message} Check that the database is available, "
+                        + "and has the tables of AddWaverlessTables."
                     : e.Message;
         }
 

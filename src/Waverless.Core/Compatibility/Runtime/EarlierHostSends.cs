@@ -14,7 +14,8 @@ internal sealed class EarlierHostSends(TrapWarnings traps) : IHostSendRule
             {
                 traps.Report(
                     nameof(Behaviors.JoinHostCode),
-                    "Host code has enqueued work in a transaction or save. The work also runs after a rollback."
+                    "Host code has enqueued work in a transaction or save. "
+                        + "The work also runs after a rollback."
                 );
             }
 

@@ -2,7 +2,7 @@ using Waverless.Apps;
 
 namespace Waverless.Invocations;
 
-/// <summary>Code that a call brings with it. It runs on this node, as a function outside the catalog.</summary>
+/// <summary>Code that a call brings. It runs on this node, as a function outside the catalog.</summary>
 internal interface ILocalCode
 {
     /// <exception cref="InvalidOperationException">The app cannot run the code.</exception>
