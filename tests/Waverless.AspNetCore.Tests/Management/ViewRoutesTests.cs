@@ -134,7 +134,12 @@ public sealed class ViewRoutesTests(SharedNodes nodes) : IClassFixture<SharedNod
         var edge = Assert.Single(edges.EnumerateArray());
         Assert.Equal("shop/buy", edge.GetProperty("from").GetString());
         Assert.Equal("shop/pack", edge.GetProperty("to").GetString());
-        var functions = (await GetAsync(node.Client, "graph/live")).GetProperty("functions");
+
+        // The edge appears with the sender's commit, and its receiver only after a run.
+        var functions = await Eventually.ReadAsync(
+            async () => (await GetAsync(node.Client, "graph/live")).GetProperty("functions"),
+            found => found.GetArrayLength() > 1
+        );
         Assert.Equal(
             ["shop/buy", "shop/pack"],
             functions.EnumerateArray().Select(one => one.GetProperty("function").GetString())
