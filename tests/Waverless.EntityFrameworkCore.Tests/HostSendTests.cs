@@ -226,6 +226,10 @@ public sealed class HostSendTests(Databases databases)
         {
             await RefusesAsync("AddWaverlessDbContext<ShopDb>", () => shop.NoteAsync("lost"));
             await RefusesAsync(
+                "AddWaverlessDbContext<ShopDb>",
+                async () => await shop.RootJobs.EnqueueTextAsync("shop/note", "lost", null, Ct)
+            );
+            await RefusesAsync(
                 "cannot begin",
                 () => shop.Get<IWaverlessUnitOfWork>().RunAsync(() => shop.NoteAsync("lost"), Ct)
             );

@@ -48,13 +48,11 @@ internal static class PlainContexts
         {
             if (!_canJoin)
             {
-                optionsBuilder.AddInterceptors(
-                    new Reporter(
-                        container.IsRoot(serviceProvider)
-                            ? null
-                            : serviceProvider.GetService<HostTransactions>()
-                    )
-                );
+                var scope = container.IsRoot(serviceProvider)
+                    ? null
+                    : serviceProvider.GetService<HostTransactions>();
+                scope?.Enter();
+                optionsBuilder.AddInterceptors(new Reporter(scope));
             }
         }
     }

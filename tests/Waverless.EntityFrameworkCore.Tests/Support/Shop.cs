@@ -20,6 +20,8 @@ internal sealed class Shop(IHost host, Database database) : IAsyncDisposable
 
     public IJobs Jobs => Get<IJobs>();
 
+    public IJobs RootJobs => host.Services.GetRequiredService<IJobs>();
+
     public static async Task<Shop> StartAsync(
         Databases databases,
         string provider,

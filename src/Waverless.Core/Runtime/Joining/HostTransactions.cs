@@ -79,7 +79,7 @@ internal sealed class HostTransactions
         Foreign transaction
     )
     {
-        if ((scope ?? Current?.Scope ?? OfRequest) is { } owner)
+        if (OwnerOf(scope) is { } owner)
         {
             lock (owner._gate)
             {
@@ -98,7 +98,9 @@ internal sealed class HostTransactions
     public static string? FindForeign(HostTransactions? scope) =>
         ForeignSave.Value is { } save && save.IsOpen()
             ? save.Name
-            : Array.Find(scope?._foreign ?? [], one => one.Transaction.IsOpen()).Transaction?.Name;
+            : Array
+                .Find(OwnerOf(scope)?._foreign ?? [], one => one.Transaction.IsOpen())
+                .Transaction?.Name;
 
     /// <summary>Returns whether any code of a scope or of the request has an open transaction.</summary>
     public static bool HasBegun(HostTransactions? scope) =>
@@ -164,6 +166,9 @@ internal sealed class HostTransactions
             _sources = [.. _sources, context];
         }
     }
+
+    private static HostTransactions? OwnerOf(HostTransactions? scope) =>
+        scope ?? Current?.Scope ?? OfRequest;
 
     private static IHostContext[] Find(Source[]? first, Source[]? second) =>
         [.. Alive(first).Concat(Alive(second)).Select(one => one.Find()).OfType<IHostContext>()];
