@@ -30,7 +30,7 @@ internal sealed class ExchangeSink(Broker broker, string exchange, string routin
                 key,
                 mandatory: true,
                 properties,
-                message.Payload,
+                broker.Mapping.Writer?.Wrap(message, properties) ?? message.Payload,
                 timeout.Token
             );
         }
@@ -119,10 +119,11 @@ internal sealed class ExchangeSink(Broker broker, string exchange, string routin
         var connection = await broker.ConnectAsync($"to {exchange}/{routingKey}", _disposed.Token);
         try
         {
-            return new(
-                connection,
-                await connection.CreateChannelAsync(Broker.Confirming, _disposed.Token)
+            var channel = await connection.CreateChannelAsync(Broker.Confirming, _disposed.Token);
+            await (
+                broker.Mapping.Writer?.DeclareAsync(channel, _disposed.Token) ?? Task.CompletedTask
             );
+            return new(connection, channel);
         }
         catch
         {

@@ -17,10 +17,10 @@ internal sealed record MessageMapping(string TenantHeader, string OrderingHeader
     /// <summary>A header of work that replaces the routing key of a sink.</summary>
     public const string RouteTo = "amqp-route-to";
 
+    public const string TraceParent = "traceparent";
+    public const string TraceState = "tracestate";
+
     private const string Prefix = "amqp-";
-    private const string TraceParent = "traceparent";
-    private const string TraceState = "tracestate";
-    private const string Json = "application/json";
     private const StringComparison IgnoreCase = StringComparison.OrdinalIgnoreCase;
 
     private static readonly JsonSerializerOptions _anyDepth = new() { MaxDepth = int.MaxValue };
@@ -41,6 +41,15 @@ internal sealed record MessageMapping(string TenantHeader, string OrderingHeader
         TraceState,
     ];
 
+    /// <summary>Whether the host has level 1.3 or later.</summary>
+    public bool IsStrict { get; init; }
+
+    /// <summary>The headers of work that are published. Null for all.</summary>
+    public HashSet<string>? PublishedHeaders { get; init; }
+
+    /// <summary>The format of published messages. Null to publish payloads unchanged.</summary>
+    public IEnvelopeWriter? Writer { get; init; }
+
     /// <summary>Returns whether a header belongs to one hop, and is not passed on.</summary>
     public static bool IsOfHop(string name) =>
         _brokerHeaders.Contains(name, StringComparer.OrdinalIgnoreCase)
@@ -48,27 +57,32 @@ internal sealed record MessageMapping(string TenantHeader, string OrderingHeader
         || name.StartsWith("x-first-death-", IgnoreCase)
         || name.StartsWith("x-last-death-", IgnoreCase);
 
-    public ConnectorMessage Read(BasicDeliverEventArgs delivery, QueueOrder order, bool hasTenants)
+    public ConnectorMessage Read(
+        BasicDeliverEventArgs delivery,
+        QueueFormat format,
+        bool hasTenants
+    )
     {
         var properties = delivery.BasicProperties;
+        var (envelope, received) = Open(delivery, format);
         var headers = new Dictionary<string, string>();
         string? tenant = null,
             key = null,
             parent = null,
             state = null;
-        foreach (var (name, value) in properties.Headers ?? new Dictionary<string, object?>())
+        foreach (var (name, value) in received)
         {
-            parent = name == TraceParent ? TextOf(value) : parent;
-            state = name == TraceState ? TextOf(value) : state;
-            key = name.Equals(OrderingHeader, IgnoreCase) ? TextOf(value) : key;
+            parent = name == TraceParent ? value : parent;
+            state = name == TraceState ? value : state;
+            key = name.Equals(OrderingHeader, IgnoreCase) ? value : key;
             if (hasTenants && name.Equals(TenantHeader, IgnoreCase))
             {
                 // As a header, it would be inherited by work that runs for no tenant or for another one.
-                tenant = TextOf(value);
+                tenant = value;
             }
             else if (!IsOfHop(name))
             {
-                headers[name] = TextOf(value);
+                headers[name] = value;
             }
         }
 
@@ -80,23 +94,24 @@ internal sealed record MessageMapping(string TenantHeader, string OrderingHeader
         Add("type", properties.Type);
         Add("content-type", properties.ContentType);
         Add("content-encoding", properties.ContentEncoding);
+        Add("type", envelope.Types.FirstOrDefault());
+        envelope.Properties.ForEach(one => Add(one.Name, one.Value));
+        parent ??= headers.GetValueOrDefault(MassTransitFormat.TraceHeader);
         ActivityContext.TryParse(parent, state, isRemote: true, out var trace);
         return new()
         {
-            // The client reuses the buffer after its callback.
-            Payload = delivery.Body.ToArray(),
-            Id = properties.MessageId,
-            IsJson =
-                properties.ContentType?.Split(';')[0].Trim() is { } type
-                && (type.Equals(Json, IgnoreCase) || type.EndsWith("+json", IgnoreCase)),
+            Payload = envelope.Payload,
+            Id = envelope.Id ?? properties.MessageId,
+            IsJson = JsonBody.IsJson(envelope.ContentType),
+            Error = envelope.Error,
             Tenant = tenant,
-            OrderingKey = order switch
+            OrderingKey = format.Order switch
             {
                 QueueOrder.Header => key is null or "" ? "-" : key,
                 QueueOrder.RoutingKey => delivery.RoutingKey is "" ? "-" : delivery.RoutingKey,
                 _ => null,
             },
-            Headers = headers,
+            Headers = ReceivedIdentity.Mark(headers),
             Trace = trace,
         };
 
@@ -112,14 +127,17 @@ internal sealed record MessageMapping(string TenantHeader, string OrderingHeader
     public BasicProperties Write(ConnectorMessage message)
     {
         var headers = new Dictionary<string, object?>(StringComparer.OrdinalIgnoreCase);
-        foreach (var (name, value) in message.Headers.Where(header => !IsOfHop(header.Key)))
+        foreach (var (name, value) in ReceivedIdentity.Remove(message.Headers))
         {
-            headers[name] = value;
+            if (!IsOfHop(name) && PublishedHeaders?.Contains(name) != false)
+            {
+                headers[name] = value;
+            }
         }
 
         Set(
             OrderingHeader,
-            message.OrderingKey ?? message.Headers.GetValueOrDefault(OrderingHeader)
+            message.OrderingKey ?? (string?)headers.GetValueOrDefault(OrderingHeader)
         );
         Set(TenantHeader, message.Tenant ?? message.Headers.GetValueOrDefault(TenantHeader));
         if (message.Trace is var trace && trace != default)
@@ -133,7 +151,7 @@ internal sealed record MessageMapping(string TenantHeader, string OrderingHeader
             Persistent = true,
             MessageId = message.Id,
             CorrelationId = message.Headers.GetValueOrDefault(Prefix + "correlation-id"),
-            ContentType = message.IsJson ? Json : null,
+            ContentType = message.IsJson ? JsonBody.MediaType : null,
             Headers = headers,
         };
 
@@ -145,6 +163,39 @@ internal sealed record MessageMapping(string TenantHeader, string OrderingHeader
                 headers[name] = value;
             }
         }
+    }
+
+    private static (Envelope, List<(string Name, string Value)> Headers) Open(
+        BasicDeliverEventArgs delivery,
+        QueueFormat format
+    )
+    {
+        var properties = delivery.BasicProperties;
+        List<(string Name, string Value)> headers =
+        [
+            .. properties.Headers?.Select(one => (one.Key, TextOf(one.Value))) ?? [],
+        ];
+        var byName = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        headers.ForEach(one => byName[one.Name] = one.Value);
+
+        // The client reuses the buffer after its callback.
+        var raw = new Envelope(delivery.Body.ToArray(), properties.ContentType);
+        var envelope = format.Read(raw, properties.ContentEncoding, byName);
+        if (envelope.Types is not [])
+        {
+            var inner = envelope.Headers.Select(one => one.Name).ToHashSet(byName.Comparer);
+            headers.RemoveAll(one => inner.Contains(one.Name));
+            headers.AddRange(envelope.Headers);
+
+            // The stack trace of a message from an error queue can exceed the limit for headers.
+            headers.RemoveAll(one =>
+                envelope.IsCloudEvent
+                    ? CloudEventFormat.AttributeOf(one.Name) is not null
+                    : one.Name is "MT-Fault-StackTrace" or "Content-Type"
+            );
+        }
+
+        return (envelope, headers);
     }
 
     private static string TextOf(object? value) =>

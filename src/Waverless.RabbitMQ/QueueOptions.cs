@@ -1,3 +1,5 @@
+using RabbitMQ.Client;
+
 namespace Waverless.RabbitMQ;
 
 /// <summary>Settings of a queue that starts a function.</summary>
@@ -36,7 +38,56 @@ public sealed class QueueOptions
     public IDictionary<string, object?> Arguments { get; } =
         new Dictionary<string, object?> { ["x-queue-type"] = "quorum", ["x-delivery-limit"] = -1 };
 
-    internal List<(string Exchange, string RoutingKey)> Bindings { get; } = [];
+    /// <summary>Whether the function receives each body unchanged, with any type and encoding.</summary>
+    /// <value>Default: false.</value>
+    public bool IsRaw { get; set; }
+
+    internal List<(string Exchange, string RoutingKey, string Type)> Bindings { get; } = [];
+
+    internal HashSet<string> Urns { get; } = [];
+
+    internal HashSet<string> EventTypes { get; } = [];
+
+    internal bool HasTypes => Urns.Count + EventTypes.Count > 0;
+
+    /// <summary>Accepts a message type of MassTransit, and binds the queue to the type's exchange.</summary>
+    /// <typeparam name="T">A type with the namespace and the name that the sender uses.</typeparam>
+    /// <exception cref="ArgumentException">MassTransit would refuse the type.</exception>
+    public QueueOptions FromMassTransit<T>()
+        where T : class
+    {
+        MassTransitNames.Validate(typeof(T));
+        return FromMassTransit(
+            MassTransitNames.UrnOf(typeof(T)),
+            MassTransitNames.ExchangeOf(typeof(T))
+        );
+    }
+
+    /// <summary>Accepts a message type of MassTransit. Undeclared types become dead letters.</summary>
+    /// <param name="urn">The type, such as <c>urn:message:Sales:Order</c>.</param>
+    /// <param name="exchange">A fanout exchange to bind, such as <c>Sales:Order</c>. Null for none.</param>
+    /// <exception cref="ArgumentException">A name is invalid.</exception>
+    public QueueOptions FromMassTransit(string urn, string? exchange = null)
+    {
+        MassTransitNames.Validate(urn);
+        Urns.Add(urn);
+        if (exchange is not null)
+        {
+            ArgumentException.ThrowIfNullOrEmpty(exchange);
+            Bindings.Add((exchange, "", ExchangeType.Fanout));
+        }
+
+        return this;
+    }
+
+    /// <summary>Accepts a type of CloudEvents. Undeclared types become dead letters.</summary>
+    /// <param name="type">The attribute <c>type</c>, such as <c>com.example.order.placed</c>.</param>
+    public QueueOptions FromCloudEvents(string type)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(type);
+        EventTypes.Add(type);
+        return this;
+    }
 
     /// <summary>Binds the queue to an exchange. A missing exchange is created as a topic exchange.</summary>
     /// <param name="exchange">Name of the exchange.</param>
@@ -45,7 +96,7 @@ public sealed class QueueOptions
     {
         ArgumentException.ThrowIfNullOrEmpty(exchange);
         ArgumentNullException.ThrowIfNull(routingKey);
-        Bindings.Add((exchange, routingKey));
+        Bindings.Add((exchange, routingKey, ExchangeType.Topic));
         return this;
     }
 }

@@ -24,7 +24,7 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
         {
             await DeclareAsync(connection, ct);
             var channel = await connection.CreateChannelAsync(Broker.Confirming, ct);
-            var deliveries = await ConsumeAsync(channel, inbox.HasTenants, ct);
+            var deliveries = await ConsumeAsync(channel, inbox, ct);
             inbox.ReportConnected();
             while (await deliveries.WaitToReadAsync(ct))
             {
@@ -116,7 +116,7 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
             }
         }
 
-        foreach (var (exchange, routingKey) in options.Bindings)
+        foreach (var (exchange, routingKey, type) in options.Bindings)
         {
             if (
                 !await ExistsAsync(
@@ -126,12 +126,7 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
                 )
             )
             {
-                await channel.ExchangeDeclareAsync(
-                    exchange,
-                    ExchangeType.Topic,
-                    true,
-                    cancellationToken: ct
-                );
+                await channel.ExchangeDeclareAsync(exchange, type, true, cancellationToken: ct);
             }
 
             await channel.QueueBindAsync(queue, exchange, routingKey, cancellationToken: ct);
@@ -140,16 +135,17 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
 
     private async Task<ChannelReader<Delivery>> ConsumeAsync(
         IChannel channel,
-        bool hasTenants,
+        SourceInbox inbox,
         CancellationToken ct
     )
     {
         // The prefetch limit bounds this buffer.
         var buffer = Channel.CreateUnbounded<Delivery>(new() { SingleReader = true });
+        var format = new QueueFormat(options, inbox.FindPayloadType(), broker.Mapping.IsStrict);
         var consumer = new AsyncEventingBasicConsumer(channel);
         consumer.ReceivedAsync += (_, delivery) =>
         {
-            var message = broker.Mapping.Read(delivery, options.Order, hasTenants);
+            var message = broker.Mapping.Read(delivery, format, inbox.HasTenants);
             buffer.Writer.TryWrite(new(delivery.DeliveryTag, message, delivery.BasicProperties));
             return Task.CompletedTask;
         };

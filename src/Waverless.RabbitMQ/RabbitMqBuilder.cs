@@ -1,4 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text;
+using Microsoft.Extensions.DependencyInjection;
 using RabbitMQ.Client;
 using Waverless.Hosting;
 using Waverless.Hosting.Connectors;
@@ -12,6 +14,7 @@ public sealed class RabbitMqBuilder
     private const int NameBytesMax = 255;
 
     private readonly IWaverlessBuilder _waverless;
+    private HashSet<string>? _headers;
 
     internal RabbitMqBuilder(IWaverlessBuilder waverless, ConnectionFactory connection)
     {
@@ -49,10 +52,24 @@ public sealed class RabbitMqBuilder
         ValidateLength(queue + QueueSource.OversizedSuffix, nameof(queue));
         var options = new QueueOptions();
         configure?.Invoke(options);
+        if (options is { IsRaw: true, HasTypes: true })
+        {
+            throw new ArgumentException(
+                $"The queue '{queue}' has IsRaw and a message type. Remove one of them.",
+                nameof(configure)
+            );
+        }
+
+        if (options.Urns.Count > 0)
+        {
+            // MassTransit sends to a queue through an exchange with the same name.
+            options.Bindings.Add((queue, "", ExchangeType.Fanout));
+        }
+
         _waverless.AddMessageSource(
             $"rabbitmq:{queue}",
             function,
-            _ => new QueueSource(Build(), queue, options)
+            services => new QueueSource(Build(services, null), queue, options)
         );
         return this;
     }
@@ -68,6 +85,124 @@ public sealed class RabbitMqBuilder
         string exchange,
         string routingKey,
         Action<FunctionBuilder>? configure = null
+    ) => AddSink(function, exchange, routingKey, null, configure);
+
+    /// <summary>Adds a function that publishes each of its messages in MassTransit's envelope.</summary>
+    /// <typeparam name="T">A type with the namespace and the name that the consumers use.</typeparam>
+    /// <param name="function">Address of the new function, as <c>app/function</c>.</param>
+    /// <param name="exchange">
+    /// An existing exchange, such as that of one endpoint. Null for the type's exchange, which is created.
+    /// </param>
+    /// <param name="configure">Sets retries and limits of the function. Null for the defaults.</param>
+    /// <exception cref="ArgumentException">A name or the type is invalid.</exception>
+    public RabbitMqBuilder PublishMassTransit<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.Interfaces)] T
+    >(string function, string? exchange = null, Action<FunctionBuilder>? configure = null)
+        where T : class
+    {
+        MassTransitNames.Validate(typeof(T));
+        Type[] parents = [.. MassTransitNames.ParentsOf(typeof(T))];
+        string[] exchanges = exchange is null
+            ?
+            [
+                .. parents
+                    .Where(MassTransitNames.HasExchange)
+                    .Prepend(typeof(T))
+                    .Select(MassTransitNames.ExchangeOf)
+                    .Distinct(),
+            ]
+            : [];
+        exchange ??= exchanges[0];
+        ArgumentException.ThrowIfNullOrEmpty(exchange);
+        var writer = new MassTransitFormat(
+            [.. parents.Prepend(typeof(T)).Select(MassTransitNames.UrnOf)],
+            exchanges
+        );
+        return AddSink(function, exchange, "", writer, configure);
+    }
+
+    /// <summary>Adds a function that publishes in MassTransit's envelope, without a .NET type.</summary>
+    /// <param name="function">Address of the new function, as <c>app/function</c>.</param>
+    /// <param name="exchange">An existing exchange, such as <c>Sales:Order</c>.</param>
+    /// <param name="urn">The type, such as <c>urn:message:Sales:Order</c>.</param>
+    /// <param name="configure">Sets retries and limits of the function. Null for the defaults.</param>
+    /// <exception cref="ArgumentException">A name or the type is invalid.</exception>
+    public RabbitMqBuilder PublishMassTransitAs(
+        string function,
+        string exchange,
+        string urn,
+        Action<FunctionBuilder>? configure = null
+    )
+    {
+        ArgumentException.ThrowIfNullOrEmpty(exchange);
+        MassTransitNames.Validate(urn);
+        return AddSink(function, exchange, "", new MassTransitFormat([urn], []), configure);
+    }
+
+    /// <summary>Adds a function that publishes each of its messages as the data of a CloudEvent.</summary>
+    /// <param name="function">Address of the new function, as <c>app/function</c>.</param>
+    /// <param name="exchange">An existing exchange. Empty to send to the queue in the routing key.</param>
+    /// <param name="routingKey">The routing key. The header <c>amqp-route-to</c> replaces it.</param>
+    /// <param name="type">The attribute <c>type</c>, such as <c>com.example.order.placed</c>.</param>
+    /// <param name="source">The attribute <c>source</c>, which is a URI such as <c>/shop</c>.</param>
+    /// <param name="isBinary">Whether the attributes are headers, and not part of the body.</param>
+    /// <param name="configure">Sets retries and limits of the function. Null for the defaults.</param>
+    /// <exception cref="ArgumentException">A name or the type is invalid.</exception>
+    public RabbitMqBuilder PublishCloudEvents(
+        string function,
+        string exchange,
+        string routingKey,
+        string type,
+        string source,
+        bool isBinary = false,
+        Action<FunctionBuilder>? configure = null
+    )
+    {
+        ArgumentException.ThrowIfNullOrEmpty(type);
+        return source is not "" && Uri.TryCreate(source, UriKind.RelativeOrAbsolute, out var uri)
+            ? AddSink(
+                function,
+                exchange,
+                routingKey,
+                new CloudEventFormat(type, uri, isBinary),
+                configure
+            )
+            : throw new ArgumentException(
+                $"'{source}' is not a URI, such as '/shop'.",
+                nameof(source)
+            );
+    }
+
+    /// <summary>Declares the headers of work that are published besides the trace and the tenant.</summary>
+    /// <param name="names">Names of headers, in any case.</param>
+    /// <exception cref="ArgumentException">A header belongs to the broker or to the connector.</exception>
+    public RabbitMqBuilder PublishHeaders(params string[] names)
+    {
+        ArgumentNullException.ThrowIfNull(names);
+        _headers ??= new(StringComparer.OrdinalIgnoreCase);
+        foreach (var name in names)
+        {
+            ArgumentException.ThrowIfNullOrEmpty(name, nameof(names));
+            if (MessageMapping.IsOfHop(name) || name.Contains('*'))
+            {
+                throw new ArgumentException(
+                    $"'{name}' is reserved or a pattern; expected the name of a header of yours.",
+                    nameof(names)
+                );
+            }
+
+            _headers.Add(name);
+        }
+
+        return this;
+    }
+
+    private RabbitMqBuilder AddSink(
+        string function,
+        string exchange,
+        string routingKey,
+        IEnvelopeWriter? writer,
+        Action<FunctionBuilder>? configure
     )
     {
         ValidateLength(exchange, nameof(exchange));
@@ -75,7 +210,7 @@ public sealed class RabbitMqBuilder
         _waverless.AddMessageSink(
             $"rabbitmq:{(exchange is "" ? routingKey : exchange)}",
             function,
-            _ => new ExchangeSink(Build(), exchange, routingKey),
+            services => new ExchangeSink(Build(services, writer), exchange, routingKey),
             configure
         );
         return this;
@@ -93,10 +228,19 @@ public sealed class RabbitMqBuilder
         }
     }
 
-    private Broker Build() =>
-        Connection.AutomaticRecoveryEnabled
+    private Broker Build(IServiceProvider services, IEnvelopeWriter? writer)
+    {
+        var isStrict = services.GetRequiredService<ConnectorDefaults>().HasStrictFormats;
+        var mapping = new MessageMapping(TenantHeader, OrderingHeader)
+        {
+            IsStrict = isStrict,
+            Writer = writer,
+            PublishedHeaders = _headers ?? (isStrict || writer is not null ? [] : null),
+        };
+        return Connection.AutomaticRecoveryEnabled
             ? throw new InvalidOperationException(
                 "Waverless reconnects to RabbitMQ by itself. Do not set AutomaticRecoveryEnabled."
             )
-            : new(Connection, new(TenantHeader, OrderingHeader));
+            : new(Connection, mapping);
+    }
 }

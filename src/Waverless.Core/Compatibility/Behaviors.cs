@@ -200,6 +200,9 @@ internal sealed record Behaviors
     /// <summary>Whether calls from code pass null results, blobs and simple parameters.</summary>
     public bool StrictCalls { get; init; }
 
+    /// <summary>Whether connectors refuse unknown formats, and publish only declared headers.</summary>
+    public bool StrictMessageFormats { get; init; }
+
     /// <summary>Whether a function must declare its calls to other apps.</summary>
     public bool DeclareCalls { get; init; }
 

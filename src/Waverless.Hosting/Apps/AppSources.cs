@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Runtime.Managed;
@@ -57,6 +58,13 @@ internal sealed class AppSources
             applied.Declaration.Partition?.Behaviors = behaviors;
             return applied;
         });
+
+    /// <summary>Returns a .NET function as the node runs it. Null if the host has not added it.</summary>
+    public ManagedFunction? FindBound(FunctionAddress address, IServiceProvider services) =>
+        Functions
+            .Find(one => one.Address == address)
+            ?.For(services.GetRequiredService<Behaviors>())
+            .Bind(KnownServices.Of(services));
 
     public List<string> FullPathsIn(string contentRoot) =>
         [.. Paths.Select(path => Path.GetFullPath(path, contentRoot)).Distinct()];

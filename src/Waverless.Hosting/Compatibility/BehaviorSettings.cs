@@ -119,6 +119,7 @@ internal static class BehaviorSettings
 
             RefuseOtherDataSources = from13,
             RefuseErasedTenants = from13,
+            StrictMessageFormats = from13,
             PauseImportedWork = from13,
             RouteOnlyHttpApps = from13,
             BindListsFromBody = from13,

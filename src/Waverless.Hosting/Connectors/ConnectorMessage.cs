@@ -18,6 +18,9 @@ public sealed record ConnectorMessage
     /// <summary>Whether the body is JSON. A sink gets true for objects and arrays.</summary>
     public bool IsJson { get; init; }
 
+    /// <summary>Why a source cannot read the message, which becomes a dead letter. Null otherwise.</summary>
+    public string? Error { get; init; }
+
     /// <summary>The tenant. Null if there is none, and always in a host without tenants.</summary>
     public string? Tenant { get; init; }
 

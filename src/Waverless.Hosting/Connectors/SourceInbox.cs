@@ -1,10 +1,13 @@
+using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Waverless.Binary;
 using Waverless.Concurrency;
 using Waverless.Hosting.Logs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Nodes;
+using Waverless.Runtime.Managed;
 using Waverless.Tenancy;
 
 namespace Waverless.Hosting.Connectors;
@@ -20,6 +23,7 @@ public sealed class SourceInbox
 
     private readonly Connector _source;
     private readonly Node _node;
+    private readonly IServiceProvider _services;
     private readonly ILogger _logger;
     private readonly ErasedTenants _erased;
     private string? _lastFailure;
@@ -27,12 +31,24 @@ public sealed class SourceInbox
     internal SourceInbox(Connector source, IServiceProvider services)
     {
         (_source, _node) = (source, services.GetRequiredService<Node>());
+        _services = services;
         _logger = services.GetRequiredService<NodeLoggers>().CreateLogger("Waverless.Connectors");
         _erased = new(_source, _node, services.GetRequiredService<IErasedTenantRule>(), _logger);
     }
 
     /// <summary>Whether the host has called <c>UseTenants</c>, so that messages can have a tenant.</summary>
     public bool HasTenants => _node.Commits.Contexts.Tenants is not null;
+
+    /// <summary>Returns the contract of the JSON object that the function's parameter receives.</summary>
+    /// <returns>Null for other parameters, such as text or bytes, and for other runtimes than .NET.</returns>
+    public JsonTypeInfo? FindPayloadType() =>
+        _services.GetRequiredService<AppSources>().FindBound(_source.Function, _services)
+            is { } function
+        && function.Endpoint.Parameters.FirstOrDefault(one => one.IsJson) is { } body
+        && SensitiveContract.Find(function.Json?.Invoke(), body.Type)
+            is { Kind: JsonTypeInfoKind.Object } type
+            ? JsonCodec.Of(type).Contract
+            : null;
 
     /// <summary>Ends the failure that health shows. Call it when the source is ready to receive.</summary>
     public void ReportConnected()

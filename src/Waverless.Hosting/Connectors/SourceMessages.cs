@@ -53,7 +53,8 @@ internal sealed class SourceMessages(Connector source, CommitPipeline commits)
 
         // A function that is not deployed is no fault of the message, so that commit is repeated.
         var error =
-            tenantError
+            received.Error
+            ?? tenantError
             ?? hookError
             ?? headerError
             ?? (

@@ -3,12 +3,15 @@ using System.Text.Json.Serialization;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Functions;
 using Waverless.Hosting;
+using Waverless.RabbitMQ;
 using Waverless.Runtime;
 using Waverless.Testing;
 
 namespace Waverless.Connectors.Guides;
 
 public sealed record Order(string Id, string Item);
+
+public sealed record Accepted(string Id);
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(Order))]
@@ -38,6 +41,16 @@ public sealed class BrokersGuide
                     .Consume("orders", "orders/accept", q => q.Bind("events", "order.placed"))
                     .Publish("orders/accepted", exchange: "events", routingKey: "order.accepted")
         );
+    }
+
+    internal static void AddFormats(RabbitMqBuilder rabbit)
+    {
+        rabbit
+            .Consume("orders", "orders/accept", q => q.FromMassTransit<Order>())
+            .PublishMassTransit<Accepted>("orders/accepted")
+            .Consume("web-orders", "orders/accept", q => q.FromCloudEvents("shop.placed"))
+            .PublishCloudEvents("orders/audit", "events", "audit", "shop.accepted", "/shop")
+            .PublishHeaders("region");
     }
 
     [Fact]

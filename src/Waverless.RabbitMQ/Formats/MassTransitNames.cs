@@ -1,0 +1,96 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+
+namespace Waverless.RabbitMQ;
+
+/// <summary>The names that MassTransit gives a message type at its default settings.</summary>
+internal static class MassTransitNames
+{
+    private const string Prefix = "urn:message:";
+
+    public static string UrnOf(Type type) =>
+        InheritedOf(type, "MessageUrn") switch
+        {
+            [{ Value: string urn }, { Value: false }] => urn,
+            [{ Value: string urn }, ..] => Prefix + urn,
+            _ => Prefix + UrnPartOf(type),
+        };
+
+    public static string ExchangeOf(Type type) =>
+        InheritedOf(type, "EntityName") is [{ Value: string name }]
+            ? name
+            : ExchangePartOf(type, null);
+
+    public static bool HasExchange(Type type) => ArgumentsOf(type, "ExcludeFromTopology") is null;
+
+    /// <summary>Returns the base classes and interfaces as which consumers can receive a type.</summary>
+    public static IEnumerable<Type> ParentsOf(
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.Interfaces)] Type type
+    ) => WithBases(type).Skip(1).Concat(type.GetInterfaces()).Where(IsMessage);
+
+    /// <exception cref="ArgumentException">MassTransit would refuse the type.</exception>
+    public static void Validate(Type type)
+    {
+        if (!IsMessage(type))
+        {
+            throw new ArgumentException(
+                $"'{type}' is not a message type of MassTransit; expected a class or interface in a "
+                    + "namespace of yours. You can also pass the type's URN."
+            );
+        }
+    }
+
+    /// <exception cref="ArgumentException">The text is not a URN.</exception>
+    public static void Validate(string urn)
+    {
+        if (!Uri.TryCreate(urn, UriKind.Absolute, out _))
+        {
+            throw new ArgumentException(
+                $"'{urn}' is not a message type; expected '{Prefix}NAMESPACE:TYPE'.",
+                nameof(urn)
+            );
+        }
+    }
+
+    private static bool IsMessage(Type type) =>
+        type is { IsArray: false, Namespace: { } space }
+        && space.Split('.')[0] != "System"
+        && (space, type.Name) != ("MassTransit", "CorrelatedBy`1");
+
+    private static IEnumerable<Type> WithBases(Type? type) =>
+        type is null ? [] : WithBases(type.BaseType).Prepend(type);
+
+    private static IList<CustomAttributeTypedArgument>? InheritedOf(Type type, string attribute) =>
+        WithBases(type)
+            .Select(one => ArgumentsOf(one, attribute))
+            .FirstOrDefault(one => one is not null);
+
+    // A shared contract can have these attributes, but this package does not reference MassTransit.
+    private static IList<CustomAttributeTypedArgument>? ArgumentsOf(Type type, string attribute) =>
+        type
+            .CustomAttributes.FirstOrDefault(one =>
+                one.AttributeType.FullName == $"MassTransit.{attribute}Attribute"
+            )
+            ?.ConstructorArguments;
+
+    private static string UrnPartOf(Type type)
+    {
+        var name = (type.Namespace is { } space ? space + ":" : "") + PathOf(type, '+');
+        var arguments = type.GenericTypeArguments.Select(one => $"[{UrnPartOf(one)}]");
+        return type.IsGenericType ? $"{name}[{string.Join(',', arguments)}]" : name;
+    }
+
+    private static string ExchangePartOf(Type type, string? outer)
+    {
+        var name =
+            (type.Namespace is { } space && space != outer ? space + ":" : "") + PathOf(type, '-');
+        var arguments = type.GenericTypeArguments.Select(one =>
+            ExchangePartOf(one, type.Namespace)
+        );
+        return type.IsGenericType ? $"{name}--{string.Join("::", arguments)}--" : name;
+    }
+
+    private static string PathOf(Type type, char separator) =>
+        (type.DeclaringType is { } outer ? PathOf(outer, separator) + separator : "")
+        + type.Name.Split('`')[0];
+}

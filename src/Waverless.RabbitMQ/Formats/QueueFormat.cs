@@ -1,0 +1,183 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Waverless.RabbitMQ;
+
+/// <summary>Selects the format of each message of a queue, and checks the message's type.</summary>
+/// <param name="options">The declarations of the queue.</param>
+/// <param name="parameter">The type that the function reads. Null if it has no fixed members.</param>
+/// <param name="isStrict">Whether the host has level 1.3 or later.</param>
+internal sealed class QueueFormat(QueueOptions options, JsonTypeInfo? parameter, bool isStrict)
+{
+    // The inbox refuses a larger body, which is then set aside with its envelope.
+    private const int BodyBytesMax = 1024 * 1024;
+
+    private const string RawHint =
+        "To receive bodies unchanged, set IsRaw in the options of the queue.";
+
+    private readonly string? _urn = parameter is null
+        ? null
+        : MassTransitNames.UrnOf(parameter.Type);
+
+    private readonly HashSet<string> _members =
+        parameter is { PolymorphismOptions: null }
+        && !parameter.Properties.Any(one => one.IsExtensionData)
+            ? [.. parameter.Properties.Select(one => Normalize(one.Name))]
+            : [];
+
+    public QueueOrder Order => options.Order;
+
+    public Envelope Read(Envelope raw, string? encoding, Dictionary<string, string> headers)
+    {
+        var isChecked = isStrict || options.HasTypes;
+        var isWrapped =
+            JsonBody.MediaTypeOf(raw.ContentType)
+            is MassTransitFormat.MediaType
+                or CloudEventFormat.MediaType;
+        if (
+            options.IsRaw
+            || raw.Payload.Length > BodyBytesMax
+            || !(isChecked || (isWrapped && parameter is not null))
+        )
+        {
+            return raw;
+        }
+
+        try
+        {
+            RequireUtf8("content encoding", encoding is "identity" or "binary" ? null : encoding);
+            RequireUtf8("charset", CharsetOf(raw.ContentType));
+            var opened = Open(raw, headers);
+            RequireKnownContent(opened);
+
+            // The dead letter of another type has the content, so that its replay runs with values.
+            return isChecked || NeedsContent(raw, opened)
+                ? opened with
+                {
+                    Error = FindTypeError(opened),
+                }
+                : raw;
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            // An exception would return the message to the queue, and block the later ones.
+            return isChecked ? raw with { Error = $"{e.Message.TrimEnd('.')}. {RawHint}" } : raw;
+        }
+    }
+
+    // Functions read all built-in naming policies.
+    private static string Normalize(string name) =>
+        name.Replace("_", "").Replace("-", "").ToUpperInvariant();
+
+    private static string[] NamesIn(Envelope body) =>
+        [.. JsonBody.MembersOf(JsonBody.Parse(body.Payload)).Select(one => Normalize(one.Name))];
+
+    private static string? CharsetOf(string? contentType) =>
+        contentType
+            ?.Split(';')
+            .Select(one => one.Split('=', 2, StringSplitOptions.TrimEntries))
+            .FirstOrDefault(one => one[0].Equals("charset", StringComparison.OrdinalIgnoreCase))
+            ?[^1].Trim('"');
+
+    private static void RequireUtf8(string property, string? name)
+    {
+        if (name?.ToUpperInvariant() is not (null or "" or "UTF-8" or "UTF8" or "US-ASCII"))
+        {
+            throw new FormatException($"It has the {property} '{name}'; expected UTF-8 or none.");
+        }
+    }
+
+    private Envelope Open(Envelope raw, Dictionary<string, string> headers)
+    {
+        var type = JsonBody.MediaTypeOf(raw.ContentType);
+        if (type.StartsWith("application/cloudevents", StringComparison.Ordinal))
+        {
+            return type == CloudEventFormat.MediaType
+                ? CloudEventFormat.OpenStructured(raw.Payload)
+                : throw new FormatException(
+                    $"It has the content type '{type}'; expected one event as JSON."
+                );
+        }
+
+        if (type == MassTransitFormat.MediaType)
+        {
+            return MassTransitFormat.Open(raw.Payload)
+                ?? throw new FormatException(
+                    "A MassTransit envelope needs 'message' and 'messageType'."
+                );
+        }
+
+        return headers.Keys.Any(one =>
+                CloudEventFormat.AttributeOf(one) == CloudEventFormat.Version
+            )
+                ? CloudEventFormat.OpenBinary(raw, headers)
+            : headers.ContainsKey(MassTransitFormat.TypeHeader)
+                ? MassTransitFormat.OpenRaw(raw, headers)
+            : options.Urns.Count > 0 && MassTransitFormat.Open(raw.Payload) is { } envelope
+                ? envelope
+            : options.EventTypes.Count > 0 ? CloudEventFormat.OpenStructured(raw.Payload)
+            : raw;
+    }
+
+    private void RequireKnownContent(Envelope opened)
+    {
+        RequireUtf8("charset", CharsetOf(opened.ContentType));
+        var type = JsonBody.MediaTypeOf(opened.ContentType);
+        if (
+            type
+                is not (
+                    ""
+                    or JsonBody.MediaType
+                    or "text/json"
+                    or "text/plain"
+                    or "application/octet-stream"
+                )
+            && !(opened.IsCloudEvent && (options.HasTypes || JsonBody.IsJson(type)))
+        )
+        {
+            throw new FormatException($"It has the unknown content type '{type}'.");
+        }
+    }
+
+    private string? FindTypeError(Envelope opened)
+    {
+        if (opened.Types is not [var type, ..])
+        {
+            return null;
+        }
+
+        var isAccepted =
+            options.HasTypes
+                ? (opened.IsCloudEvent ? options.EventTypes : options.Urns).Overlaps(opened.Types)
+            : opened.IsCloudEvent ? _members.Count == 0 || _members.Overlaps(NamesIn(opened))
+            : _urn is null || opened.Types.Contains(_urn);
+        if (isAccepted)
+        {
+            return null;
+        }
+
+        var expected = options.HasTypes
+            ? string.Join("' or '", options.Urns.Concat(options.EventTypes))
+            : $"{parameter!.Type}";
+        var method = opened.IsCloudEvent
+            ? nameof(options.FromCloudEvents)
+            : nameof(options.FromMassTransit);
+        return $"It has the type '{type}'; expected '{expected}'. If the function can read it, add "
+            + $"{method}(\"{type}\") to the options of the queue.";
+    }
+
+    /// <summary>
+    /// Returns whether the parameter would lose values in the envelope. Below level 1.3, other functions can
+    /// open envelopes themselves.
+    /// </summary>
+    private bool NeedsContent(Envelope raw, Envelope opened)
+    {
+        var outer = NamesIn(raw);
+        return opened.Types.Contains(_urn)
+            || (
+                _members.Count > 0
+                && !_members.Overlaps(opened.IsCloudEvent ? ["DATA", "DATABASE64"] : ["MESSAGE"])
+                && (!_members.Overlaps(outer) || _members.Overlaps(NamesIn(opened).Except(outer)))
+            );
+    }
+}
