@@ -10,6 +10,33 @@ internal sealed record Broker(ConnectionFactory Factory, MessageMapping Mapping)
     public static CreateChannelOptions Confirming { get; } =
         new(publisherConfirmationsEnabled: true, publisherConfirmationTrackingEnabled: true);
 
+    /// <summary>Options of a channel whose deliveries keep their order.</summary>
+    public static CreateChannelOptions Consuming { get; } =
+        new(false, false, consumerDispatchConcurrency: 1);
+
+    /// <summary>Whether priority and expiry are passed on, and streams are refused.</summary>
+    public bool HasStrictDelivery { get; init; }
+
+    /// <summary>Runs a passive declaration, which closes its channel if the name does not exist.</summary>
+    public static async Task<bool> ExistsAsync(
+        IConnection connection,
+        Func<IChannel, Task> declare,
+        CancellationToken ct
+    )
+    {
+        await using var channel = await connection.CreateChannelAsync(cancellationToken: ct);
+        try
+        {
+            await declare(channel);
+            return true;
+        }
+        catch (OperationInterruptedException e)
+            when (e.ShutdownReason?.ReplyCode == Constants.NotFound)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Closes a connection without waiting long for a broker that does not respond.</summary>
     public static async Task CloseAsync(IConnection connection)
     {

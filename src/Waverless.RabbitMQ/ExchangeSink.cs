@@ -14,7 +14,9 @@ internal sealed class ExchangeSink(Broker broker, string exchange, string routin
 
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _disposed = new();
+    private readonly Repetitions _repetitions = new(TimeProvider.System);
     private Task<Link>? _link;
+    private volatile string? _alarm;
 
     public async ValueTask SendAsync(ConnectorMessage message, CancellationToken ct)
     {
@@ -23,15 +25,10 @@ internal sealed class ExchangeSink(Broker broker, string exchange, string routin
         timeout.CancelAfter(ConfirmTimeout);
         try
         {
-            var link = await OpenAsync().WaitAsync(timeout.Token);
-            var properties = broker.Mapping.Write(message);
-            await link.Channel.BasicPublishAsync(
-                exchange,
+            await _repetitions.RunAsync(
+                message.Id,
                 key,
-                mandatory: true,
-                properties,
-                broker.Mapping.Writer?.Wrap(message, properties) ?? message.Payload,
-                timeout.Token
+                () => PublishAsync(message, key, timeout.Token)
             );
         }
         catch (PublishException returned) when (returned.IsReturn)
@@ -42,29 +39,15 @@ internal sealed class ExchangeSink(Broker broker, string exchange, string routin
                 returned
             );
         }
-        catch (OperationInterruptedException closed)
-            when (closed.ShutdownReason
-                    is {
-                        ReplyCode: Constants.NotFound
-                            or Constants.AccessRefused
-                            or Constants.PreconditionFailed
-                    } reason
-            )
+        catch (OperationInterruptedException closed) when (IsRefusal(closed))
         {
             throw new InvalidOperationException(
-                $"RabbitMQ has refused the message: {reason.ReplyText}"
+                $"RabbitMQ has refused the message: {closed.ShutdownReason!.ReplyText}"
             );
         }
         catch (OperationCanceledException late) when (!ct.IsCancellationRequested)
         {
-            throw new SinkUnavailableException(
-                "RabbitMQ has not confirmed a message in time.",
-                late
-            );
-        }
-        catch (PublishException full)
-        {
-            throw new SinkUnavailableException("A queue is full or unavailable.", full);
+            throw new SinkUnavailableException("RabbitMQ has not responded in time.", late);
         }
         catch (Exception outage)
             when (outage is RabbitMQClientException or IOException or ObjectDisposedException)
@@ -82,6 +65,12 @@ internal sealed class ExchangeSink(Broker broker, string exchange, string routin
         }
     }
 
+    private static bool IsRefusal(OperationInterruptedException closed) =>
+        closed.ShutdownReason?.ReplyCode
+            is Constants.NotFound
+                or Constants.AccessRefused
+                or Constants.PreconditionFailed;
+
     private static async Task CloseAsync(Task<Link>? link)
     {
         if (link is not null)
@@ -90,6 +79,66 @@ internal sealed class ExchangeSink(Broker broker, string exchange, string routin
             if (link.IsCompletedSuccessfully)
             {
                 await Broker.CloseAsync((await link).Connection);
+            }
+        }
+    }
+
+    /// <summary>Returns why a published message was not confirmed, or null.</summary>
+    private async Task<string?> PublishAsync(
+        ConnectorMessage message,
+        string key,
+        CancellationToken ct
+    )
+    {
+        var properties = broker.Mapping.Write(message);
+        if (broker.HasStrictDelivery)
+        {
+            DeliveryTerms.Write(message, properties);
+        }
+
+        var body = broker.Mapping.Writer?.Wrap(message, properties) ?? message.Payload;
+        var link = await OpenAsync().WaitAsync(ct);
+        ct.ThrowIfCancellationRequested();
+        if (_alarm is { } alarm)
+        {
+            // Each repetition would wait in the socket, and arrive after the alarm.
+            throw new SinkUnavailableException($"RabbitMQ blocks publishers: {alarm}", null);
+        }
+
+        try
+        {
+            return await PublishOnAsync(link.Channel);
+        }
+        catch (OperationInterruptedException closed) when (IsRefusal(closed))
+        {
+            // A refusal fails all messages on the channel, but only its cause may use an attempt.
+            link = await OpenAsync().WaitAsync(ct);
+            await using var own = await link.Connection.CreateChannelAsync(Broker.Confirming, ct);
+            return await PublishOnAsync(own);
+        }
+
+        async Task<string?> PublishOnAsync(IChannel channel)
+        {
+            try
+            {
+                await channel.BasicPublishAsync(
+                    exchange,
+                    key,
+                    mandatory: true,
+                    properties,
+                    body,
+                    ct
+                );
+                return null;
+            }
+            catch (PublishException rejected) when (!rejected.IsReturn)
+            {
+                return "A queue is full or unavailable. Empty or unbind that queue, because the other queues "
+                    + $"for the routing key '{key}' get a copy of each repetition.";
+            }
+            catch (OperationCanceledException)
+            {
+                return "RabbitMQ has not confirmed a message in time.";
             }
         }
     }
@@ -115,8 +164,26 @@ internal sealed class ExchangeSink(Broker broker, string exchange, string routin
 
     private async Task<Link> ConnectAsync(Task<Link>? earlier)
     {
+        // Messages on channels of their own can still use the connection.
+        if (
+            earlier is { IsCompletedSuccessfully: true }
+            && (await earlier).Connection is { IsOpen: true } open
+        )
+        {
+            return await LinkAsync(open);
+        }
+
         await CloseAsync(earlier);
         var connection = await broker.ConnectAsync($"to {exchange}/{routingKey}", _disposed.Token);
+        _alarm = null;
+        connection.ConnectionBlockedAsync += (_, blocked) =>
+            Task.FromResult(_alarm = blocked.Reason);
+        connection.ConnectionUnblockedAsync += (_, _) => Task.FromResult(_alarm = null);
+        return await LinkAsync(connection);
+    }
+
+    private async Task<Link> LinkAsync(IConnection connection)
+    {
         try
         {
             var channel = await connection.CreateChannelAsync(Broker.Confirming, _disposed.Token);

@@ -32,6 +32,10 @@ public sealed class QueueOptions
         }
     } = 500;
 
+    /// <summary>The lowest AMQP priority that runs with high priority, from level 1.3.</summary>
+    /// <value>Default: 5.</value>
+    public byte HighPriorityMin { get; set; } = 5;
+
     /// <summary>The arguments with which a missing queue is created.</summary>
     /// <remarks>With an <see cref="Order"/>, an existing queue must have these arguments too.</remarks>
     /// <value>Default: a quorum queue that never discards a message after repeated deliveries.</value>

@@ -9,13 +9,17 @@ namespace Waverless.RabbitMQ;
 
 /// <summary>Consumes a queue, and acknowledges its messages after the node has stored them.</summary>
 /// <remarks>
-/// Messages are never requeued one by one, because a quorum queue discards them after 20 deliveries. While
-/// the node cannot store them, they stay unacknowledged, and the prefetch limit stops the broker.
+/// A quorum queue discards a message that was returned 20 times. While the node cannot store messages, they
+/// therefore stay unacknowledged, and the source stores them before it ends for a pause or a stop.
 /// </remarks>
 internal sealed class QueueSource(Broker broker, string queue, QueueOptions options)
     : IMessageSource
 {
     public const string OversizedSuffix = ".oversized";
+
+    private const string StreamOffset = "x-stream-offset";
+
+    private long? _nextOffset;
 
     public async Task RunAsync(SourceInbox inbox, CancellationToken ct)
     {
@@ -23,19 +27,55 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
         try
         {
             await DeclareAsync(connection, ct);
-            var channel = await connection.CreateChannelAsync(Broker.Confirming, ct);
-            var deliveries = await ConsumeAsync(channel, inbox, ct);
-            inbox.ReportConnected();
-            while (await deliveries.WaitToReadAsync(ct))
-            {
-                // The broker sends the other half of the prefetched messages during the commit.
-                List<Delivery> batch = [];
-                while (batch.Count < (options.Prefetch + 1) / 2 && deliveries.TryRead(out var next))
-                {
-                    batch.Add(next);
-                }
+            var isStream = await CheckStreamAsync(connection, inbox, ct);
+            var channel = await connection.CreateChannelAsync(Broker.Consuming, ct);
 
-                await StoreAsync(connection, channel, inbox, batch, ct);
+            // The prefetch limit bounds this buffer.
+            var buffer = Channel.CreateUnbounded<Delivery>(new() { SingleReader = true });
+            var tag = await ConsumeAsync(channel, buffer, inbox, ct);
+            inbox.ReportConnected();
+            var oversized = new OversizedQueue(broker, queue + OversizedSuffix, channel, inbox);
+            var storing = StoreAllAsync();
+
+            // Without an offset, a stream could not be continued after a pause.
+            await storing
+                .WaitAsync(isStream && _nextOffset is null ? inbox.Aborted : ct)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // After a cancellation, the next consumer of an ordered queue could overtake the buffer.
+            if (!storing.IsCompleted && options.Order == QueueOrder.None)
+            {
+                await channel
+                    .BasicCancelAsync(tag, cancellationToken: inbox.Aborted)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+            else
+            {
+                buffer.Writer.TryComplete();
+            }
+
+            await storing;
+            await oversized.Moved;
+
+            async Task StoreAllAsync()
+            {
+                while (await buffer.Reader.WaitToReadAsync(inbox.Aborted))
+                {
+                    // The broker sends the other half of the prefetched messages during the commit.
+                    List<Delivery> batch = [];
+                    while (
+                        batch.Count < (options.Prefetch + 1) / 2
+                        && buffer.Reader.TryRead(out var next)
+                    )
+                    {
+                        batch.Add(next);
+                    }
+
+                    await StoreAsync(channel, inbox, oversized, batch);
+                    _nextOffset = isStream
+                        ? (batch[^1].Properties.Headers?[StreamOffset] as long?) + 1
+                        : null;
+                }
             }
         }
         finally
@@ -44,24 +84,58 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
         }
     }
 
-    /// <summary>Runs a passive declaration, which closes its channel if the name does not exist.</summary>
-    private static async Task<bool> ExistsAsync(
+    /// <summary>Returns whether the queue is a stream. Only a stream accepts an offset.</summary>
+    /// <exception cref="NotSupportedException">The host refuses streams.</exception>
+    private async Task<bool> CheckStreamAsync(
         IConnection connection,
-        Func<IChannel, Task> declare,
+        SourceInbox inbox,
         CancellationToken ct
     )
     {
-        await using var channel = await connection.CreateChannelAsync(cancellationToken: ct);
+        await using var probe = await connection.CreateChannelAsync(cancellationToken: ct);
         try
         {
-            await declare(channel);
-            return true;
+            await SubscribeAsync(new AsyncDefaultBasicConsumer(probe), 1, "next", ct);
         }
         catch (OperationInterruptedException e)
-            when (e.ShutdownReason?.ReplyCode == Constants.NotFound)
+            when (e.ShutdownReason?.ReplyCode == Constants.PreconditionFailed)
         {
+            _nextOffset = null;
+            inbox.ReportProblem(null);
             return false;
         }
+
+        var problem =
+            $"The queue '{queue}' is a stream, "
+            + (
+                broker.HasStrictDelivery
+                    ? "and is not consumed"
+                    : "so the host skips messages at a restart"
+            )
+            + ". Bind a quorum queue to the same exchange, and consume that queue.";
+        inbox.ReportProblem(problem);
+        return broker.HasStrictDelivery ? throw new NotSupportedException(problem) : true;
+    }
+
+    private async Task<string> SubscribeAsync(
+        AsyncDefaultBasicConsumer consumer,
+        int prefetch,
+        object? offset,
+        CancellationToken ct
+    )
+    {
+        var arguments = offset is null
+            ? null
+            : new Dictionary<string, object?> { [StreamOffset] = offset };
+        await consumer.Channel.BasicQosAsync(0, (ushort)prefetch, global: false, ct);
+        return await consumer.Channel.BasicConsumeAsync(
+            queue,
+            autoAck: false,
+            "",
+            arguments,
+            consumer,
+            ct
+        );
     }
 
     private async Task DeclareAsync(IConnection connection, CancellationToken ct)
@@ -89,7 +163,11 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
         // Only a full declaration shows whether an existing queue has a single active consumer.
         if (
             isOrdered
-            || !await ExistsAsync(connection, one => one.QueueDeclarePassiveAsync(queue, ct), ct)
+            || !await Broker.ExistsAsync(
+                connection,
+                one => one.QueueDeclarePassiveAsync(queue, ct),
+                ct
+            )
         )
         {
             try
@@ -119,7 +197,7 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
         foreach (var (exchange, routingKey, type) in options.Bindings)
         {
             if (
-                !await ExistsAsync(
+                !await Broker.ExistsAsync(
                     connection,
                     one => one.ExchangeDeclarePassiveAsync(exchange, ct),
                     ct
@@ -133,19 +211,24 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
         }
     }
 
-    private async Task<ChannelReader<Delivery>> ConsumeAsync(
+    /// <summary>Starts filling the buffer, and returns the consumer's tag.</summary>
+    private async Task<string> ConsumeAsync(
         IChannel channel,
+        Channel<Delivery> buffer,
         SourceInbox inbox,
         CancellationToken ct
     )
     {
-        // The prefetch limit bounds this buffer.
-        var buffer = Channel.CreateUnbounded<Delivery>(new() { SingleReader = true });
         var format = new QueueFormat(options, inbox.FindPayloadType(), broker.Mapping.IsStrict);
         var consumer = new AsyncEventingBasicConsumer(channel);
         consumer.ReceivedAsync += (_, delivery) =>
         {
             var message = broker.Mapping.Read(delivery, format, inbox.HasTenants);
+            if (broker.HasStrictDelivery)
+            {
+                message = DeliveryTerms.Read(message, delivery.BasicProperties, options);
+            }
+
             buffer.Writer.TryWrite(new(delivery.DeliveryTag, message, delivery.BasicProperties));
             return Task.CompletedTask;
         };
@@ -156,25 +239,25 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
                 channel.CloseReason?.ReplyText ?? "The queue was deleted, or its node has failed."
             );
         channel.ChannelShutdownAsync += (_, reason) => EndAsync(reason.ReplyText);
-        await channel.BasicQosAsync(0, (ushort)options.Prefetch, global: false, ct);
-        await channel.BasicConsumeAsync(queue, autoAck: false, consumer, ct);
-        return buffer.Reader;
+        ct.ThrowIfCancellationRequested();
+        return await SubscribeAsync(consumer, options.Prefetch, _nextOffset, inbox.Aborted);
 
         Task EndAsync(string reason)
         {
             buffer.Writer.TryComplete(
-                new IOException($"RabbitMQ has ended the consumer: {reason}")
+                ct.IsCancellationRequested
+                    ? null
+                    : new IOException($"RabbitMQ has ended the consumer: {reason}")
             );
             return Task.CompletedTask;
         }
     }
 
-    private async Task StoreAsync(
-        IConnection connection,
+    private static async Task StoreAsync(
         IChannel channel,
         SourceInbox inbox,
-        List<Delivery> batch,
-        CancellationToken ct
+        OversizedQueue oversized,
+        List<Delivery> batch
     )
     {
         // The broker delivers the messages of a closed channel again.
@@ -186,63 +269,23 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
         }
 
         // Nothing may come between storing and acknowledging, or messages without an id would run twice.
-        var oversized = await inbox.StoreAsync(batch.ConvertAll(one => one.Message), ct);
-        if (oversized.Count == 0)
+        var refused = await inbox.StoreAsync(batch.ConvertAll(one => one.Message), inbox.Aborted);
+        if (refused.Count == 0 && oversized.Moved.IsCompletedSuccessfully)
         {
             await channel.BasicAckAsync(batch[^1].Tag, multiple: true, CancellationToken.None);
             return;
         }
 
-        foreach (
-            var (index, delivery) in batch.Index().OrderBy(one => oversized.Contains(one.Index))
-        )
+        foreach (var (index, delivery) in batch.Index())
         {
-            await (
-                oversized.Contains(index)
-                    ? SetAsideAsync(connection, channel, delivery, ct)
-                    : Task.CompletedTask
-            );
-            await channel.BasicAckAsync(delivery.Tag, multiple: false, CancellationToken.None);
+            if (refused.Contains(index))
+            {
+                oversized.Add(delivery);
+            }
+            else
+            {
+                await channel.BasicAckAsync(delivery.Tag, multiple: false, CancellationToken.None);
+            }
         }
     }
-
-    /// <summary>Moves a message that is too large for the node to a queue of its own.</summary>
-    private async Task SetAsideAsync(
-        IConnection connection,
-        IChannel channel,
-        Delivery delivery,
-        CancellationToken ct
-    )
-    {
-        var name = queue + OversizedSuffix;
-        var properties = new BasicProperties(delivery.Properties)
-        {
-            Persistent = true,
-            Expiration = null,
-            UserId = null,
-            Headers = delivery
-                .Properties.Headers?.Where(one => one.Key is not ("CC" or "BCC"))
-                .ToDictionary(),
-        };
-        if (!await ExistsAsync(connection, one => one.QueueDeclarePassiveAsync(name, ct), ct))
-        {
-            var arguments = new QueueOptions().Arguments;
-            await channel.QueueDeclareAsync(
-                name,
-                true,
-                false,
-                false,
-                arguments,
-                cancellationToken: ct
-            );
-        }
-
-        await channel.BasicPublishAsync("", name, true, properties, delivery.Message.Payload, ct);
-    }
-
-    private sealed record Delivery(
-        ulong Tag,
-        ConnectorMessage Message,
-        IReadOnlyBasicProperties Properties
-    );
 }

@@ -230,7 +230,8 @@ public sealed class RabbitMqBuilder
 
     private Broker Build(IServiceProvider services, IEnvelopeWriter? writer)
     {
-        var isStrict = services.GetRequiredService<ConnectorDefaults>().HasStrictFormats;
+        var defaults = services.GetRequiredService<ConnectorDefaults>();
+        var isStrict = defaults.HasStrictFormats;
         var mapping = new MessageMapping(TenantHeader, OrderingHeader)
         {
             IsStrict = isStrict,
@@ -241,6 +242,6 @@ public sealed class RabbitMqBuilder
             ? throw new InvalidOperationException(
                 "Waverless reconnects to RabbitMQ by itself. Do not set AutomaticRecoveryEnabled."
             )
-            : new(Connection, mapping);
+            : new(Connection, mapping) { HasStrictDelivery = defaults.HasStrictDelivery };
     }
 }

@@ -67,6 +67,9 @@ internal sealed record Behaviors
     /// <summary>Whether imported events and timers wait until an operator resumes them.</summary>
     public bool PauseImportedWork { get; init; }
 
+    /// <summary>Whether connectors pass on priority and expiry, and refuse streams.</summary>
+    public bool StrictDelivery { get; init; }
+
     /// <summary>Whether the paths of an app without HTTP triggers match no endpoint.</summary>
     public bool RouteOnlyHttpApps { get; init; }
 

@@ -107,8 +107,11 @@ internal sealed class NodeExecution
             new ForwardStage(events.Parts),
             new FlushStage(),
             new DurabilityStage(parts.Engine, parts.Middleware is not null),
+            new ExpiryStage(events.Parts),
             new RemoteStage(events.Parts, owners, starts, node.Connection?.Placer),
             new SlotStage(),
+            // An event can also expire while it waits for its slot.
+            new ExpiryStage(events.Parts),
             owners,
             new LimitStage(),
             starts,

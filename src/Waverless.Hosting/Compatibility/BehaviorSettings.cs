@@ -121,6 +121,7 @@ internal static class BehaviorSettings
             RefuseErasedTenants = from13,
             StrictMessageFormats = from13,
             PauseImportedWork = from13,
+            StrictDelivery = from13,
             RouteOnlyHttpApps = from13,
             BindListsFromBody = from13,
             ReportFailingFunctions = from13,

@@ -27,7 +27,7 @@ internal static class HostAdapters
         Add<IErasedTenantRule>(
             (on, _) => on.RefuseErasedTenants ? new RefusedTenants() : new RevivedTenants()
         );
-        Add((on, _) => new ConnectorDefaults(on.StrictMessageFormats));
+        Add((on, _) => new ConnectorDefaults(on.StrictMessageFormats, on.StrictDelivery));
         Add<IHistoryEraser>(
             (on, host) =>
                 on.EraseHistory ? new HistoryEraser(host) : new KeptHistory(host, on.Traps)

@@ -1,5 +1,6 @@
 using System.Collections.ObjectModel;
 using System.Diagnostics;
+using Waverless.Kv;
 
 namespace Waverless.Hosting.Connectors;
 
@@ -26,6 +27,15 @@ public sealed record ConnectorMessage
 
     /// <summary>Messages with the same key are handled in their order. Null for any order.</summary>
     public string? OrderingKey { get; init; }
+
+    /// <summary>Priority among the waiting messages. Later work inherits the priority.</summary>
+    public MessagePriority Priority { get; init; } = MessagePriority.Normal;
+
+    /// <summary>
+    /// A source's message is dropped unless its first attempt starts before this time. Null if the message
+    /// does not expire, and always for a sink. A workflow starts regardless of this time.
+    /// </summary>
+    public DateTimeOffset? ExpiresAt { get; init; }
 
     /// <summary>The headers of the work, as in <c>FunctionContext.Headers</c>.</summary>
     public IReadOnlyDictionary<string, string> Headers { get; init; } =

@@ -12,6 +12,9 @@ internal static partial class ConnectorWork
     public static WorkKind SourceMessage { get; } =
         new("source_message", "Storing a message from", "The message stays in the other system.");
 
+    public static WorkKind SourceProblem { get; } =
+        new("source_problem", "Checking the source", "Messages can be delayed or lost.");
+
     public static WorkKind ErasedTenant { get; } =
         new(
             "erased_tenant",
@@ -36,4 +39,7 @@ internal static partial class ConnectorWork
 
     [LoggerMessage(4102, LogLevel.Warning, "A message from '{Source}' has arrived late. {Reason}")]
     public static partial void LogErasedTenant(ILogger logger, string source, string reason);
+
+    [LoggerMessage(4111, LogLevel.Warning, "The source '{Source}' needs attention: {Reason}")]
+    public static partial void LogSourceProblem(ILogger logger, string source, string reason);
 }

@@ -22,6 +22,7 @@ internal sealed class SinkFunction(Connector connector, IServiceProvider service
 
     private readonly BackgroundHealth _health = services.GetRequiredService<BackgroundHealth>();
     private readonly IConnectorReplacement? _test = services.GetService<IConnectorReplacement>();
+    private volatile Failure? _lastFailure;
 
     private IMessageSink Sink =>
         field ??= services.GetRequiredKeyedService<IMessageSink>(connector);
@@ -56,6 +57,7 @@ internal sealed class SinkFunction(Connector connector, IServiceProvider service
             Payload = ScriptMarks.IdentityOf(new ReadOnlySequence<byte>(item.Payload)).First,
             IsJson = JsonSyntax.IsObjectOrArray(item.Payload.Span, int.MaxValue),
             Tenant = context.GetSenderTenant(),
+            Priority = context.Priority,
             OrderingKey = item.Record.OrderingKey is { IsEmpty: false } key
                 ? Encoding.UTF8.GetString(key.Span)
                 : null,
@@ -91,11 +93,22 @@ internal sealed class SinkFunction(Connector connector, IServiceProvider service
             try
             {
                 await Sink.SendAsync(message, ct);
-                _health.Clear(ConnectorWork.Sink, connector);
+
+                // A success must not hide another message that is still being retried.
+                if (
+                    _lastFailure is not { } last
+                    || last.Id == message.Id
+                    || TimeProvider.System.GetElapsedTime(last.Timestamp) > HoldTimeout
+                )
+                {
+                    _health.Clear(ConnectorWork.Sink, connector);
+                }
+
                 return true;
             }
             catch (SinkUnavailableException outage)
             {
+                _lastFailure = new(message.Id, TimeProvider.System.GetTimestamp());
                 _health.Fail(ConnectorWork.Sink, connector, outage.Message);
                 return false;
             }
@@ -106,4 +119,6 @@ internal sealed class SinkFunction(Connector connector, IServiceProvider service
             }
         }
     }
+
+    private sealed record Failure(string? Id, long Timestamp);
 }

@@ -27,6 +27,7 @@ public sealed class SourceInbox
     private readonly ILogger _logger;
     private readonly ErasedTenants _erased;
     private string? _lastFailure;
+    private string? _problem;
 
     internal SourceInbox(Connector source, IServiceProvider services)
     {
@@ -49,6 +50,32 @@ public sealed class SourceInbox
             is { Kind: JsonTypeInfoKind.Object } type
             ? JsonCodec.Of(type).Contract
             : null;
+
+    /// <summary>Limits the time in which a cancelled source can store what it has already received.</summary>
+    /// <remarks>
+    /// Cancelled 3 s after the host begins to stop or is no longer ready, but not by a pause. In that time,
+    /// a full backlog accepts messages. Each run of the source has a new token.
+    /// </remarks>
+    public CancellationToken Aborted { get; internal set; }
+
+    /// <summary>Whether <see cref="Aborted"/> is about to be cancelled.</summary>
+    internal bool IsClosing { get; set; }
+
+    /// <summary>Shows a problem in the log, and in health until the next call.</summary>
+    /// <param name="reason">The problem and its fix. Null if the problem has ended.</param>
+    public void ReportProblem(string? reason)
+    {
+        var earlier = Interlocked.Exchange(ref _problem, reason);
+        if (reason is null)
+        {
+            _node.Health.Clear(ConnectorWork.SourceProblem, _source);
+        }
+        else if (reason != earlier)
+        {
+            _node.Health.GiveUp(ConnectorWork.SourceProblem, _source, reason);
+            ConnectorWork.LogSourceProblem(_logger, _source.Name, reason);
+        }
+    }
 
     /// <summary>Ends the failure that health shows. Call it when the source is ready to receive.</summary>
     public void ReportConnected()
@@ -174,6 +201,7 @@ public sealed class SourceInbox
             var origin = new CommitOrigin(null, default, messages[0].Sender!.Value)
             {
                 Messages = await _erased.CheckAsync(messages, ct),
+                UsesReserve = IsClosing,
             };
             var result = await commits.CommitAsync(app, null, new Commit(), origin, ct);
             return result.IsCommitted

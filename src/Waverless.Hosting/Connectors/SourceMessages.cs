@@ -31,6 +31,7 @@ internal sealed class SourceMessages(Connector source, CommitPipeline commits)
                 : null,
             OrderingKey = OrderingKeyOf(received),
             IsJson = received.IsJson,
+            NamedPriority = received.Priority == MessagePriority.Normal ? null : received.Priority,
         };
         if (received.Headers.Count > 0)
         {
@@ -47,6 +48,7 @@ internal sealed class SourceMessages(Connector source, CommitPipeline commits)
             Message.Create(source.Function.ToString(), received.Payload, options) with
             {
                 Sender = new(context),
+                Expiry = received.ExpiresAt is { } end ? new(end.ToUnixTimeMilliseconds()) : null,
             }
         ).Bind(catalog, app, inherited: null, context);
         message = UnreadableKeys.Mark(catalog, app, message) ?? message;

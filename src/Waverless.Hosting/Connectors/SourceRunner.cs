@@ -13,6 +13,7 @@ internal sealed class SourceRunner(NodeSource nodes, IServiceProvider services) 
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan AbortDelay = TimeSpan.FromSeconds(3);
 
     private readonly TaskCompletionSource _opened = new(
         TaskCreationOptions.RunContinuationsAsynchronously
@@ -92,6 +93,9 @@ internal sealed class SourceRunner(NodeSource nodes, IServiceProvider services) 
     )
     {
         using var run = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        using var aborted = new CancellationTokenSource();
+        using var watch = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        (inbox.Aborted, inbox.IsClosing) = (aborted.Token, false);
         var watching = CancelWhenHeldAsync();
         try
         {
@@ -104,16 +108,21 @@ internal sealed class SourceRunner(NodeSource nodes, IServiceProvider services) 
         }
         finally
         {
-            await run.CancelAsync();
+            await watch.CancelAsync();
             await watching;
+            await aborted.CancelAsync();
         }
 
         async Task CancelWhenHeldAsync()
         {
-            await new BackgroundLoop(TimeProvider.System, PollInterval, run.Token).RunAsync(() =>
-                new(IsHeld(connector) ? Round.Done : Round.Later)
-            );
+            var loop = new BackgroundLoop(TimeProvider.System, PollInterval, watch.Token);
+            await loop.RunAsync(() => new(IsHeld(connector) ? Round.Done : Round.Later));
             await run.CancelAsync();
+
+            // A node that is not ready must leave its messages to the other nodes.
+            await loop.RunAsync(() => new(Node.IsReady ? Round.Later : Round.Done));
+            inbox.IsClosing = true;
+            aborted.CancelAfter(AbortDelay);
         }
     }
 }

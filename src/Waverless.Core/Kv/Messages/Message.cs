@@ -77,6 +77,9 @@ internal sealed record Message(
     /// <summary>Why the message is stored as a dead letter. Null for a message that runs.</summary>
     public string? Error { get; init; }
 
+    /// <summary>Null for a message that does not expire.</summary>
+    public ExpiryTiming? Expiry { get; init; }
+
     /// <summary>Phrase that completes "the partition key ...". Null unless the key is invalid.</summary>
     public string? KeyError { get; init; }
 

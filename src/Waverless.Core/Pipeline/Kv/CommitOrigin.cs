@@ -46,7 +46,10 @@ internal readonly record struct CommitOrigin(
     /// Whether the commit comes from host code. Only such commits are rejected when the backlog
     /// reaches its soft limit.
     /// </summary>
-    public bool IsRoot => Function is null && !OnlyMerges;
+    public bool IsRoot => Function is null && !OnlyMerges && !UsesReserve;
+
+    /// <summary>Whether only the hard limit of the backlog applies to the messages of host code.</summary>
+    public bool UsesReserve { get; init; }
 
     /// <summary>Whether the commit applies only if all its events replace waiting ones.</summary>
     public bool OnlyMerges { get; init; }

@@ -436,7 +436,15 @@ internal sealed class CommitPipeline(
                 backlog.GetRejection(message.Resolve(app).App, origin.IsRoot)
                 ?? this.RefuseClosed(app, message, origin.Context)
                 ?? message.CheckHeaders(origin.Context.Baggage)
-                ?? Quotas.Check(app, message, message.ContextWith(snapshot, app, origin.Context))
+                ?? (
+                    origin.UsesReserve
+                        ? null
+                        : Quotas.Check(
+                            app,
+                            message,
+                            message.ContextWith(snapshot, app, origin.Context)
+                        )
+                )
                 ?? new DelayedLimit(engine, deferred).Check(
                     snapshot,
                     app,

@@ -39,7 +39,7 @@ public sealed record EventRecord
 
     internal WorkContext Context { get; init; }
 
-    /// <summary>Null unless the event is debounced, or was stored again when it became due.</summary>
+    /// <summary>Null unless the event is debounced, expires, or was stored again when due.</summary>
     internal EventTiming? Timing
     {
         get => _rare.Timing;

@@ -9,6 +9,9 @@ internal abstract record EventTiming
 /// <summary>The due time of a delayed message that was stored again as a ready one.</summary>
 internal sealed record DueTiming(long DueMs) : EventTiming;
 
+/// <summary>The time from which the first attempt of a message no longer starts.</summary>
+internal sealed record ExpiryTiming(long ExpiresMs) : EventTiming;
+
 /// <summary>The priority and times of a debounced event. All are 0 once it is in its lane.</summary>
 internal sealed record DebounceTiming(byte Priority, uint QuietMs, uint DelayMaxMs) : EventTiming
 {

@@ -105,6 +105,7 @@ internal readonly ref struct MessageAppender(
             PartitionKey = partitionKey,
             LastError = isTooDeep ? CascadeLimits.DepthExceeded : null,
             Flags = message.Flags,
+            Timing = message.Expiry,
         };
         if (message.Error is { } error)
         {

@@ -15,6 +15,9 @@ internal static class EventFields
     private const int Debounce = 19;
     private const int DebounceBytes = 9;
 
+    /// <summary>The expiry time in Unix milliseconds (8 bytes).</summary>
+    private const int Expiry = 20;
+
     /// <summary>Writes the fields, and returns their length. An empty span only measures them.</summary>
     public static int Write(Span<byte> to, EventRecord record)
     {
@@ -26,6 +29,10 @@ internal static class EventFields
             case DueTiming due:
                 BinaryPrimitives.WriteInt64LittleEndian(value, due.DueMs);
                 fields.Write(Due, value[..sizeof(long)]);
+                break;
+            case ExpiryTiming expiry:
+                BinaryPrimitives.WriteInt64LittleEndian(value, expiry.ExpiresMs);
+                fields.Write(Expiry, value[..sizeof(long)]);
                 break;
             case DebounceTiming debounce:
                 value[0] = debounce.Priority;
@@ -60,6 +67,9 @@ internal static class EventFields
                     break;
                 case Due when value.Length == sizeof(long):
                     frame.Timing = new DueTiming(BinaryPrimitives.ReadInt64LittleEndian(value));
+                    break;
+                case Expiry when value.Length == sizeof(long):
+                    frame.Timing = new ExpiryTiming(BinaryPrimitives.ReadInt64LittleEndian(value));
                     break;
                 case Debounce when value.Length == DebounceBytes:
                     frame.Timing = new DebounceTiming(

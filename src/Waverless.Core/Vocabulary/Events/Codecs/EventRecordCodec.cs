@@ -163,7 +163,7 @@ internal static class EventRecordCodec
         if (
             context.PrefersTags
                 ? hasState || record.Timing is not null || !context.Baggage.IsEmpty
-                : context.Baggage.NeedsTags
+                : context.Baggage.NeedsTags || record.Timing is ExpiryTiming
         )
         {
             return VersionWithTags;

@@ -1,0 +1,57 @@
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Invocations;
+
+namespace Waverless.Events;
+
+/// <summary>Completes an event that has expired before its first attempt, without running it.</summary>
+internal sealed partial class ExpiryStage(EventParts parts) : CommonStage
+{
+    private static readonly EarlyEnd Dropped = new(
+        new(InvocationResult.Completed(), CompletionCommitted: false)
+    );
+
+    // An interrupted receiver can need its event to continue.
+    public override bool AppliesTo(DeployedFunction function) =>
+        !function.Manifest.Traits.HasReceivers;
+
+    public override bool AppliesTo(in EventWork work)
+    {
+        for (var index = 0; index < (work.Batch?.Pending.Count ?? 1); index++)
+        {
+            // A retry or a replay has errors.
+            if (
+                (work.Batch?.Pending[index] ?? work.Event).Record
+                    is { Timing: ExpiryTiming expiry, Errors.IsEmpty: true }
+                && expiry.ExpiresMs <= parts.NowMs
+            )
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    public override ValueTask<EarlyEnd?> EnterAsync(EventWork work)
+    {
+        if (work.Batch is not null)
+        {
+            return new(EarlyEnd.Singly);
+        }
+
+        LogExpired(parts.Logger, work.Event.Id, work.Function.Address);
+        return new(Dropped);
+    }
+
+    [LoggerMessage(
+        4110,
+        LogLevel.Warning,
+        "The message {Event} for {Function} has expired before its first attempt, and is dropped."
+    )]
+    private static partial void LogExpired(
+        ILogger logger,
+        EventId @event,
+        FunctionAddress function
+    );
+}
