@@ -249,7 +249,7 @@ public static class WaverlessServiceCollectionExtensions
         services.AddSingleton(AllViews.Create);
         services.AddSingleton<MachineChecks>();
         services.AddSingleton<NodeChecks>();
-        services.AddSingleton<AuditLog>();
+        services.AddSingleton<AuditLog>().AddSingleton<OpenCalls>();
     }
 
     /// <summary>

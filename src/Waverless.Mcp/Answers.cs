@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.Mail;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using ModelContextProtocol;
 using ModelContextProtocol.Protocol;
 using static ModelContextProtocol.Protocol.ElicitRequestParams;
@@ -8,7 +9,7 @@ using static ModelContextProtocol.Protocol.ElicitRequestParams;
 namespace Waverless.Mcp;
 
 /// <summary>Reads a client's answer, and checks it against the schema of its question.</summary>
-internal static class Answers
+internal static partial class Answers
 {
     /// <exception cref="McpProtocolException">The response does not answer the question.</exception>
     public static ElicitResult Read(
@@ -124,9 +125,8 @@ internal static class Answers
         {
             "email" => MailAddress.TryCreate(text.GetString(), out var mail)
                 && text.ValueEquals(mail.Address),
-            // On Unix, a path also counts as an absolute URI.
-            "uri" => text.GetString() is [not '/', ..] uri
-                && Uri.TryCreate(uri, UriKind.Absolute, out _),
+            "uri" => EscapedUri().IsMatch(text.GetString()!)
+                && Uri.TryCreate(text.GetString(), UriKind.Absolute, out _),
             "date" => DateOnly.TryParseExact(
                 text.GetString(),
                 "O",
@@ -134,9 +134,17 @@ internal static class Answers
                 default,
                 out _
             ),
-            "date-time" => text.TryGetDateTimeOffset(out _),
+            "date-time" => Timestamp().IsMatch(text.GetString()!)
+                && DateTimeOffset.TryParse(text.GetString(), CultureInfo.InvariantCulture, out _),
             _ => true,
         };
+
+    // The parsers of .NET also accept a time without an offset, a file's path and unescaped characters.
+    [GeneratedRegex(@"^\d{4}-\d\d-\d\d[Tt ]\d\d:\d\d:\d\d(\.\d+)?([Zz]|[+-]\d\d:\d\d)\z")]
+    private static partial Regex Timestamp();
+
+    [GeneratedRegex(@"^[A-Za-z][A-Za-z0-9+.-]*:([!#$&-;=?-\[\]_a-z~]|%[0-9A-Fa-f]{2})*\z")]
+    private static partial Regex EscapedUri();
 
     private static double SizeOf(JsonElement value) =>
         value.ValueKind switch

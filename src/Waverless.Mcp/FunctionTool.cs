@@ -69,7 +69,7 @@ internal sealed record FunctionTool(FunctionDescription Function, ToolDeclaratio
         type is not null && IsTask(type) ? type.GenericTypeArguments[0] : type;
 
     /// <summary>Clients reject a result that lacks the object of the schema, such as null or a 204.</summary>
-    private bool AlwaysReturnsObject()
+    public bool AlwaysReturnsObject()
     {
         if (
             ReturnsContent

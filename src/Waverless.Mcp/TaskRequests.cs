@@ -80,7 +80,7 @@ internal sealed class TaskRequests : IMcpTaskStore
         return new(taskId, state.Status, state.CreatedAt, state.ChangedAt)
         {
             PollIntervalMs = PollIntervalMs,
-            TimeToLive = state.ChangedAt - state.CreatedAt + _current.Value.Retention,
+            TimeToLive = _current.Value.LifetimeOf(state),
             StatusMessage = state.Message,
             InputRequests = state.Questions?.ToDictionary(one => one.Key, one => one.Value.Request),
             Result = state.Result is { } result ? ElementOf(result) : null,
@@ -129,8 +129,9 @@ internal sealed class TaskRequests : IMcpTaskStore
     ) => throw new NotSupportedException();
 
     private static bool SupportsTasks(JsonRpcRequest request) =>
-        request.Context?.ClientCapabilities?.Extensions?.ContainsKey(TasksProtocol.ExtensionId)
-        == true;
+        !CallCancellation.HasHandshake(request.Context?.ProtocolVersion)
+        && request.Context?.ClientCapabilities?.Extensions?.ContainsKey(TasksProtocol.ExtensionId)
+            == true;
 
     private static JsonElement ElementOf<T>(T value) =>
         JsonSerializer.SerializeToElement(value, ToolResults.TypeOf<T>());

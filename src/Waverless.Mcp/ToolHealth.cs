@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
 using ModelContextProtocol.Server;
@@ -7,8 +8,11 @@ using Waverless.Invocations;
 namespace Waverless.Mcp;
 
 /// <summary>Reports the functions that are declared as tools, but cannot be served.</summary>
-internal sealed class ToolHealth(FunctionCatalog catalog, IOptions<McpServerOptions> server)
-    : IHealthCheck
+internal sealed class ToolHealth(
+    FunctionCatalog catalog,
+    IOptions<McpServerOptions> server,
+    EndpointDataSource? routes = null
+) : IHealthCheck
 {
     private static readonly TimeSpan ReadyTimeout = TimeSpan.FromMilliseconds(100);
 
@@ -21,11 +25,21 @@ internal sealed class ToolHealth(FunctionCatalog catalog, IOptions<McpServerOpti
         timeout.CancelAfter(ReadyTimeout);
         try
         {
-            var problems = FunctionTool
-                .ByName(await catalog.ListAsync(timeout.Token))
+            var tools = FunctionTool.ByName(await catalog.ListAsync(timeout.Token));
+            var problems = tools
                 .Select(named => FunctionTool.FindProblem(named, server.Value))
                 .OfType<string>()
                 .ToList();
+            if (
+                catalog.HasStrictTools
+                && tools.Count > 0
+                && routes?.Endpoints is [_, ..] endpoints
+                && !endpoints.Any(ToolEndpoints.IsServer)
+            )
+            {
+                problems.Add($"No endpoint serves the tool '{tools.First().Key}'. Call MapMcp().");
+            }
+
             return problems is []
                 ? HealthCheckResult.Healthy()
                 : HealthCheckResult.Degraded(string.Join(' ', problems));

@@ -2,14 +2,12 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using ModelContextProtocol;
 using ModelContextProtocol.Extensions.Tasks;
 using ModelContextProtocol.Protocol;
 using ModelContextProtocol.Server;
 using Waverless.AspNetCore.Users;
 using Waverless.Invocations;
-using Waverless.Kv;
 using Waverless.Tools;
 
 namespace Waverless.Mcp;
@@ -17,18 +15,17 @@ namespace Waverless.Mcp;
 /// <summary>Lists and calls tools for the user of one HTTP request.</summary>
 internal sealed class ToolRequests
 {
-    private static readonly TimeSpan FirstPollDelay = TimeSpan.FromMilliseconds(5);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
-
     private readonly IServiceProvider _services;
     private readonly FunctionCatalog _catalog;
     private readonly UserFunctions _user;
+    private readonly CallCancellation _cancellation;
 
     public ToolRequests(HttpContext http)
     {
         _services = http.RequestServices;
         _catalog = _services.GetRequiredService<FunctionCatalog>();
         _user = _catalog.For(http);
+        _cancellation = new(http, _user);
         Tasks = new(_catalog, _user, _services);
     }
 
@@ -51,17 +48,34 @@ internal sealed class ToolRequests
             {
                 result.Tools = [.. result.Tools, .. await ListAsync(server, ct)];
             }
+            else if (list is null && _catalog.HasStrictTools)
+            {
+                throw new McpProtocolException(
+                    "The cursor is not valid. The list of tools has one page.",
+                    McpErrorCode.InvalidParams
+                );
+            }
 
             return result;
         };
         server.Handlers.CallToolHandler = async (request, ct) =>
-            await FindAsync(request.Params.Name, server, ct) is { } tool
-                ? await CallAsync(tool, request, ct)
-            : call is not null ? await call(request, ct)
-            : throw new McpProtocolException(
-                $"Unknown tool: '{request.Params.Name}'",
-                McpErrorCode.InvalidParams
+            await _cancellation.RunAsync(
+                request.JsonRpcRequest.Id,
+                async cancelled =>
+                    await FindAsync(request.Params.Name, server, ct) is { } tool
+                        ? await CallAsync(tool, request, cancelled, ct)
+                        : null,
+                ct
+            )
+            ?? (
+                call is not null
+                    ? await call(request, ct)
+                    : throw new McpProtocolException(
+                        $"Unknown tool: '{request.Params.Name}'",
+                        McpErrorCode.InvalidParams
+                    )
             );
+        _cancellation.AddTo(server);
         _services.GetService<TaskRequests>()?.AddTo(server, this);
     }
 
@@ -106,7 +120,8 @@ internal sealed class ToolRequests
     private async Task<CallToolResult> CallAsync(
         FunctionTool tool,
         RequestContext<CallToolRequestParams> request,
-        CancellationToken ct
+        CancellationToken ct,
+        CancellationToken closed
     )
     {
         var arguments = ArgumentsOf(request.Params);
@@ -132,7 +147,8 @@ internal sealed class ToolRequests
         string id;
         try
         {
-            id = await Tasks.StartAsync(tool, arguments, ct);
+            // An interrupted start could commit work whose id is unknown.
+            id = await Tasks.StartAsync(tool, arguments, CancellationToken.None);
         }
         catch (InvocationRefusedException refused)
         {
@@ -145,80 +161,8 @@ internal sealed class ToolRequests
             return new();
         }
 
-        try
-        {
-            return await WaitAsync(id, request, ct);
-        }
-        catch (OperationCanceledException) when (ct.IsCancellationRequested)
-        {
-            // The client has cancelled its call, unless the host is stopping.
-            var stopping = _services
-                .GetRequiredService<IHostApplicationLifetime>()
-                .ApplicationStopping;
-            await Tasks.CancelAsync(id, stopping);
-            throw;
-        }
-    }
-
-    /// <summary>Waits for a job or workflow, for a client without tasks, and reports its progress.</summary>
-    private async Task<CallToolResult> WaitAsync(
-        string id,
-        RequestContext<CallToolRequestParams> request,
-        CancellationToken ct
-    )
-    {
-        for (
-            var (delay, reported) = (FirstPollDelay, -1.0);
-            ;
-            delay = delay < PollInterval ? delay * 2 : delay
-        )
-        {
-            TaskState? state;
-            try
-            {
-                state = await Tasks.FindAsync(id, ct);
-            }
-            catch (StorageException outage) when (outage.Error == StorageError.Unavailable)
-            {
-                // The work continues after an outage, a move or an import.
-                await Task.Delay(PollInterval, ct);
-                continue;
-            }
-
-            if (state is null)
-            {
-                return ToolResults.Error("The work has been deleted.");
-            }
-
-            if (state.Progress > reported && request.Params.ProgressToken is { } token)
-            {
-                reported = state.Progress.Value;
-                await request.Server.NotifyProgressAsync(
-                    token,
-                    new()
-                    {
-                        Progress = (float)reported,
-                        Total = 1,
-                        Message = state.Message,
-                    },
-                    cancellationToken: ct
-                );
-            }
-
-            switch (state.Status)
-            {
-                case McpTaskStatus.Working:
-                    await Task.Delay(delay, ct);
-                    break;
-                case McpTaskStatus.InputRequired:
-                    await Tasks.CancelAsync(id, ct);
-                    return ToolResults.Error(
-                        "The tool has a question, which needs a client with tasks and protocol 2026-07-28."
-                    );
-                default:
-                    return state.Result
-                        ?? ToolResults.Error(state.Message ?? "The work was cancelled.");
-            }
-        }
+        return await _services
+            .GetRequiredService<TaskWaits>()
+            .WaitAsync(Tasks, id, request, ct, closed);
     }
 }

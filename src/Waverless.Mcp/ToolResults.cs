@@ -44,6 +44,14 @@ internal static class ToolResults
             return own.Deserialize(TypeOf<CallToolResult>())!;
         }
 
+        if (json is not { ValueKind: JsonValueKind.Object } && tool.AlwaysReturnsObject())
+        {
+            return Error(
+                $"The tool '{tool.Name}' has run, but has not returned the object of its schema. "
+                    + $"Make its return type nullable. {result.Text}".TrimEnd()
+            );
+        }
+
         ContentBlock content =
             json is { ValueKind: JsonValueKind.String } text
                 ? new TextContentBlock { Text = text.GetString()! }

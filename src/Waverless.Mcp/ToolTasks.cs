@@ -22,6 +22,12 @@ internal sealed record TaskState(
     /// <summary>From 0 to 1. Null if unknown.</summary>
     public double? Progress { get; init; }
 
+    /// <summary>Number of steps of a workflow. Null for a job.</summary>
+    public int? Steps { get; init; }
+
+    /// <summary>The error of a job whose further attempts take too long for a waiting client.</summary>
+    public string? RepeatedError { get; init; }
+
     public CallToolResult? Result { get; init; }
 
     public IReadOnlyDictionary<string, OpenQuestion>? Questions { get; init; }
@@ -37,11 +43,24 @@ internal sealed class ToolTasks(
 {
     private const string Hidden = "The tool has failed.";
 
+    // The default retries take minutes, but clients usually wait for one minute.
+    private const int AwaitedAttemptsMax = 5;
+
     /// <summary>The shortest time for which a task can be read. It starts when the task ends.</summary>
     public TimeSpan Retention =>
         services.GetRequiredService<IOptions<WaverlessOptions>>().Value.JobRetention;
 
     private IWorkflows Workflows => services.GetRequiredService<IWorkflows>();
+
+    /// <summary>Returns the time from the creation of a task until it can expire.</summary>
+    public TimeSpan LifetimeOf(TaskState state) =>
+        (
+            state.Status is McpTaskStatus.Working or McpTaskStatus.InputRequired
+                ? services.GetRequiredService<TimeProvider>().GetUtcNow()
+                : state.ChangedAt
+        )
+        - state.CreatedAt
+        + Retention;
 
     /// <exception cref="Invocations.InvocationRefusedException">The start is rejected.</exception>
     public async Task<string> StartAsync(
@@ -111,8 +130,13 @@ internal sealed class ToolTasks(
         return state is not null;
     }
 
-    private static TaskState StateOf(FunctionTool tool, Job job)
+    private TaskState StateOf(FunctionTool tool, Job job)
     {
+        var retry = tool.Function.Manifest.Retry;
+        var isFailing =
+            catalog.HasStrictTools
+            && job is { State: JobState.Retrying, Attempts: >= AwaitedAttemptsMax }
+            && retry.On.Values.Append(retry.Always).All(rule => rule.Attempts is null);
         var changedAt = job.EndedAt ?? job.StartedAt ?? job.CreatedAt;
         var state = new TaskState(McpTaskStatus.Completed, job.CreatedAt, changedAt);
         return job switch
@@ -134,6 +158,7 @@ internal sealed class ToolTasks(
             _ => state with
             {
                 Status = McpTaskStatus.Working,
+                RepeatedError = isFailing ? job.Error ?? Hidden : null,
                 Progress = job.Progress,
                 Message = job.Progress is { } done
                     ? $"{(int)(done * 100)} % {job.ProgressText}".TrimEnd()
@@ -148,7 +173,10 @@ internal sealed class ToolTasks(
         Dictionary<string, OpenQuestion> questions
     )
     {
-        var state = new TaskState(McpTaskStatus.Completed, workflow.CreatedAt, workflow.ChangedAt);
+        var state = new TaskState(McpTaskStatus.Completed, workflow.CreatedAt, workflow.ChangedAt)
+        {
+            Steps = workflow.Steps,
+        };
         return workflow.State switch
         {
             WorkflowState.Succeeded => state with

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using ModelContextProtocol.AspNetCore;
 using ModelContextProtocol.Extensions.Tasks;
@@ -23,6 +24,7 @@ public static class WaverlessMcpExtensions
         }
 
         services.AddSingleton<ToolServer>().AddTransient<ToolHealth>();
+        services.AddSingleton<TaskWaits>().AddSingleton<MatcherPolicy, ToolEndpoints>();
         services.AddHealthChecks().AddCheck<ToolHealth>("waverless_tools", tags: ["ready"]);
         services
             .AddOptions<HttpServerTransportOptions>()
@@ -52,7 +54,7 @@ public static class WaverlessMcpExtensions
     {
         builder.WithWaverlessTools();
         var store = new TaskRequests();
-        builder.Services.TryAddSingleton(store);
+        builder.Services.AddHostedService<SdkCheck>().TryAddSingleton(store);
 
         // The SDK would run a task in this process. Its handlers for reading and cancelling still apply.
         return builder.WithTasks(

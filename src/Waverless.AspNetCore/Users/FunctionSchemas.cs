@@ -19,7 +19,8 @@ internal sealed class FunctionSchemas(JsonSerializerOptions? options)
 {
     // Results are not validated, so a client could reject them for the constraints of their types.
     private static readonly JsonSchemaExporterOptions _output = ExporterOf(
-        SchemaKeywords.AddDescription
+        SchemaKeywords.AddDescription,
+        ResultSchema.Widen
     );
     private static readonly JsonSchemaExporterOptions _input = ExporterOf(DescribeInput);
 
@@ -50,9 +51,9 @@ internal sealed class FunctionSchemas(JsonSerializerOptions? options)
                         ["type"] = "array",
                         ["items"] = OfText(one.Type.GetElementType() ?? typeof(string)),
                     }
-                : one.Parameter.IsJson ? OfJson(one.Type, _input) ?? []
+                : one.Parameter.IsJson ? OfJson(one.Type, _input, $"/properties/{one.Name}") ?? []
                 : OfText(one.Type);
-            MoveReferences(schema, $"#/properties/{one.Name}");
+
             properties[one.Name] = DescribeInput(schema, one.Declaration);
         }
 
@@ -108,33 +109,40 @@ internal sealed class FunctionSchemas(JsonSerializerOptions? options)
 
     /// <summary>Returns the schema of a value that is parsed from text, not by the serializer.</summary>
     private static JsonObject OfText(Type type) =>
-        type.IsEnum
-            ? new() { ["type"] = "string", ["enum"] = ArrayOf(Enum.GetNames(type)) }
-            : new()
+        Nullable.GetUnderlyingType(type) is { } underlying ? OfText(underlying)
+        : type.IsEnum ? new() { ["type"] = "string", ["enum"] = ArrayOf(Enum.GetNames(type)) }
+        : new()
+        {
+            ["type"] = Type.GetTypeCode(type) switch
             {
-                ["type"] = Type.GetTypeCode(type) switch
-                {
-                    TypeCode.Boolean => "boolean",
-                    >= TypeCode.SByte and <= TypeCode.UInt64 => "integer",
-                    >= TypeCode.Single and <= TypeCode.Decimal => "number",
-                    _ => "string",
-                },
-            };
+                TypeCode.Boolean => "boolean",
+                >= TypeCode.SByte and <= TypeCode.UInt64 => "integer",
+                >= TypeCode.Single and <= TypeCode.Decimal => "number",
+                _ => "string",
+            },
+        };
 
     private static JsonNode DescribeInput(JsonNode schema, ICustomAttributeProvider? member) =>
         SchemaKeywords.AddConstraints(SchemaKeywords.AddDescription(schema, member), member);
 
     private static JsonSchemaExporterOptions ExporterOf(
-        Func<JsonNode, ICustomAttributeProvider?, JsonNode> describe
+        Func<JsonNode, ICustomAttributeProvider?, JsonNode> describe,
+        Action<JsonSchemaExporterContext, JsonObject>? adjust = null
     ) =>
         new()
         {
             TreatNullObliviousAsNonNullable = true,
             TransformSchemaNode = (context, schema) =>
             {
-                if (context.TypeInfo.Type == typeof(byte[]) && schema is JsonObject)
+                if (schema is JsonObject keywords)
                 {
-                    schema["contentEncoding"] = "base64";
+                    SchemaKeywords.AddEncoding(keywords, context.TypeInfo.Type);
+                    adjust?.Invoke(context, keywords);
+                }
+                else if (!context.Path.IsEmpty)
+                {
+                    // Clients of tools reject the short form "true".
+                    schema = new JsonObject();
                 }
 
                 return describe(
@@ -144,7 +152,7 @@ internal sealed class FunctionSchemas(JsonSerializerOptions? options)
             },
         };
 
-    /// <summary>Corrects the references of a schema that becomes part of another schema.</summary>
+    /// <summary>Adds the path of a schema within its document to its references.</summary>
     private static void MoveReferences(JsonNode? schema, string root)
     {
         if (
@@ -153,7 +161,9 @@ internal sealed class FunctionSchemas(JsonSerializerOptions? options)
             && reference.ToString() is ['#', .. var path]
         )
         {
-            schema["$ref"] = root + path;
+            // The exporter can leave characters in a name that a URI does not allow.
+            var names = (root + path).Split('/').Select(Uri.UnescapeDataString);
+            schema["$ref"] = "#" + string.Join('/', names.Select(Uri.EscapeDataString));
         }
 
         foreach (
@@ -167,13 +177,21 @@ internal sealed class FunctionSchemas(JsonSerializerOptions? options)
     }
 
     /// <summary>Returns null if the type accepts any JSON, or if the serializer cannot describe it.</summary>
-    private JsonObject? OfJson(Type type, JsonSchemaExporterOptions exporter)
+    private JsonObject? OfJson(Type type, JsonSchemaExporterOptions exporter, string root = "")
     {
         try
         {
-            return (options ?? Defaults())?.GetJsonSchemaAsNode(type, exporter) as JsonObject;
+            var schema = (options ?? Defaults())?.GetJsonSchemaAsNode(type, exporter);
+            MoveReferences(schema, root);
+            return schema as JsonObject;
         }
-        catch (Exception e) when (e is NotSupportedException or InvalidOperationException)
+        catch (Exception e)
+            when (e
+                    is NotSupportedException
+                        or InvalidOperationException
+                        or JsonException
+                        or ArgumentException
+            )
         {
             return null;
         }

@@ -1,7 +1,9 @@
 using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Endpoints;
+using Waverless.Compatibility;
 using Waverless.Hosting;
+using Waverless.Hosting.Views;
 using Waverless.Invocations;
 using Waverless.Nodes;
 using Waverless.Tenancy;
@@ -29,6 +31,10 @@ internal sealed class MappedRules(IServiceProvider services) : IUserAuthorizatio
 
     /// <summary>Null if the host has no tenants.</summary>
     public TenantSettings? Tenants { get; } = services.GetService<TenantSettings>();
+
+    public Behaviors Behaviors => services.GetRequiredService<Behaviors>();
+
+    public OpenCalls OpenCalls => services.GetRequiredService<OpenCalls>();
 
     public bool IsRoot(IServiceProvider scope) =>
         services.GetRequiredService<HostContainer>().IsRoot(scope);

@@ -3,11 +3,12 @@ using System.ComponentModel.DataAnnotations;
 using System.Globalization;
 using System.Reflection;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 
 namespace Waverless.AspNetCore.Users;
 
 /// <summary>Adds the attributes of a parameter or property to its JSON schema.</summary>
-internal static class SchemaKeywords
+internal static partial class SchemaKeywords
 {
     public static JsonNode AddDescription(JsonNode schema, ICustomAttributeProvider? member)
     {
@@ -21,6 +22,20 @@ internal static class SchemaKeywords
         }
 
         return schema;
+    }
+
+    /// <summary>Describes the text of the types that the exporter describes incompletely.</summary>
+    public static void AddEncoding(JsonObject schema, Type type)
+    {
+        if (type == typeof(byte[]))
+        {
+            schema["contentEncoding"] = "base64";
+        }
+        else if ((type == typeof(TimeOnly) || type == typeof(TimeOnly?)) && schema.Remove("format"))
+        {
+            // The format "time" requires an offset, which the serializer neither reads nor writes.
+            schema["pattern"] = @"^\d{2}:\d{2}(:\d{2}(\.\d{1,7})?)?$";
+        }
     }
 
     /// <summary>Adds the validation attributes that a schema can express.</summary>
@@ -61,7 +76,8 @@ internal static class SchemaKeywords
                 case MaxLengthAttribute most:
                     AddLengths(0, most.Length);
                     break;
-                case RegularExpressionAttribute expression:
+                case RegularExpressionAttribute expression
+                    when PortablePattern().IsMatch(expression.Pattern):
                     // The attribute matches the whole text, and a schema any part of it.
                     keywords["pattern"] = $"^(?:{expression.Pattern})$";
                     break;
@@ -121,6 +137,19 @@ internal static class SchemaKeywords
             }
         }
     }
+
+    /// <summary>Matches the syntax that .NET shares with the Unicode mode of ECMAScript.</summary>
+    [GeneratedRegex(
+        """
+            ^(?> [^\\\[\]{}(] | \((?!\?) | \(\?(:|<?[=!]|<[A-Za-z]\w*>) | \{\d+(,\d*)?\}
+               | \\([bBdDsSwWfnrtvux^$\\.*+?()\[\]{}|/] | [pP]\{\w\w?\})
+               | \[( (?!-\[|-\\[dDsSwWpP])[^\\\]] | \\[-fnrtvux^$\\.*+?()\[\]{}|/]
+                   | \\([dDsSwW] | [pP]\{\w\w?\})(?!-[^\]]) )+\]
+            )*$
+            """,
+        RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture
+    )]
+    private static partial Regex PortablePattern();
 
     private static bool HasType(JsonObject schema, string type) =>
         schema["type"] is JsonArray several

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
@@ -7,6 +9,7 @@ using Waverless.AspNetCore.Tenancy;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Hosting;
+using Waverless.Hosting.Views;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Workflows;
@@ -84,6 +87,28 @@ public sealed class UserFunctions
         {
             return AuthorizingInvoker.ResultOf(refused);
         }
+    }
+
+    /// <summary>Runs code that the same user can cancel on any node, until the code returns.</summary>
+    /// <typeparam name="T">Type of the result.</typeparam>
+    /// <param name="key">Identifies the call. Anonymous users share keys, so include a random part.</param>
+    /// <param name="call">Receives the token that <see cref="CancelCallAsync"/> cancels.</param>
+    public async Task<T> RunCancellableAsync<T>(string key, Func<CancellationToken, Task<T>> call)
+    {
+        ArgumentNullException.ThrowIfNull(call);
+        using var source = new CancellationTokenSource();
+        using var open = _mapped.OpenCalls.Add(OwnKeyOf(key), source);
+        return await call(source.Token);
+    }
+
+    /// <summary>Cancels the user's running calls with a key, on all nodes that respond.</summary>
+    /// <param name="key">The key that was passed to <see cref="RunCancellableAsync"/>.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    public async Task CancelCallAsync(string key, CancellationToken ct = default)
+    {
+        CallerContext.Leave();
+        var own = OwnKeyOf(key);
+        await OpenCalls.CancelAsync((await _mapped.OpenAsync(ct)).Node.Views, own, ct);
     }
 
     /// <summary>Starts a job that belongs to the user.</summary>
@@ -270,6 +295,13 @@ public sealed class UserFunctions
         && StatusTable.Of(result.Status) is { Status: >= 500 } kind
             ? InvocationResult.Fail(result.Status, kind.Title)
             : result;
+
+    private string OwnKeyOf(string key)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(key);
+        var text = $"{key.Length} {key} {_caller.Identify(_mapped.Callers.OwnerOfWork)}";
+        return Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+    }
 
     private void EnterTenant(AsyncServiceScope scope, CancellationToken ct) =>
         _mapped.Tenants?.Enter(_caller.CreateContext(null, scope.ServiceProvider, ct));

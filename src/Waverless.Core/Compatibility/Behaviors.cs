@@ -277,6 +277,9 @@ internal sealed record Behaviors
     /// <summary>Whether a host with a database leaves its copies of partitions for its next start.</summary>
     public bool KeepLocalCopies { get; init; }
 
+    /// <summary>Whether tools check origins, and are cancelled as their protocol version defines.</summary>
+    public bool StrictTools { get; init; }
+
     /// <summary>Whether conventions that can fail a probe apply to the health checks.</summary>
     public bool RestrictHealthChecks { get; init; }
 

@@ -128,6 +128,7 @@ internal static class BehaviorSettings
             JoinAfterHostedServices = from13,
             ExactWorkflowEvents = from13,
             JoinHostCode = from13,
+            StrictTools = from13,
             RefuseStaleMembers = from13,
             StrictBatches = from13,
             ScopedWorkflows = from13 && set.StrictCancellation != false,

@@ -76,6 +76,7 @@ internal static class AllViews
             },
             new HistoryErasure(node),
             new ScopeView(services),
+            Get<OpenCalls>(),
             new LogsView(node, Get<LogRing>()),
             new AuditView(Get<AuditLog>()),
         ];

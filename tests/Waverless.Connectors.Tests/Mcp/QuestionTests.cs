@@ -19,6 +19,7 @@ public sealed class QuestionTests
           "mail":{"type":"string","format":"email"},
           "link":{"type":"string","format":"uri"},
           "day":{"type":"string","format":"date"},
+          "at":{"type":"string","format":"date-time"},
           "isGift":{"type":"boolean"},
           "size":{"type":"string","oneOf":[{"const":"s","title":"Small"}]},
           "extras":{"type":"array","maxItems":1,"items":{"type":"string","enum":["milk","lemon"]}}}}}
@@ -26,7 +27,7 @@ public sealed class QuestionTests
 
     private const string Valid = """
         {"count":2.0,"note":"😀😀","mail":"a@example.com","link":"https://example.com","day":"2026-02-28",
-         "isGift":false,"size":"s","extras":["milk"]}
+         "at":"2026-02-28T09:30:00.5+01:00","isGift":false,"size":"s","extras":["milk"]}
         """;
 
     private static readonly (string Content, string Error)[] Invalid =
@@ -41,6 +42,9 @@ public sealed class QuestionTests
         ("""{"count":1,"mail":"Ann <a@example.com>"}""", "'mail' does not"),
         ("""{"count":1,"link":"/etc"}""", "'link' does not"),
         ("""{"count":1,"day":"2026-02-30"}""", "'day' does not"),
+        ("""{"count":1,"at":"2026-02-28"}""", "'at' does not"),
+        ("""{"count":1,"at":"2026-02-28T09:30:00"}""", "'at' does not"),
+        ("""{"count":1,"link":"https://example.com/a b"}""", "'link' does not"),
         ("""{"count":1,"isGift":"no"}""", "'isGift' does not"),
         ("""{"count":1,"size":"Small"}""", "'size' does not"),
         ("""{"count":1,"extras":["sugar"]}""", "'extras' does not"),

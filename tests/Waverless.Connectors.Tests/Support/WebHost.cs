@@ -17,7 +17,10 @@ internal sealed class WebHost(WebApplication app, DirectoryInfo folder) : IAsync
 
     public Uri Url => new(app.Urls.First());
 
-    public static async Task<WebHost> StartAsync(Action<IWaverlessBuilder> configure)
+    public static async Task<WebHost> StartAsync(
+        Action<IWaverlessBuilder> configure,
+        bool mapsTools = true
+    )
     {
         var folder = Directory.CreateTempSubdirectory("connectors");
         var builder = WebApplication.CreateBuilder();
@@ -54,7 +57,10 @@ internal sealed class WebHost(WebApplication app, DirectoryInfo folder) : IAsync
             );
             app.UseAuthorization();
             app.MapWaverless();
-            if (builder.Services.Any(one => one.ServiceType.Name == "StreamableHttpHandler"))
+            if (
+                mapsTools
+                && builder.Services.Any(one => one.ServiceType.Name == "StreamableHttpHandler")
+            )
             {
                 app.MapMcp("/mcp");
             }
