@@ -73,24 +73,41 @@ internal static class MassTransitNames
             )
             ?.ConstructorArguments;
 
+    // The declaring type of a nested type is open, and its type parameters have empty names.
     private static string UrnPartOf(Type type)
     {
-        var name = (type.Namespace is { } space ? space + ":" : "") + PathOf(type, '+');
-        var arguments = type.GenericTypeArguments.Select(one => $"[{UrnPartOf(one)}]");
+        if (type.IsGenericParameter)
+        {
+            return "";
+        }
+
+        var scope = type.DeclaringType is { } owner
+            ? UrnPartOf(owner) + "+"
+            : NamespaceOf(type, null);
+        var name = scope + NameOf(type);
+        var arguments = type.GetGenericArguments().Select(one => $"[{UrnPartOf(one)}]");
         return type.IsGenericType ? $"{name}[{string.Join(',', arguments)}]" : name;
     }
 
     private static string ExchangePartOf(Type type, string? outer)
     {
-        var name =
-            (type.Namespace is { } space && space != outer ? space + ":" : "") + PathOf(type, '-');
-        var arguments = type.GenericTypeArguments.Select(one =>
-            ExchangePartOf(one, type.Namespace)
-        );
+        if (type.IsGenericParameter)
+        {
+            return "";
+        }
+
+        var scope = type.DeclaringType is { } owner
+            ? ExchangePartOf(owner, outer) + "-"
+            : NamespaceOf(type, outer);
+        var name = scope + NameOf(type);
+        var arguments = type.GetGenericArguments()
+            .Select(one => ExchangePartOf(one, type.Namespace));
         return type.IsGenericType ? $"{name}--{string.Join("::", arguments)}--" : name;
     }
 
-    private static string PathOf(Type type, char separator) =>
-        (type.DeclaringType is { } outer ? PathOf(outer, separator) + separator : "")
-        + type.Name.Split('`')[0];
+    private static string NamespaceOf(Type type, string? outer) =>
+        type.Namespace is { } space && space != outer ? space + ":" : "";
+
+    private static string NameOf(Type type) =>
+        type.IsGenericType ? type.Name.Split('`')[0] : type.Name;
 }

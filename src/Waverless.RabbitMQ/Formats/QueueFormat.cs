@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Waverless.RabbitMQ;
@@ -19,11 +18,7 @@ internal sealed class QueueFormat(QueueOptions options, JsonTypeInfo? parameter,
         ? null
         : MassTransitNames.UrnOf(parameter.Type);
 
-    private readonly HashSet<string> _members =
-        parameter is { PolymorphismOptions: null }
-        && !parameter.Properties.Any(one => one.IsExtensionData)
-            ? [.. parameter.Properties.Select(one => Normalize(one.Name))]
-            : [];
+    private readonly UnreadEnvelopes _unread = new(parameter);
 
     public QueueOrder Order => options.Order;
 
@@ -50,13 +45,16 @@ internal sealed class QueueFormat(QueueOptions options, JsonTypeInfo? parameter,
             var opened = Open(raw, headers);
             RequireKnownContent(opened);
 
+            if (!isChecked && !opened.Types.Contains(_urn) && !_unread.NeedsContent(raw, opened))
+            {
+                return raw;
+            }
+
             // The dead letter of another type has the content, so that its replay runs with values.
-            return isChecked || NeedsContent(raw, opened)
-                ? opened with
-                {
-                    Error = FindTypeError(opened),
-                }
-                : raw;
+            return opened with
+            {
+                Error = FindTypeError(opened),
+            };
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
@@ -64,13 +62,6 @@ internal sealed class QueueFormat(QueueOptions options, JsonTypeInfo? parameter,
             return isChecked ? raw with { Error = $"{e.Message.TrimEnd('.')}. {RawHint}" } : raw;
         }
     }
-
-    // Functions read all built-in naming policies.
-    private static string Normalize(string name) =>
-        name.Replace("_", "").Replace("-", "").ToUpperInvariant();
-
-    private static string[] NamesIn(Envelope body) =>
-        [.. JsonBody.MembersOf(JsonBody.Parse(body.Payload)).Select(one => Normalize(one.Name))];
 
     private static string? CharsetOf(string? contentType) =>
         contentType
@@ -149,7 +140,7 @@ internal sealed class QueueFormat(QueueOptions options, JsonTypeInfo? parameter,
         var isAccepted =
             options.HasTypes
                 ? (opened.IsCloudEvent ? options.EventTypes : options.Urns).Overlaps(opened.Types)
-            : opened.IsCloudEvent ? _members.Count == 0 || _members.Overlaps(NamesIn(opened))
+            : opened.IsCloudEvent ? isStrict || _unread.ReadsAnyMemberOf(opened)
             : _urn is null || opened.Types.Contains(_urn);
         if (isAccepted)
         {
@@ -164,20 +155,5 @@ internal sealed class QueueFormat(QueueOptions options, JsonTypeInfo? parameter,
             : nameof(options.FromMassTransit);
         return $"It has the type '{type}'; expected '{expected}'. If the function can read it, add "
             + $"{method}(\"{type}\") to the options of the queue.";
-    }
-
-    /// <summary>
-    /// Returns whether the parameter would lose values in the envelope. Below level 1.3, other functions can
-    /// open envelopes themselves.
-    /// </summary>
-    private bool NeedsContent(Envelope raw, Envelope opened)
-    {
-        var outer = NamesIn(raw);
-        return opened.Types.Contains(_urn)
-            || (
-                _members.Count > 0
-                && !_members.Overlaps(opened.IsCloudEvent ? ["DATA", "DATABASE64"] : ["MESSAGE"])
-                && (!_members.Overlaps(outer) || _members.Overlaps(NamesIn(opened).Except(outer)))
-            );
     }
 }

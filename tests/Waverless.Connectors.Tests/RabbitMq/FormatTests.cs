@@ -66,7 +66,7 @@ public sealed class FormatTests
     ) =>
         Assert.All(
             [
-                FormatOf(new(), typeof(Audit)),
+                FormatOf(new(), typeof(Parcel), isStrict: false),
                 FormatOf(new QueueOptions().FromCloudEvents("paid"), null),
                 FormatOf(
                     new QueueOptions().FromMassTransit<Audit>(),
@@ -79,6 +79,21 @@ public sealed class FormatTests
                 var message = Read(body, type, format);
                 Assert.Contains(fix, message.Error);
                 Assert.Equal(Content, TextOf(message));
+            }
+        );
+
+    [Fact]
+    public void At_the_level_the_members_of_a_parameter_decide_nothing() =>
+        Assert.All(
+            [typeof(Parcel), typeof(Audit), typeof(OwnEnvelope)],
+            parameter =>
+            {
+                var message = Read(Event, Cloud, FormatOf(new(), parameter));
+                Assert.Equal((Content, null), (TextOf(message), message.Error));
+                Assert.Contains(
+                    "FromMassTransit",
+                    Read(Wrapped, Transit, FormatOf(new(), parameter)).Error
+                );
             }
         );
 
@@ -200,6 +215,8 @@ public sealed class FormatTests
     public sealed record Bill(string Id, decimal Amount);
 
     public sealed record OwnEnvelope(Bill? Message, Bill? Data);
+
+    public sealed record Parcel(int Weight);
 
     public sealed record Audit(string? MessageId, string? Source);
 }

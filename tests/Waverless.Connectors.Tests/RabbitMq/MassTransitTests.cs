@@ -28,6 +28,8 @@ public sealed class MassTransitTests(RabbitServer server) : IClassFixture<Rabbit
         Check<Invoice>();
         Check<Fault<Invoice>>();
         Check<Pair<Invoice, Pair<Order, int>>>();
+        Check<Pair<Order, int>.Matched>();
+        Check<Pair<Invoice[], List<int>[]>>();
         Check<Renamed>();
         Check<Derived>();
 
@@ -177,7 +179,10 @@ public sealed class MassTransitTests(RabbitServer server) : IClassFixture<Rabbit
 
     public sealed record Payment(decimal Amount, DayOfWeek Due) : IPayment;
 
-    public sealed record Pair<TFirst, TSecond>;
+    public sealed record Pair<TFirst, TSecond>
+    {
+        internal sealed record Matched;
+    }
 
     [MessageUrn("renamed"), EntityName("renamed-events")]
     public abstract record Renamed;
