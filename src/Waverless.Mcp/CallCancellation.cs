@@ -46,17 +46,47 @@ internal sealed class CallCancellation(HttpContext http, UserFunctions user)
     }
 
     /// <summary>Runs a call with a token that signals the client's cancellation.</summary>
-    public async Task<T> RunAsync<T>(
-        RequestId id,
-        Func<CancellationToken, Task<T>> call,
+    public async Task<CallToolResult?> RunAsync(
+        JsonRpcRequest request,
+        Func<CancellationToken, Task<CallToolResult?>> call,
         CancellationToken closed
     ) =>
         _session switch
         {
             null => await call(closed),
             { Id: "" } => await call(CancellationToken.None),
-            _ => await user.RunCancellableAsync(_session.KeyOf(id), call),
+            _ => await user.RunCancellableAsync(
+                _session.KeyOf(request.Id),
+                cancelled => RunOpenAsync(request, call, cancelled)
+            ),
         };
+
+    private static async Task<CallToolResult?> RunOpenAsync(
+        JsonRpcRequest request,
+        Func<CancellationToken, Task<CallToolResult?>> call,
+        CancellationToken cancelled
+    )
+    {
+        try
+        {
+            return await call(cancelled);
+        }
+        catch (OperationCanceledException) when (cancelled.IsCancellationRequested)
+        {
+            // The SDK would log the exception as a failure of the tool.
+            return ToolResults.Error("The call was cancelled.");
+        }
+        finally
+        {
+            if (
+                cancelled.IsCancellationRequested && request.Context?.RelatedTransport is { } stream
+            )
+            {
+                // A cancelled call gets no response, so its stream must end without one.
+                await stream.DisposeAsync();
+            }
+        }
+    }
 
     private static RequestId? FindCancelled(JsonRpcMessage message) =>
         message

@@ -1,3 +1,4 @@
+using System.Reflection;
 using Microsoft.Extensions.Hosting;
 using ModelContextProtocol.Extensions.Tasks;
 using ModelContextProtocol.Server;
@@ -10,17 +11,20 @@ internal sealed class SdkCheck : IHostedService
 {
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        var (core, tasks) = (
-            typeof(McpServer).Assembly.GetName(),
-            typeof(IMcpTaskStore).Assembly.GetName()
-        );
-        return core.Version!.ToString(2) == tasks.Version!.ToString(2)
-            ? Task.CompletedTask
-            : throw new InvalidOperationException(
+        Verify(typeof(McpServer).Assembly.GetName(), typeof(IMcpTaskStore).Assembly.GetName());
+        return Task.CompletedTask;
+    }
+
+    public static void Verify(AssemblyName core, AssemblyName tasks)
+    {
+        if (core.Version!.ToString(2) != tasks.Version!.ToString(2))
+        {
+            throw new InvalidOperationException(
                 $"WithWaverlessTasks() cannot use {tasks.Name} {tasks.Version.ToString(3)} with "
                     + $"{core.Name} {core.Version.ToString(3)}. Reference the same version of all "
                     + "ModelContextProtocol packages, or call WithWaverlessTools()."
             );
+        }
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -29,6 +29,7 @@ internal sealed class TaskRequests : IMcpTaskStore
             async (message, ct) =>
             {
                 _current.Value = tools.Tasks;
+                tools.Tasks.Request = message.JsonRpcMessage;
                 await next(message, ct);
             }
         );
@@ -82,7 +83,7 @@ internal sealed class TaskRequests : IMcpTaskStore
             PollIntervalMs = PollIntervalMs,
             TimeToLive = _current.Value.LifetimeOf(state),
             StatusMessage = state.Message,
-            InputRequests = state.Questions?.ToDictionary(one => one.Key, one => one.Value.Request),
+            InputRequests = _current.Value.QuestionsOf(state),
             Result = state.Result is { } result ? ElementOf(result) : null,
             Error = state.Status == McpTaskStatus.Failed ? ElementOf(error) : null,
         };

@@ -60,7 +60,7 @@ internal sealed class ToolRequests
         };
         server.Handlers.CallToolHandler = async (request, ct) =>
             await _cancellation.RunAsync(
-                request.JsonRpcRequest.Id,
+                request.JsonRpcRequest,
                 async cancelled =>
                     await FindAsync(request.Params.Name, server, ct) is { } tool
                         ? await CallAsync(tool, request, cancelled, ct)

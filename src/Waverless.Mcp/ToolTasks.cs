@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using ModelContextProtocol;
 using ModelContextProtocol.Extensions.Tasks;
 using ModelContextProtocol.Protocol;
 using Waverless.AspNetCore.Users;
@@ -50,7 +51,39 @@ internal sealed class ToolTasks(
     public TimeSpan Retention =>
         services.GetRequiredService<IOptions<WaverlessOptions>>().Value.JobRetention;
 
+    /// <summary>The message that declares the capabilities of the client.</summary>
+    public JsonRpcMessage? Request { get; set; }
+
     private IWorkflows Workflows => services.GetRequiredService<IWorkflows>();
+
+    /// <exception cref="McpProtocolException">The client cannot show one of the questions.</exception>
+    public Dictionary<string, InputRequest>? QuestionsOf(TaskState state)
+    {
+        var declared = Request?.Context?.ClientCapabilities?.Elicitation;
+        foreach (var question in state.Questions?.Values ?? [])
+        {
+            // A capability without modes stands for forms.
+            var mode = question.Request.ElicitationParams!.Mode;
+            var canShow =
+                mode == "url"
+                    ? declared is { Url: not null }
+                    : declared is { Form: not null } or { Url: null };
+            if (!canShow && catalog.HasStrictTools)
+            {
+                throw new MissingRequiredClientCapabilityException(
+                    new()
+                    {
+                        Elicitation =
+                            mode == "url" ? new() { Url = new() } : new() { Form = new() },
+                    },
+                    $"The task has a question. Read it with a client that declares {mode} elicitation, "
+                        + "or cancel the task."
+                );
+            }
+        }
+
+        return state.Questions?.ToDictionary(one => one.Key, one => one.Value.Request);
+    }
 
     /// <summary>Returns the time from the creation of a task until it can expire.</summary>
     public TimeSpan LifetimeOf(TaskState state) =>
@@ -158,7 +191,9 @@ internal sealed class ToolTasks(
             _ => state with
             {
                 Status = McpTaskStatus.Working,
-                RepeatedError = isFailing ? job.Error ?? Hidden : null,
+                RepeatedError = isFailing
+                    ? $"The job was cancelled after repeated failures. {job.Error}".TrimEnd()
+                    : null,
                 Progress = job.Progress,
                 Message = job.Progress is { } done
                     ? $"{(int)(done * 100)} % {job.ProgressText}".TrimEnd()

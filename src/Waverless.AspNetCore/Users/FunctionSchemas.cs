@@ -110,7 +110,8 @@ internal sealed class FunctionSchemas(JsonSerializerOptions? options)
     /// <summary>Returns the schema of a value that is parsed from text, not by the serializer.</summary>
     private static JsonObject OfText(Type type) =>
         Nullable.GetUnderlyingType(type) is { } underlying ? OfText(underlying)
-        : type.IsEnum ? new() { ["type"] = "string", ["enum"] = ArrayOf(Enum.GetNames(type)) }
+        : type.IsEnum && Enum.GetNames(type) is not []
+            ? new() { ["type"] = "string", ["enum"] = ArrayOf(Enum.GetNames(type)) }
         : new()
         {
             ["type"] = Type.GetTypeCode(type) switch

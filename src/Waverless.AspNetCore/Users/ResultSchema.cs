@@ -1,5 +1,7 @@
+using System.Reflection;
 using System.Text.Json.Nodes;
 using System.Text.Json.Schema;
+using System.Text.Json.Serialization;
 
 namespace Waverless.AspNetCore.Users;
 
@@ -11,8 +13,14 @@ internal static class ResultSchema
         var underlying = Nullable.GetUnderlyingType(context.TypeInfo.Type);
         var type = underlying ?? context.TypeInfo.Type;
 
-        // Options, attributes and filters can omit members, and a subtype can add members.
-        schema.Remove("required");
+        var required = schema["required"] as JsonArray;
+        required?.RemoveAll(name => !IsAlwaysWritten(context, name!.ToString()));
+        if (required is { Count: 0 })
+        {
+            schema.Remove("required");
+        }
+
+        // A subtype can add members.
         if (schema["additionalProperties"] is JsonValue)
         {
             schema.Remove("additionalProperties");
@@ -48,6 +56,45 @@ internal static class ResultSchema
         {
             Allow(schema, "null");
         }
+    }
+
+    private static bool IsAlwaysWritten(JsonSchemaExporterContext context, string name)
+    {
+        // An unknown subtype can be written as its base type, which need not have a schema of its own.
+        var (owner, options) = (context.TypeInfo, context.TypeInfo.Options);
+        if (
+            context.BaseTypeInfo is not null
+            || owner.PolymorphismOptions is not null
+            || owner.Properties.FirstOrDefault(one => one.Name == name)
+                is not { Get: not null, ShouldSerialize: null } member
+        )
+        {
+            return false;
+        }
+
+#pragma warning disable SYSLIB0020 // The serializer still applies this option.
+        var condition = options.IgnoreNullValues
+            ? JsonIgnoreCondition.WhenWritingNull
+            : options.DefaultIgnoreCondition;
+#pragma warning restore SYSLIB0020
+        var canBeNull =
+            !member.PropertyType.IsValueType
+            || Nullable.GetUnderlyingType(member.PropertyType) is not null;
+        var isOmitted =
+            condition == JsonIgnoreCondition.WhenWritingNull
+                ? canBeNull
+                : condition != JsonIgnoreCondition.Never;
+        var isSkipped =
+            member.Set is null
+            && (options.IgnoreReadOnlyProperties || options.IgnoreReadOnlyFields);
+
+        // An override can have [JsonIgnore].
+        var isFinal =
+            owner.Type.IsSealed
+            || member.AttributeProvider
+                is FieldInfo
+                    or PropertyInfo { GetMethod: { IsVirtual: false } or { IsFinal: true } };
+        return isFinal && !isOmitted && !isSkipped;
     }
 
     private static List<string> TypesOf(JsonObject schema) =>

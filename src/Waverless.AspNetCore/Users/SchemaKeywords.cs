@@ -31,6 +31,12 @@ internal static partial class SchemaKeywords
         {
             schema["contentEncoding"] = "base64";
         }
+        else if (schema["enum"] is JsonArray { Count: 0 })
+        {
+            // An enum without names is a number, and validators reject the empty list.
+            schema.Remove("enum");
+            schema["type"] = "integer";
+        }
         else if ((type == typeof(TimeOnly) || type == typeof(TimeOnly?)) && schema.Remove("format"))
         {
             // The format "time" requires an offset, which the serializer neither reads nor writes.

@@ -8,10 +8,12 @@ using Waverless.AspNetCore.Problems;
 using Waverless.AspNetCore.Tenancy;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
+using Waverless.Flow;
 using Waverless.Hosting;
 using Waverless.Hosting.Views;
 using Waverless.Invocations;
 using Waverless.Jobs;
+using Waverless.Tenancy;
 using Waverless.Workflows;
 
 namespace Waverless.AspNetCore.Users;
@@ -97,7 +99,7 @@ public sealed class UserFunctions
     {
         ArgumentNullException.ThrowIfNull(call);
         using var source = new CancellationTokenSource();
-        using var open = _mapped.OpenCalls.Add(OwnKeyOf(key), source);
+        using var open = _mapped.OpenCalls.Add(await OwnKeyOfAsync(key), source);
         return await call(source.Token);
     }
 
@@ -106,8 +108,8 @@ public sealed class UserFunctions
     /// <param name="ct">Cancels the operation.</param>
     public async Task CancelCallAsync(string key, CancellationToken ct = default)
     {
+        var own = await OwnKeyOfAsync(key);
         CallerContext.Leave();
-        var own = OwnKeyOf(key);
         await OpenCalls.CancelAsync((await _mapped.OpenAsync(ct)).Node.Views, own, ct);
     }
 
@@ -296,10 +298,18 @@ public sealed class UserFunctions
             ? InvocationResult.Fail(result.Status, kind.Title)
             : result;
 
-    private string OwnKeyOf(string key)
+    private async Task<string> OwnKeyOfAsync(string key)
     {
         ArgumentException.ThrowIfNullOrEmpty(key);
-        var text = $"{key.Length} {key} {_caller.Identify(_mapped.Callers.OwnerOfWork)}";
+
+        // Users of different tenants can have the same subject.
+        await using var scope = _mapped.CreateScope();
+        var tenant = _mapped.Tenants is { } tenants
+            ? tenants.OfRequest(_caller.CreateContext(null, scope.ServiceProvider, default)).Key
+                ?? AmbientCompartment.As(tenants.IdType).Key
+            : null;
+        var owner = _caller.Identify(_mapped.Callers.OwnerOfWork);
+        var text = $"{key.Length} {key} {owner} {tenant}";
         return Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
     }
 

@@ -1,10 +1,14 @@
 using System.Net;
 using System.Net.Http.Json;
 using Microsoft.Extensions.DependencyInjection;
+using ModelContextProtocol;
+using ModelContextProtocol.Protocol;
 using Waverless.Connectors.Support;
 using Waverless.Hosting;
 using Waverless.Jobs;
+using Waverless.Mcp;
 using Waverless.Runtime;
+using Waverless.Tenancy;
 using Waverless.Tools;
 using Waverless.Workflows;
 
@@ -49,6 +53,93 @@ public sealed class ProtocolTests
         Assert.DoesNotContain((await host.Get<IJobs>().ListAsync()).Jobs, job => job.IsCancelling);
         await CancelAsync(ann, 1);
         await Eventually.HoldsAsync(() => Task.FromResult(token.IsCancellationRequested));
+    }
+
+    [Theory]
+    [InlineData("a_call")]
+    [InlineData("a_job")]
+    public async Task Only_its_tenant_cancels_a_call_which_then_ends_without_a_response(string tool)
+    {
+        await using var host = await WebHost.StartAsync(waverless =>
+            Add(waverless.UseTenants(tenants => tenants.FromClaim("tid")))
+        );
+        using var ann = await OpenAsync(host.Url, "ann@acme");
+        using var namesake = await OpenAsync(host.Url, "ann@globex", ann);
+        var call = CallAsync(ann, tool);
+        var token = await _started.Task;
+
+        await CancelAsync(namesake, 1);
+        Assert.False(token.IsCancellationRequested);
+        await CancelAsync(ann, 1);
+
+        Assert.Empty(await call);
+        await Eventually.HoldsAsync(() => Task.FromResult(token.IsCancellationRequested));
+    }
+
+    [FullRunFact]
+    public async Task A_host_keeps_100_disconnected_calls_cancellable()
+    {
+        var ended = 0;
+        await using var host = await WebHost.StartAsync(waverless =>
+        {
+            Add(waverless);
+            waverless.Services.AddMcpServer(server =>
+                server.Filters.Request.CallToolFilters.Add(next =>
+                    async (request, ct) =>
+                    {
+                        try
+                        {
+                            return await next(request, ct);
+                        }
+                        finally
+                        {
+                            Interlocked.Increment(ref ended);
+                        }
+                    }
+                )
+            );
+        });
+        using var ann = await OpenAsync(host.Url, "ann@acme");
+        var ids = Enumerable.Range(1, 101).ToList();
+        var calls = Task.WhenAll(ids.Select(id => CallAsync(ann, "a_flow", id)));
+        await Eventually.HoldsAsync(async () => await CountOpenAsync() == 101);
+
+        ann.CancelPendingRequests();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => calls);
+        await Eventually.HoldsAsync(() => Task.FromResult(ended == 1));
+        await Task.WhenAll(ids.Select(id => CancelAsync(ann, id)));
+
+        await Eventually.HoldsAsync(async () => ended == 101 && await CountOpenAsync() == 1);
+
+        async Task<int> CountOpenAsync() =>
+            (await host.Get<IWorkflows>().ListAsync(new() { Limit = 200 })).Workflows.Count(one =>
+                !one.HasEnded
+            );
+    }
+
+    [Fact]
+    public async Task An_unknown_cursor_is_refused()
+    {
+        await using var host = await WebHost.StartAsync(Add);
+        await using var client = await WebHost.ConnectAsync(host.Url);
+
+        var refusal = await Assert.ThrowsAsync<McpProtocolException>(async () =>
+            await client.ListToolsAsync(new ListToolsRequestParams { Cursor = "2" })
+        );
+
+        Assert.Equal(McpErrorCode.InvalidParams, refusal.ErrorCode);
+    }
+
+    [Fact]
+    public void The_packages_of_the_SDK_must_have_the_same_minor_version()
+    {
+        SdkCheck.Verify(new("Core, Version=2.3.1.0"), new("Tasks, Version=2.3.0.0"));
+
+        var refusal = Assert.Throws<InvalidOperationException>(() =>
+            SdkCheck.Verify(new("Core, Version=2.4.0.0"), new("Tasks, Version=2.3.0.0"))
+        );
+
+        Assert.Contains("Tasks 2.3.0 with Core 2.4.0", refusal.Message);
     }
 
     [Fact]
@@ -114,7 +205,7 @@ public sealed class ProtocolTests
     }
 
     [FullRunTheory]
-    [InlineData(false, "The tool has failed.", JobState.Cancelled)]
+    [InlineData(false, "The job was cancelled after repeated failures.", JobState.Cancelled)]
     [InlineData(true, "done", JobState.Succeeded)]
     [ExpectsLog(Faults.Functions)]
     public async Task A_client_waits_for_all_attempts_only_if_the_job_declares_them(
@@ -138,7 +229,7 @@ public sealed class ProtocolTests
         );
         await using var client = await WebHost.ConnectAsync(host.Url);
 
-        Assert.Equal(text, (await client.RunAsync("a_fails")).Text());
+        Assert.StartsWith(text, (await client.RunAsync("a_fails")).Text());
         Assert.Equal(state, Assert.Single((await host.Get<IJobs>().ListAsync()).Jobs).State);
     }
 
@@ -159,12 +250,13 @@ public sealed class ProtocolTests
             """
             for (const name of ['a_job', 'a_flow']) {
               const client = await connect(urls[0]), abort = new AbortController();
-              const answered = new Promise(resolve => client.transport.onmessage = message =>
-                message.method == 'notifications/progress' ? abort.abort() : resolve(message));
-              const options = { signal: abort.signal, onprogress() {} };
+              const { transport } = client, send = transport.send.bind(transport);
+              let sent;
+              transport.send = (...values) => sent = send(...values);
+              const options = { signal: abort.signal, onprogress: () => abort.abort() };
               await assert.rejects(client.callTool({ name }, undefined, options));
               assert(abort.signal.aborted);
-              assert.match((await answered).result.content[0].text, /cancelled/);
+              await sent;
             }
             """,
             host.Url
@@ -200,7 +292,7 @@ public sealed class ProtocolTests
         await CancelAsync(other, 1);
 
         await Eventually.HoldsAsync(() => Task.FromResult(token.IsCancellationRequested));
-        Assert.Contains("was cancelled", await call);
+        Assert.Empty(await call);
     }
 
     private static async Task<HttpClient> OpenAsync(
@@ -238,14 +330,14 @@ public sealed class ProtocolTests
         return client;
     }
 
-    private static async Task<string> CallAsync(HttpClient client, string name)
+    private static async Task<string> CallAsync(HttpClient client, string name, int id = 1)
     {
         using var response = await client.PostAsJsonAsync(
             "/mcp",
             new
             {
                 jsonrpc = "2.0",
-                id = 1,
+                id,
                 method = "tools/call",
                 @params = new { name },
             }

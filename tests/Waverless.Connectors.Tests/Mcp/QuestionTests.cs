@@ -4,6 +4,7 @@ using ModelContextProtocol;
 using ModelContextProtocol.Extensions.Tasks;
 using ModelContextProtocol.Protocol;
 using Waverless.Connectors.Support;
+using Waverless.Hosting;
 using Waverless.Mcp;
 using Waverless.Tools;
 using Waverless.Workflows;
@@ -102,6 +103,45 @@ public sealed class QuestionTests
                     },
                 }
             );
+    }
+
+    [Fact]
+    public async Task A_task_stays_alive_and_shows_its_question_only_to_a_client_with_elicitation()
+    {
+        await using var host = await WebHost.StartAsync(waverless =>
+            waverless
+                .UseDefaults("1.3")
+                .AddWorkflow<object?, string>("a/order", OrderAsync, f => f.AsTool(new()))
+                .Services.AddMcpServer()
+                .WithWaverlessTasks()
+        );
+        await using var able = await WebHost.ConnectAsync(
+            host.Url,
+            handlers: new() { ElicitationHandler = (_, _) => new(new ElicitResult()) }
+        );
+        var task = await able.StartAsync("a_order");
+        var first = await able.WaitAsync<InputRequiredTaskResult>(task);
+
+        foreach (
+            var declared in new ElicitationCapability?[]
+            {
+                null,
+                new() { Url = new() },
+            }
+        )
+        {
+            await using var unable = await WebHost.ConnectAsync(host.Url, elicitation: declared);
+
+            // The SDK sends a fast refusal with status 400, which its client throws as another type.
+            var refusal = await Assert.ThrowsAnyAsync<Exception>(async () =>
+                await unable.GetTaskAsync(task)
+            );
+            Assert.Contains("declares form elicitation", refusal.Message);
+        }
+
+        await Eventually.HoldsAsync(async () =>
+            (await able.WaitAsync<InputRequiredTaskResult>(task)).TimeToLive > first.TimeToLive
+        );
     }
 
     private static async Task<string> OrderAsync(WorkflowContext flow, object? _) =>

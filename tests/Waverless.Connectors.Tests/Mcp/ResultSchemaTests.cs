@@ -84,11 +84,16 @@ public sealed class ResultSchemaTests
         Of(Tuple.Create(1, "a")),
         Of((1, "a")),
         Of(Int128.MaxValue),
+        Of((Id)7),
+        Of<Id?>((Id)7, null),
+        Of(new Line(null, 0, 0) { Note = null }),
         Of(new ReadOnlyMemory<byte>([1])),
         Of(new Annotated()),
         Of<IPart>(new Bolt(1), new Nut()),
         Of(new Dictionary<DayOfWeek, int> { [0] = 1 }),
     ];
+
+    private enum Id;
 
     [JsonPolymorphic(
         UnknownDerivedTypeHandling = JsonUnknownDerivedTypeHandling.FallBackToBaseType
@@ -144,6 +149,36 @@ public sealed class ResultSchemaTests
 
         Assert.Contains("Make its return type nullable", (await client.RunAsync("a_f")).Text());
     }
+
+    [Theory]
+    [InlineData(JsonIgnoreCondition.Never, """["name","id"]""")]
+    [InlineData(JsonIgnoreCondition.WhenWritingNull, """["id"]""")]
+    [InlineData(JsonIgnoreCondition.WhenWritingDefault, null)]
+    public async Task A_schema_requires_only_members_that_are_always_written(
+        JsonIgnoreCondition condition,
+        string? required
+    )
+    {
+        await using var host = await WebHost.StartAsync(waverless =>
+            waverless
+                .AddFunction("a/f", FindLine, f => f.AsTool(new()))
+                .Services.ConfigureHttpJsonOptions(json =>
+                {
+                    json.SerializerOptions.DefaultIgnoreCondition = condition;
+                    json.SerializerOptions.Converters.Add(new JsonStringEnumConverter());
+                })
+                .AddMcpServer()
+                .WithWaverlessTools()
+        );
+        await using var client = await WebHost.ConnectAsync(host.Url);
+
+        var schema = $"{Assert.Single(await client.ListToolsAsync()).ReturnJsonSchema}";
+
+        Assert.Equal(required, JsonNode.Parse(schema)!["required"]?.ToJsonString());
+        Assert.DoesNotContain("[]", schema);
+    }
+
+    private static Line FindLine() => new ShortLine { Note = null };
 
     private static Bolt Find() => null!;
 
@@ -225,6 +260,17 @@ public sealed class ResultSchemaTests
     private sealed record Dog(Animal Friend) : Animal;
 
     private sealed record Bolt(int Size) : IPart;
+
+    private record Line(
+        string? Name,
+        Id Id,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int Discount
+    )
+    {
+        public virtual required string? Note { get; init; }
+    }
+
+    private sealed record ShortLine() : Line(null, 0, 0);
 
     private sealed record Nut : IPart;
 

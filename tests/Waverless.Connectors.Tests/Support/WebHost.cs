@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using ModelContextProtocol.Client;
+using ModelContextProtocol.Protocol;
 using Waverless.Hosting;
 using Waverless.Storage;
 
@@ -78,7 +79,9 @@ internal sealed class WebHost(WebApplication app, DirectoryInfo folder) : IAsync
     public static Task<McpClient> ConnectAsync(
         Uri url,
         string? user = null,
-        string? version = null
+        string? version = null,
+        ElicitationCapability? elicitation = null,
+        McpClientHandlers? handlers = null
     ) =>
         McpClient.CreateAsync(
             new HttpClientTransport(
@@ -92,7 +95,13 @@ internal sealed class WebHost(WebApplication app, DirectoryInfo folder) : IAsync
                     },
                 }
             ),
-            new() { ProtocolVersion = version, DiscoverProbeTimeout = Timeout.InfiniteTimeSpan }
+            new()
+            {
+                ProtocolVersion = version,
+                Handlers = handlers ?? new(),
+                Capabilities = new() { Elicitation = elicitation },
+                DiscoverProbeTimeout = Timeout.InfiniteTimeSpan,
+            }
         );
 
     public T Get<T>()
