@@ -150,6 +150,9 @@ public static class WaverlessPostgresExtensions
             provider.GetRequiredService<ApplicationDatabase>(),
             provider.GetRequiredService<IContextCompletion>()
         ));
+        services.TryAddScoped<ISqlQueue>(provider => new SqlQueue(
+            provider.GetRequiredService<ITransactionScope>()
+        ));
         services.TryAddScoped<NpgsqlTransaction>(provider =>
             ((FunctionDatabase)provider.GetRequiredService<ITransactionScope>()).Begin()
         );

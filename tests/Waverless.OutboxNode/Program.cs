@@ -7,6 +7,12 @@ using Waverless.Workflows;
 // A host for kill tests. Each line of its input is an order, which passes a job, a message and two steps.
 var builder = Host.CreateApplicationBuilder(args);
 var settings = builder.Configuration;
+if (settings["ledger"] is not null)
+{
+    await Ledger.RunAsync(builder);
+    return;
+}
+
 builder.Logging.SetMinimumLevel(LogLevel.Warning);
 builder.Services.AddWaverlessDbContext<ShopDb>(options =>
     ShopDb.Connect(options, settings["provider"]!, settings["connection"]!)

@@ -48,6 +48,15 @@ internal sealed class OpenTransactions(
             );
         }
 
+        if (commit.Transaction!.IsQueued)
+        {
+            // The owner expects the rows to be locked, so the statements must run first.
+            return CommitResult.Rejected(
+                CommitRejection.TransactionFailed,
+                $"Node {owner} owns {p}."
+            );
+        }
+
         var id = Interlocked.Increment(ref _lastId);
         var entry = _open[id] = new Entry(p, commit.Transaction!);
         CommitResult? result;

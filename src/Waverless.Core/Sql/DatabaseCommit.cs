@@ -157,10 +157,12 @@ internal sealed class DatabaseCommit(
         run.ReleaseLocks();
         var final = new FinalCommit(run);
         return failure.Status == InvocationStatus.Conflict
-            ? final.Conflicted(failure.Reason) with
-            {
-                IsStatementError = failure.IsStatementError,
-            }
+                ? final.Conflicted(failure.Reason) with
+                {
+                    IsStatementError = failure.IsStatementError,
+                }
+            : failure.Thrown is { } thrown
+                ? new(thrown.Result.WithFunction(run.Call.Address), false)
             : final.Failed(failure.Status, failure.Reason);
     }
 

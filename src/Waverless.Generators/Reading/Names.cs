@@ -50,6 +50,7 @@ internal static class Names
     public const string Streams = "global::Waverless.Runtime.FunctionContextStreamExtensions";
     public const string Stream = "global::System.IO.Stream";
     public const string PipeReader = "global::System.IO.Pipelines.PipeReader";
+    public const string SqlQueue = "global::Waverless.Sql.ISqlQueue";
     public const string Transaction = "global::System.Data.Common.DbTransaction";
     public const string Payload = "global::Waverless.Invocations.Payload";
     public const string Result = "global::Waverless.Invocations.InvocationResult";

@@ -79,7 +79,10 @@ internal sealed class ParametersReader
             IsOptional = ParameterShape.IsOptional(parameter),
             IsContext = ContextArgument.Read(parameter) is not null,
             IsInjected = (parameter.Find(Names.Inject) ?? parameter.Find(Names.Keyed)) is not null,
-            IsService = ServiceArgument.IsTransaction(type) || type.Find(Names.Client) is not null,
+            IsService =
+                ServiceArgument.IsTransaction(type)
+                || Names.Of(type) == Names.SqlQueue
+                || type.Find(Names.Client) is not null,
             IsAbstract = type.IsAbstract,
             IsEntity = type.Find(Names.Entity) is not null,
             IsInSomeKeys = placeholders.Contains(parameter.Name),

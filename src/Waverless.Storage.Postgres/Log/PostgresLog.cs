@@ -157,6 +157,7 @@ internal sealed class PostgresLog(
             entry,
             within is FunctionTransaction transaction ? transaction.AppendAsync(entry, _writer)
                 : within is RemoteTransaction remote ? remote.AppendAsync(entry)
+                : within is GroupMember ? new(LogOutcome.TransactionFailed)
                 : _writer.AppendAsync(entry)
         );
     }
@@ -168,7 +169,8 @@ internal sealed class PostgresLog(
     ) =>
         within is RemoteTransaction remote
             ? remote.StageAsync(head, commit, resolver, connections.Confirmed)
-            : ((FunctionTransaction)within).StageAsync(head, commit, resolver);
+        : within is GroupMember member ? new(member.CommitAsync(head, commit, resolver))
+        : ((FunctionTransaction)within).StageAsync(head, commit, resolver);
 
     public ValueTask<LogOutcome> AppendStagedAsync(
         LogHead head,

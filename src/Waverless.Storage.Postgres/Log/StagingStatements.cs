@@ -19,6 +19,13 @@ internal sealed class StagingStatements
     private const string Refusal = "waverless: the commit was not staged";
     private const string Ended = "waverless: the function has ended its transaction";
 
+    private const string LiftLimits = """
+        SELECT set_config('lock_timeout', '0', true), set_config('statement_timeout', '0', true),
+            set_config('enable_seqscan', 'off', true)
+        """;
+
+    private readonly string _insertAll;
+    private readonly string _checkAll;
     private readonly string _insert;
     private readonly string _check;
     private readonly string _checkInSnapshot;
@@ -38,6 +45,24 @@ internal sealed class StagingStatements
             """;
         _check = Check("AND current_setting('transaction_isolation') = 'read committed'");
         _checkInSnapshot = Check("FOR KEY SHARE OF p");
+        _insertAll = $"""
+            WITH added AS (
+                INSERT INTO {tables}.wv_log (partition, revision, batch) SELECT * FROM unnest($1, $2, $3)
+                RETURNING pg_advisory_xact_lock_shared(tableoid::integer, (-partition)::integer)
+            )
+            SELECT count(*) FROM added
+            """;
+
+        // The subqueries hide the lengths of the arrays, so that the server keeps one plan.
+        _checkAll = $"""
+            SELECT (CASE WHEN NOT EXISTS (
+                SELECT FROM {tables}.wv_partition p
+                WHERE p.id = e.id AND p.epoch = e.epoch AND (p.revision >= e.revision OR (
+                    SELECT true FROM {tables}.wv_log l WHERE l.partition = e.id AND l.revision = e.revision
+                ))
+            ) THEN '{Refusal}' END)::integer
+            FROM unnest((SELECT $1), (SELECT $2), (SELECT $3)) AS e (id, epoch, revision)
+            """;
 
         // Each condition raises its own SQLSTATE.
         string Check(string fence) =>
@@ -61,6 +86,37 @@ internal sealed class StagingStatements
     /// <summary>Returns whether <see cref="Check"/> has run in another transaction.</summary>
     public static bool HasEnded(PostgresException error, NpgsqlBatchCommand check) =>
         check.Rows == 0 && error.SqlState == PostgresErrorCodes.UndefinedObject;
+
+    /// <summary>Like <see cref="Insert"/> and <see cref="Check"/>, for the commits of a group.</summary>
+    public NpgsqlBatchCommand[] StageAll(
+        List<(LogHead Head, StagedCommit Commit)> staged,
+        ConfirmedRevisions confirmed
+    )
+    {
+        LogHead[] heads =
+        [
+            .. staged.Select(one => one.Head).DistinctBy(head => (head.Id, head.Epoch)),
+        ];
+        long RevisionOf(LogHead head) =>
+            confirmed.Of(head.Partition) is var last && last.Epoch == head.Epoch
+                ? last.Revision
+                : 0;
+
+        return
+        [
+            Statement.Of(LiftLimits),
+            Statement
+                .Of(_insertAll)
+                .With(staged.Select(one => -one.Head.Id).ToArray())
+                .With(staged.Select(one => one.Commit.Ticket).ToArray())
+                .With(staged.Select(one => one.Commit.Encoded).ToArray()),
+            Statement
+                .Of(_checkAll)
+                .With(Array.ConvertAll(heads, head => head.Id))
+                .With(Array.ConvertAll(heads, head => head.Epoch))
+                .With(Array.ConvertAll(heads, RevisionOf)),
+        ];
+    }
 
     /// <summary>Returns the statement that stores the commit and takes the fence's lock.</summary>
     public NpgsqlBatchCommand Insert(LogHead head, StagedCommit commit, bool isChecked) =>

@@ -43,7 +43,7 @@ internal sealed class ConnectionSlot(ShareKey key, InvocationRun? run = null)
     public bool IsConnecting { get; set; }
 
     /// <summary>Whether a round trip must test the connection, because no further run would.</summary>
-    public bool NeedsTest { get; } =
+    public bool NeedsTest { get; init; } =
         run?.Call is not { CanRunAgain: true, TestsConnections: false };
 
     /// <summary>The number of responses with which the server begins the transaction.</summary>

@@ -32,6 +32,7 @@ internal sealed class FunctionConnections : IDisposable
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly ConcurrentDictionary<FunctionAddress, CheckPolicy> _policies = new();
+    private readonly ConcurrentDictionary<string, SqlGroups> _groups = new();
     private readonly ILogger _logger;
     private long _nextReport;
     private long _shortUntil;
@@ -69,6 +70,9 @@ internal sealed class FunctionConnections : IDisposable
 
     /// <summary>Whether several functions have a connection.</summary>
     public bool IsBusy => Shares.HeldCount > 1;
+
+    public SqlGroups GroupsOf(string app) =>
+        _groups.GetOrAdd(app, static (_, owner) => new(owner), this);
 
     public CheckPolicy PolicyOf(FunctionAddress function) =>
         _policies.GetOrAdd(function, static _ => new());

@@ -24,6 +24,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
 {
     private readonly Lock _lock = new();
     private FunctionTransaction? _transaction;
+    private QueuedTransaction? _queued;
     private NpgsqlConnection? _connection;
     private Task<NpgsqlTransaction>? _beginning;
     private Action<DbTransaction>? _onBegun;
@@ -32,13 +33,14 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
     private bool _isOpening;
     private bool _isDisposed;
     private bool _isBorrowed;
+    private bool _hasEnded;
 
     // A connection that was opened in advance, and the connection of the transaction.
     private ConnectionSlot? _spare;
     private ConnectionSlot? _used;
     private ConnectionSlot? _lastRequested;
 
-    public override ISharedTransaction? Transaction => _transaction;
+    public override ISharedTransaction? Transaction => (ISharedTransaction?)_transaction ?? _queued;
 
     public override bool IsUnreached =>
         _lastRequested is { IsConnecting: true } or { WasDead: true };
@@ -56,7 +58,28 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
 
     public DataSources Sources => Connections.Node.Sources;
 
+    public SqlGroups Groups => Connections.GroupsOf(Context.Address.App);
+
+    protected override int QueuedCount => _queued?.Count ?? 0;
+
     private FunctionConnections Connections => database.Connections;
+
+    // Without a level, Npgsql would request READ COMMITTED instead of the database's default.
+    private IsolationLevel Isolation =>
+        Context.Behaviors.ReadCommittedSql
+            ? IsolationLevel.ReadCommitted
+            : Connections.Node.Server.Isolation;
+
+    private bool CanJoinGroup =>
+        _beginning is null
+        && _queued!.CanShare
+        && !database.IsOfTest
+        && Isolation == IsolationLevel.ReadCommitted
+        && Context.Host is InvocationHost
+        && Context.Call.Replay?.Preview is null
+        && (
+            !Context.Call.Function.IsWorkflow || StepScope.Of(Context) is { CanFailInCommit: true }
+        );
 
     public override void CheckBeforeCommit(Func<string?> check)
     {
@@ -69,13 +92,55 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
     public override void Open(FunctionContext context, ITransactionScope? earlier)
     {
         base.Open(context, earlier);
-        if (earlier is FunctionDatabase lender)
+        _queued = (earlier as FunctionDatabase)?._queued;
+        if (earlier is FunctionDatabase { _transaction: not null } lender)
         {
             (_connection, _used) = (lender._connection, lender._used);
             (_transaction, _beginning) = (lender._transaction, lender._beginning);
             _hasBegunSynchronously = lender._hasBegunSynchronously;
             _isBorrowed = _isRequested = true;
         }
+    }
+
+    public void Queue(QueuedStatement statement)
+    {
+        Context.DemandTransaction();
+        ObserveAmbient();
+        lock (_lock)
+        {
+            if (_isDisposed || _transaction is { IsChecked: true } || Context.Gate.IsClosed)
+            {
+                throw CallGate.Ended(Context.Address);
+            }
+
+            (_queued ??= new() { Owner = (this, Context, default) }).Add(statement, Context);
+        }
+    }
+
+    public override async ValueTask SaveAsync(bool isError, CancellationToken ct)
+    {
+        await base.SaveAsync(isError, ct);
+        if (_queued is not { } queued || _transaction?.Failure is not null)
+        {
+            return;
+        }
+
+        queued.Owner = (this, Context, ct);
+        if (CanJoinGroup && Groups.Admit(Context.Address.Function))
+        {
+            KeepConnectionIfUsed();
+        }
+        else
+        {
+            await queued.SendAsync(await RequestAsync(ct), ct);
+        }
+    }
+
+    /// <summary>Begins the transaction for queued statements that their group has left out.</summary>
+    public Task<NpgsqlTransaction> BeginAfterEndAsync(CancellationToken ct)
+    {
+        _hasEnded = true;
+        return BeginAsync(ct);
     }
 
     public override async ValueTask ConnectAsync(CancellationToken ct) =>
@@ -173,6 +238,11 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
 
     protected override void Fail(TransactionFailure failure) => _transaction!.Fail(failure);
 
+    private string? FindUnsent() =>
+        _queued?.Close() == false
+            ? "A statement was queued after the function had returned. Await all of its tasks."
+            : null;
+
     private ConnectionSlot? TakeUsed()
     {
         KeepConnectionIfUsed();
@@ -217,7 +287,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
         if (slot is null)
         {
             using var either = CancellationTokenSource.CreateLinkedTokenSource(
-                context.CancellationToken,
+                _hasEnded ? default : context.CancellationToken,
                 ct
             );
             slot = await OpenAsync(connection, either.Token).ConfigureAwait(false);
@@ -238,15 +308,10 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
             }
 
             _used = slot;
-
-            // Without a level, Npgsql would request READ COMMITTED instead of the database's default.
-            var transaction = slot.Connection!.BeginTransaction(
-                context.Behaviors.ReadCommittedSql
-                    ? IsolationLevel.ReadCommitted
-                    : Connections.Node.Server.Isolation
-            );
+            var transaction = slot.Connection!.BeginTransaction(Isolation);
             Connections.Marks.Apply(slot);
             _transaction = new(slot, transaction, Connections, context.Address, context.Call.Home);
+            _transaction.Checks.Add(FindUnsent);
             _onBegun?.Invoke(transaction);
             return transaction;
         }
@@ -258,6 +323,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
         var slot = new ConnectionSlot(ShareKey.Of(Context.Call, host?.Run), host?.Run)
         {
             Step = StepScope.Of(Context)?.Strand,
+            IsCommitting = _hasEnded,
         };
         (_lastRequested, _isOpening) = (slot, true);
         try

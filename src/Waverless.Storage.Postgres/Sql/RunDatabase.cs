@@ -44,13 +44,16 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
 
     public EventBatch? Batch => Context.Call.Batch;
 
-    public bool NeedsSave => (_unsaved is not null || _rollback is not null) && completion.IsNeeded;
+    public bool NeedsSave => QueuedCount > 0 || NeedsCompletion;
 
-    /// <summary>Number of uncommitted writes and messages of the function or the calling step.</summary>
+    /// <summary>Number of uncommitted writes, messages and queued statements of the run or step.</summary>
     public int WriteCount =>
-        Writer is { Transaction: { HasWrites: true } open }
-            ? open.Writes.Messages.Count + open.Writes.Buffered.OperationCount
-            : 0;
+        QueuedCount
+        + (
+            Writer is { Transaction: { HasWrites: true } open }
+                ? open.Writes.Messages.Count + open.Writes.Buffered.OperationCount
+                : 0
+        );
 
     /// <summary>The run that buffers these writes. Null for a step that has used no service.</summary>
     public InvocationRun? Writer =>
@@ -64,6 +67,11 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
             "An NpgsqlTransaction was requested outside of a function. It is available only to "
                 + "functions and to the steps of workflows. Other code must open its own connection."
         );
+
+    protected virtual int QueuedCount => 0;
+
+    private bool NeedsCompletion =>
+        (_unsaved is not null || _rollback is not null) && completion.IsNeeded;
 
     private OpenSavepoints Savepoints => field ??= new();
 
@@ -167,8 +175,8 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
         }
     }
 
-    public ValueTask SaveAsync(bool isError, CancellationToken ct) =>
-        completion.CompleteAsync(this, Context.Address, isError, ct);
+    public virtual ValueTask SaveAsync(bool isError, CancellationToken ct) =>
+        NeedsCompletion ? completion.CompleteAsync(this, Context.Address, isError, ct) : default;
 
     /// <summary>Saves the contexts, or fails the transaction after a rollback.</summary>
     public async ValueTask SaveContextsAsync(bool isError, CancellationToken ct)

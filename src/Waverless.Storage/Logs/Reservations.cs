@@ -36,6 +36,7 @@ internal sealed class Reservations(
     // Whether a blocked commit needs all reservations to end. New ones would starve that commit.
     private bool _isDraining;
     private long _tickets;
+    private Task? _lastSent;
 
     /// <summary>Number of reserved and blocked commits. They count as waiting commits.</summary>
     public int Count => _reserved.Count + _blocked.Count;
@@ -173,27 +174,59 @@ internal sealed class Reservations(
         }
 
         var reservation = new Reservation(pending);
+        var preceding = Order(reservation);
         _reserved.Enqueue(reservation);
-        Log.Observe(StageAsync(reservation, confirmed?.Task));
+        Log.Observe(StageAsync(reservation, confirmed?.Task, preceding));
     }
 
-    private async Task StageAsync(Reservation reservation, Task<WriteOutcome>? confirmed)
+    /// <summary>Returns what must precede a commit, so that rows are changed in ticket order.</summary>
+    /// <remarks>
+    /// Queued statements lock their rows after they get a ticket. They reach the log in ticket order, and a
+    /// later transaction keeps its locks until they have committed or given up.
+    /// </remarks>
+    private Task Order(Reservation reservation)
     {
-        var pending = reservation.Pending;
+        if (reservation.Pending.Footprint!.DependsOn != ulong.MaxValue)
+        {
+            // The commit only completes its events, so its place has no effect.
+            return Task.CompletedTask;
+        }
+
+        if (reservation.Pending.Commit.Transaction!.IsQueued)
+        {
+            (reservation.Sent, reservation.Ended) = (new(), new());
+            (var earlier, _lastSent) = (_lastSent, reservation.Sent.Task);
+            return earlier ?? Task.CompletedTask;
+        }
+
+        return _lastSent is null
+            ? Task.CompletedTask
+            : Task.WhenAll(_reserved.Select(one => one.Ended?.Task).OfType<Task>());
+    }
+
+    private async Task StageAsync(
+        Reservation reservation,
+        Task<WriteOutcome>? confirmed,
+        Task preceding
+    )
+    {
+        var (pending, within) = (reservation.Pending, reservation.Pending.Commit.Transaction!);
+        var isDurable = confirmed is null || (await confirmed.ConfigureAwait(false)).IsWritten;
 
         // Yields, so that the sequencer does not write to the transaction's socket.
-        var earlier = await (confirmed ?? Task.FromResult(WriteOutcome.Written)).ConfigureAwait(
-            ConfigureAwaitOptions.ForceYielding
+        await preceding.ConfigureAwait(
+            within.IsQueued ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.ForceYielding
         );
         Failpoints.Hit(Failpoint.StagedReserved);
-        var outcome =
-            earlier.IsWritten && !Log.IsLost
-                ? await Log.StageAsync(
-                        new StagedCommit(pending.Ticket, pending.Commit.Encoded.ToArray()),
-                        pending.Commit.Transaction!
-                    )
-                    .ConfigureAwait(false)
-                : Log.Unavailable();
+        var staging =
+            isDurable && !Log.IsLost
+                ? Log.StageAsync(
+                    new StagedCommit(pending.Ticket, pending.Commit.Encoded.ToArray()),
+                    within
+                )
+                : new(Log.Unavailable());
+        reservation.Sent?.SetResult();
+        var outcome = await staging.ConfigureAwait(false);
         pending.IsStaged = outcome.IsWritten;
         if (outcome.IsWritten)
         {
@@ -219,6 +252,16 @@ internal sealed class Reservations(
         /// <summary>Whether the transaction has committed or failed.</summary>
         public bool HasEnded => _hasEnded;
 
-        public void End() => _hasEnded = true;
+        /// <summary>Null unless later commits wait for the queued statements of this commit.</summary>
+        public TaskCompletionSource? Sent { get; set; }
+
+        /// <inheritdoc cref="Sent"/>
+        public TaskCompletionSource? Ended { get; set; }
+
+        public void End()
+        {
+            _hasEnded = true;
+            Ended?.SetResult();
+        }
     }
 }

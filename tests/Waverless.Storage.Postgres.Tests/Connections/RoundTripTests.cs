@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 using Waverless.Kv;
 using Waverless.Runtime;
+using Waverless.Sql;
 
 namespace Waverless.Storage.Postgres.Connections;
 
@@ -15,6 +16,7 @@ public sealed class RoundTripTests
     [InlineData("read", 0.5)]
     [InlineData("write", 1.5)]
     [InlineData("sql", 4.5)]
+    [InlineData("queued", 2.5)]
     public Task A_call_by_itself_needs_few_round_trips(string function, double max) =>
         CheckAsync(
             max,
@@ -32,6 +34,7 @@ public sealed class RoundTripTests
     [InlineData("write", 0.7)]
     [InlineData("sql", 3.5)]
     [InlineData("shared", 1.7)]
+    [InlineData("queued", 0.7)]
     public Task Waiting_messages_share_round_trips(string function, double max) =>
         CheckAsync(
             max,
@@ -73,6 +76,11 @@ public sealed class RoundTripTests
                     .AddFunction(
                         "shop/sql",
                         (NpgsqlTransaction sql) => InsertAsync(sql),
+                        f => f.Rpc().OnMessage()
+                    )
+                    .AddFunction(
+                        "shop/queued",
+                        (ISqlQueue sql) => sql.Add($"INSERT INTO seen VALUES ({1})"),
                         f => f.Rpc().OnMessage()
                     )
                     .AddFunction(

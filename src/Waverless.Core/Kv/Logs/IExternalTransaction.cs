@@ -15,6 +15,9 @@ internal interface IExternalTransaction
     /// </summary>
     bool IsChecked { get; }
 
+    /// <summary>Whether the statements run only when the commit is staged, so no row is locked yet.</summary>
+    bool IsQueued => false;
+
     /// <summary>Whether the function has read nothing from its partition except its own events.</summary>
     bool IsIndependent { get; set; }
 
@@ -35,4 +38,7 @@ internal sealed record TransactionFailure(InvocationStatus Status, string Reason
 
     /// <summary>Whether the function's own code has asked for the rollback.</summary>
     public bool IsRequested { get; init; }
+
+    /// <summary>The exception of a queued statement, and the run's result for it. Otherwise null.</summary>
+    public (Exception Exception, InvocationResult Result)? Thrown { get; init; }
 }

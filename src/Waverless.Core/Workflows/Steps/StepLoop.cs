@@ -218,6 +218,12 @@ internal sealed class StepLoop(
             status = InvocationStatus.Conflict;
             return RetryConflicted(outcome.Step, isParallel);
         }
+        catch (InvocationRefusedException)
+            when (end.Writes?.ChangedRows is { IsQueued: true, Failure: { } failure })
+        {
+            LateStepFailures.Add(turn.Call, outcome.Step, failure);
+            return RetryConflicted(outcome.Step, isParallel);
+        }
         catch (Exception failure) when (end.Middleware is { } middleware)
         {
             status = middleware.StatusOf(failure);

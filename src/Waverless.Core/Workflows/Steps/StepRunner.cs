@@ -61,6 +61,11 @@ internal sealed class StepRunner(
             var scope = new StepScope(turn.Function, isOfStep: true, attempt.Token)
             {
                 Permit = permit,
+                CanFailInCommit =
+                    steps.Count == 1
+                    && run.Open is { HasReadySteps: false, NextWait: null }
+                    && step is { Timeout: null, IsInterruptible: false, FailedAttempts: 0 }
+                    && (permit, turn.Host.Middleware) is (null, null),
             };
             if (turn.Host.Middleware is { } pipeline)
             {
@@ -69,7 +74,7 @@ internal sealed class StepRunner(
 
             var usesSql = definition.UsesSql(step.Item.Name);
             attempt.Ended = ExecuteAsync(step, scope, usesSql, attempt);
-            if (!usesSql && scope.Transaction is not null)
+            if (!usesSql && scope.Transaction is { IsQueued: false })
             {
                 // The step that was just started holds a database connection. Start no more steps for
                 // now, because they could block this thread while they wait for that connection.
@@ -96,6 +101,7 @@ internal sealed class StepRunner(
                 throw new StepFailedException(invalid);
             }
 
+            LateStepFailures.ThrowIfAny(turn.Call, step.Number);
             using var held = HeldLimits.Enter(step.Limits);
             scope.Enter();
             if (step.Deferrals > 0)
@@ -123,7 +129,11 @@ internal sealed class StepRunner(
             Runtime.FailedUnit.ThrowIfIn(scope.Store?.Host);
             if (outcome.Kind == HistoryKind.Completed && scope.Transaction is { } transaction)
             {
-                definition.AddSqlStep(step.Item.Name);
+                if (!transaction.IsQueued)
+                {
+                    definition.AddSqlStep(step.Item.Name);
+                }
+
                 transaction.SetResult(InvocationResult.Completed(result), name);
                 scope.ChangedRows = await transaction.CompleteAsync() ? transaction : null;
                 if (scope.ChangedRows is null)

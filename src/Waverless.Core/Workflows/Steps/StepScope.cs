@@ -35,6 +35,9 @@ internal sealed class StepScope(
     /// <summary>Null unless the step has named limits.</summary>
     public LimitPermit? Permit { get; init; }
 
+    /// <summary>Whether the step's queued SQL can wait until its commit, which blocks the turn.</summary>
+    public bool CanFailInCommit { get; init; }
+
     /// <summary>Identifies the attempt as a holder of locks, keys and rows.</summary>
     public NestedStrand Strand =>
         LazyInitializer.EnsureInitialized(

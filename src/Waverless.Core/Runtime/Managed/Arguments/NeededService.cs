@@ -29,7 +29,9 @@ internal readonly record struct NeededService(Type Type, object? Key)
         typeof(DbTransaction).IsAssignableFrom(type)
             ? " Call UsePostgres() from the package Waverless.Storage.Postgres, which provides an "
                 + "NpgsqlTransaction."
-            : "";
+        : type == typeof(Sql.ISqlQueue)
+            ? " Call UsePostgres() from the package Waverless.Storage.Postgres."
+        : "";
 
     /// <inheritdoc/>
     public override string ToString() =>

@@ -1,0 +1,180 @@
+using System.Data;
+using Npgsql;
+using Waverless.Kv.Logs;
+using Waverless.Storage.Postgres.Connections;
+using Waverless.Storage.Postgres.Log;
+
+namespace Waverless.Storage.Postgres.Sql;
+
+/// <summary>
+/// One transaction for several runs. The first round trip runs their statements, and the second stages their
+/// commits and commits. A failure of the first therefore leaves no doubt about the outcome.
+/// </summary>
+internal sealed class GroupTransaction(FunctionConnections connections, List<GroupMember> members)
+{
+    private const string Limit = """
+        SELECT set_config('lock_timeout', '50ms', true),
+            set_config('idle_in_transaction_session_timeout', $1, true)
+        """;
+
+    /// <summary>Time for the statements, after which the slow runs use their own transactions.</summary>
+    private static readonly TimeSpan StatementsTimeout = TimeSpan.FromMilliseconds(500);
+
+    private readonly ConnectionSlot _slot = new(new("(queued SQL)", "", Level: 1))
+    {
+        NeedsTest = false,
+    };
+
+    private PostgresConnections Node => connections.Node;
+
+    /// <summary>Completes the members and returns null, or rolls back. Never fails.</summary>
+    public async Task<GroupFault?> CommitAsync()
+    {
+        var running = RunStatementsAsync();
+
+        // A server that has stopped responding also ignores the cancellation.
+        await ((Task)running.WaitAsync(2 * StatementsTimeout)).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing
+        );
+        if ((running.IsCompleted ? await running : new(null, IsDelay: true)) is { } fault)
+        {
+            _ = CloseAfterAsync(running);
+            return fault;
+        }
+
+        var staged = members.FindAll(static member => member.Head is not null);
+        var committing = StageAndCommitAsync(staged);
+        _ = CloseAfterAsync(committing);
+        var outcome = LogOutcome.Written;
+        try
+        {
+            var bytes = staged.Sum(static member => member.Commit.Encoded.Length);
+            await committing.WaitAsync(Node.Deadlines.CommitTimeout + LogEntry.TimeToSend(bytes));
+        }
+        catch (PostgresException e) when (e.InvariantSeverity == "ERROR")
+        {
+            PreparedStatements.ClearPoolIfLost(Node.Sources.Functions, e);
+            outcome = LogOutcome.TransactionFailed;
+        }
+        catch (Exception)
+        {
+            outcome = await ResolveAsync(staged);
+        }
+
+        members.ForEach(member => member.Complete(outcome));
+        return null;
+    }
+
+    /// <summary>One staged or cancelled ticket decides for the whole transaction.</summary>
+    private static async Task<LogOutcome> ResolveAsync(List<GroupMember> staged)
+    {
+        var outcomes = await Task.WhenAll(
+            staged
+                .DistinctBy(member => member.Head!.Id)
+                .Select(member =>
+                    member.Resolver!.ResolveTicketAsync(member.Head!, member.Commit.Ticket)
+                )
+        );
+        return outcomes.FirstOrDefault(
+            outcome => outcome != LogOutcome.Unknown,
+            LogOutcome.Unknown
+        );
+    }
+
+    private async Task<GroupFault?> RunStatementsAsync()
+    {
+        using var limit = new CancellationTokenSource(StatementsTimeout);
+        var settings = Statement
+            .Of(Limit)
+            .With($"{(long)Node.Deadlines.IdleLockTimeout.TotalMilliseconds}");
+        var lastOfEach = new List<NpgsqlBatchCommand>(members.Count);
+        try
+        {
+            await connections.OpenAsync(
+                _slot,
+                Node.Sources.Functions.CreateConnection(),
+                limit.Token
+            );
+            await _slot.Connection!.BeginTransactionAsync(
+                IsolationLevel.ReadCommitted,
+                limit.Token
+            );
+            await using var batch = new NpgsqlBatch(_slot.Connection)
+            {
+                BatchCommands = { settings },
+            };
+            foreach (var member in members)
+            {
+                foreach (var statement in member.Statements)
+                {
+                    batch.BatchCommands.Add(statement.ToCommand());
+                }
+
+                lastOfEach.Add(batch.BatchCommands[^1]);
+            }
+
+            batch.BatchCommands.Add(Statement.Of("SET CONSTRAINTS ALL IMMEDIATE"));
+            await batch.ExecuteNonQueryAsync(limit.Token);
+            return null;
+        }
+        catch (Exception e)
+        {
+            PreparedStatements.ClearPoolIfLost(Node.Sources.Functions, e);
+
+            // Npgsql sets the type of a statement when the server has completed it.
+            var next =
+                1
+                + lastOfEach.FindLastIndex(static last =>
+                    last.StatementType
+                        is not (Npgsql.StatementType.Unknown or Npgsql.StatementType.Select)
+                );
+            return new(
+                settings.Rows > 0 && next < members.Count ? next : null,
+                IsDelay: limit.IsCancellationRequested
+                    || _slot.Connection?.State != ConnectionState.Open
+                    || e is PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable }
+            );
+        }
+    }
+
+    private async Task StageAndCommitAsync(List<GroupMember> staged)
+    {
+        await using var batch = new NpgsqlBatch(_slot.Connection) { Timeout = 0 };
+        if (staged is not [])
+        {
+            Array.ForEach(
+                connections.Staging.StageAll(
+                    staged.ConvertAll(static member => (member.Head!, member.Commit)),
+                    Node.Confirmed
+                ),
+                batch.BatchCommands.Add
+            );
+        }
+
+        batch.BatchCommands.Add(Statement.Of("COMMIT"));
+        if (!Node.Server.IsPooled)
+        {
+            await batch.PrepareAsync();
+        }
+
+        await batch.ExecuteNonQueryAsync();
+    }
+
+    private async Task CloseAfterAsync(Task last)
+    {
+        await last.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_slot.Connection is not null)
+        {
+            // The server also rolls back if the connection is lost.
+            await connections
+                .CloseAsync(_slot)
+                .AsTask()
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+}
+
+/// <summary>Why a group was rolled back.</summary>
+/// <param name="Member">Index of the first run whose statements did not end. Null if it is unknown.</param>
+/// <param name="IsDelay">Whether another attempt could wait again.</param>
+internal readonly record struct GroupFault(int? Member, bool IsDelay);

@@ -1,0 +1,127 @@
+using Waverless.Kv.Logs;
+
+namespace Waverless.Storage.Postgres.Sql;
+
+/// <summary>Commits the queued statements of an app in groups, in their order. Thread-safe.</summary>
+/// <remarks>
+/// A group never fails a run. If the third of five runs meets an error, the group is rolled back, that run
+/// continues alone, and the runs before and after it commit as two groups.
+/// </remarks>
+internal sealed class SqlGroups(FunctionConnections connections)
+{
+    /// <summary>Number of statements at which a group takes no further run.</summary>
+    public const int StatementsMax = 512;
+
+    /// <summary>Runs of a function that use their own transactions after one has delayed a group.</summary>
+    public const int SeparateRuns = 256;
+
+    private const int BytesMax = 4 * 1024 * 1024;
+
+    private readonly Lock _gate = new();
+    private readonly Queue<GroupMember> _waiting = new();
+    private readonly Dictionary<string, int> _separate = [];
+    private bool _isRunning;
+
+    /// <summary>Returns whether the next run of a function may join a group.</summary>
+    public bool Admit(string function)
+    {
+        lock (_gate)
+        {
+            if (_separate.Remove(function, out var left) && left > 1)
+            {
+                _separate[function] = left - 1;
+            }
+
+            return left == 0;
+        }
+    }
+
+    public void Add(GroupMember member)
+    {
+        lock (_gate)
+        {
+            _waiting.Enqueue(member);
+            if (_isRunning)
+            {
+                return;
+            }
+
+            _isRunning = true;
+        }
+
+        ThreadPool.UnsafeQueueUserWorkItem(
+            static groups => _ = groups.RunAsync(),
+            this,
+            preferLocal: false
+        );
+    }
+
+    private async Task RunAsync()
+    {
+        while (Take() is [_, ..] members)
+        {
+            await CommitAsync(members);
+
+            // Work that is already queued for the thread pool can add its statements to the next group.
+            await Task.Yield();
+        }
+    }
+
+    private List<GroupMember> Take()
+    {
+        lock (_gate)
+        {
+            var (members, statements, bytes) = (new List<GroupMember>(), 0, 0);
+            while (
+                statements < StatementsMax && bytes < BytesMax && _waiting.TryDequeue(out var next)
+            )
+            {
+                members.Add(next);
+                statements += next.Statements.Count;
+                bytes += next.Commit.Encoded?.Length ?? 0;
+            }
+
+            _isRunning = members.Count > 0;
+            return members;
+        }
+    }
+
+    /// <summary>Gives each member its outcome. Never fails.</summary>
+    private async Task CommitAsync(List<GroupMember> members)
+    {
+        lock (_gate)
+        {
+            LeaveOut(members.FindAll(IsSeparate));
+            members.RemoveAll(IsSeparate);
+        }
+
+        if (
+            members is []
+            || await new GroupTransaction(connections, members).CommitAsync() is not { } fault
+        )
+        {
+            return;
+        }
+
+        var (first, end) =
+            fault.Member is { } index ? (index, index + 1)
+            : fault.IsDelay || members.Count == 1 ? (0, members.Count)
+            : (members.Count / 2, members.Count / 2);
+        if (fault.IsDelay)
+        {
+            lock (_gate)
+            {
+                members[first..end].ForEach(member => _separate[member.Function] = SeparateRuns);
+            }
+        }
+
+        await CommitAsync(members[..first]);
+        LeaveOut(members[first..end]);
+        await CommitAsync(members[end..]);
+    }
+
+    private bool IsSeparate(GroupMember member) => _separate.ContainsKey(member.Function);
+
+    private static void LeaveOut(List<GroupMember> members) =>
+        members.ForEach(static member => member.Complete(LogOutcome.TransactionFailed));
+}
