@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Runtime;
 
 public sealed record Deposit(int Amount);
 
@@ -16,6 +17,9 @@ public abstract class Product
 
     /// <summary>The same, with a row of the table own_rows, committed with the completion.</summary>
     public virtual Task SendSqlAsync(int run, int n) => throw new NotSupportedException();
+
+    /// <summary>The same, for a handler that queues its statement in an ISqlQueue.</summary>
+    public virtual Task SendQueuedAsync(int run, int n) => throw new NotSupportedException();
 
     /// <summary>The same, for a handler whose messages can share a transaction.</summary>
     public virtual Task SendSharedAsync(int run, int n) => throw new NotSupportedException();
@@ -99,6 +103,7 @@ public static class Bench
             "chain" => MedianAsync(n, () => ChainAsync(p)),
             "messages" => MessagesAsync(n, p.SendAsync, p.CountItemsAsync),
             "sql" => MessagesAsync(n, p.SendSqlAsync, p.CountRowsAsync),
+            "queued" => MessagesAsync(n, p.SendQueuedAsync, p.CountRowsAsync),
             "shared" => MessagesAsync(n, p.SendSharedAsync, p.CountRowsAsync),
 #if BROKER
             "broker" => MessagesAsync(n, Broker.Client.SendAsync, p.CountItemsAsync),
@@ -108,6 +113,7 @@ public static class Bench
             "long" => TimeAsync(() => p.StepsAsync(n), n),
             "fan" => TimeAsync(() => p.FanOutAsync(n), n),
             "calls" => TimeAsync(() => p.FanOutCallsAsync(n), n),
+            "compiled" => Task.FromResult<double>(JitInfo.GetCompiledMethodCount()),
             "seed" => SeedAsync(p, n),
             "mark" => MarkAsync(p),
             "drain" => DrainAsync(p, n),

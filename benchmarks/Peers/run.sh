@@ -10,10 +10,11 @@ WORK=$(realpath -m "${WORK:-${TMPDIR:-/tmp}/waverless-peers}")
 PORT=${PORT:-26000} # uses PORT to PORT + 99, on loopback
 PGBIN=${PGBIN:-$(pg_config --bindir)}
 TEMPORAL=${TEMPORAL:-temporal}
-ROUNDS=${ROUNDS:-3}
-BUDGET=${BUDGET:-480} # seconds; a round that would end later is left out
+ROUNDS=${ROUNDS:-5}
+WARM=${WARM:-15}       # seconds after which a warm-up ends; four times as many in the rows with a bar
+BUDGET=${BUDGET:-3600} # seconds after which no further row begins
 SHRINK=${SHRINK:-1} # divides all sizes, for a smoke test
-ROWS=${ROWS:-start chain messages sql shared flush flow flows long fan calls burst spread hot locked} # also: beside, broker
+ROWS=${ROWS:-start queued sql spread messages chain flow hot shared flush flows long fan calls burst locked} # also: beside, broker
 FAST=${FAST-wl wl-disk wl-pg wolverine orleans npgsql} # up together, measured in turns
 SLOW=${SLOW-hangfire temporal}                         # they poll, so each runs alone, one round
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 TEMPORAL_VERSION_CHECK_DISABLED=1 LC_ALL=C
@@ -82,7 +83,7 @@ now() { echo $((${EPOCHREALTIME/./} / 1000)); }
 record() { printf '%s\t%s\t%s\t%s\n' "$1" "$2" "$3" "${4:-}" >>"$raw"; }
 wanted() { [[ " $ROWS " == *" $1 "* ]]; }
 bench() { curl -s -X POST "http://127.0.0.1:${port[$1]}/bench/$2?n=$3" || echo FAILED:connection; }
-stop() { local name; for name; do [ "${pid[$name]:-}" ] && kill "${pid[$name]}" && wait "${pid[$name]}"; unset "pid[$name]"; done 2>/dev/null; }
+stop() { local name; for name; do [ "${pid[$name]:-}" ] && kill -CONT "${pid[$name]}" && kill "${pid[$name]}" && wait "${pid[$name]}"; unset "pid[$name]"; done 2>/dev/null; }
 cleanup() {
   stop $FAST $SLOW temporal-server broker epmd
   as_postgres "$PGBIN/pg_ctl" -s -D "$data/pg" -m immediate stop
@@ -178,9 +179,9 @@ size() { # of row $2 for product $1: a count, or seconds
     temporal/messages) n=128 ;;
     hangfire/messages) n=640 ;;
     */chain) n=5 ;;
-    */messages) n=20000 ;;
+    wl*/messages) n=20000 ;;
     */broker) n=8000 ;;
-    */sql | */shared | */flush) n=5000 ;;
+    */messages | */queued | */sql | */shared | */flush) n=5000 ;;
     */flow) n=51 ;;
     wl/flows | wl-disk/flows) n=3000 ;;
     wl-pg*/flows) n=1500 ;;
@@ -190,6 +191,43 @@ size() { # of row $2 for product $1: a count, or seconds
 }
 ticks() { # processor time so far: of the host, and of the whole machine
   awk 'NR == 1 { host = $14 + $15 } /^cpu / { print host, $2 + $3 + $4 + $7 + $8 }' "/proc/${pid[$1]}/stat" /proc/stat
+}
+
+host_ticks() { # processor time so far of all hosts, except host $1
+  local name total=0 stat
+  for name in $FAST $SLOW; do
+    [[ $name != "${1:-}" && ${pid[$name]:-} ]] && read -ra stat <"/proc/${pid[$name]}/stat" && ((total += stat[13] + stat[14]))
+  done
+  echo $total
+}
+settle() { # waits up to 5 s until the hosts have stopped compiling and cleaning up
+  local before
+  for _ in {1..40}; do
+    before=$(host_ticks)
+    sleep 0.125
+    (($(host_ticks) - before <= 1)) && return
+  done
+}
+# The other hosts would lose their lease, their membership or their connection to the broker.
+pause() {
+  settle
+  case $1 in wl | wl-disk | wolverine | npgsql) kill -STOP "${pid[$1]}" ;; esac
+}
+turn() { # turn COMMAND PRODUCT ARGUMENT...
+  local status
+  kill -CONT "${pid[$2]}"
+  settle
+  "$@"
+  status=$?
+  pause "$2"
+  return $status
+}
+
+applies() { # applies PRODUCT ROW. A host can also decline a row with "-"
+  case $1/$2 in
+    *-mq/broker | wl*/locked | wl-pg*/shared | @(wl-pg|wolverine)*/@(queued|sql|flush) | npgsql/@(sql|flush)) ;;
+    */@(broker|locked|shared|queued|sql|flush) | temporal/@(spread|hot|beside|burst) | hangfire/@(long|burst)) return 1 ;;
+  esac
 }
 
 post() { # post PRODUCT CONNECTIONS SECONDS PATH KEYS
@@ -204,14 +242,12 @@ delay_flushes() { # by $1 microseconds, or as usual with "default"
 # measure PRODUCT ROW DIVISOR [warm-up]
 measure() {
   value=-
-  local name=$1 row=${4:+warm-}$2 n began host0 all0 host1 all1 ok seconds p99 max errors drain hot
+  local name=$1 row=${4:+warm-}$2 n began host0 all0 host1 all1 ok seconds p99 max errors drain hot others
   n=$(size "$1" "$2" "$3")
-  [[ $2 == broker && $name != *-mq ]] && return
-  case $name/$2 in temporal/spread | temporal/hot | temporal/beside | temporal/burst | hangfire/long | hangfire/burst) return ;; wl*/locked | wl*/shared) ;; */locked | */shared) return ;; esac
   [[ $2 =~ spread|hot|locked|beside ]] && bench "$name" mark 0 >/dev/null
   [ "$2" = flush ] && delay_flushes 1000
   read -r host0 all0 < <(ticks "$name")
-  began=$(now)
+  others=$(host_ticks "$name") began=$(now)
   case $2 in
     spread | hot | locked)
       read -r _ ok seconds p99 max errors < <(post "$name" 64 "$n" \
@@ -234,6 +270,7 @@ measure() {
       record "$row-p99" "$name" "$p99" "max=${max}ms hot: $(<"$data/beside")"
       record errors "$name" "$errors" "$row"
       ;;
+    queued) value=$(bench "$name" "$([[ $name == wl* ]] && echo queued || echo sql)" "$n") ;;
     flush) value=$(bench "$name" sql "$n") ;;
     burst)
       value=$(bench "$name" messages "$n")
@@ -242,80 +279,59 @@ measure() {
     *) value=$(bench "$name" "$2" "$n") ;;
   esac
   read -r host1 all1 < <(ticks "$name")
+  [ "${4:-}" ] || record others "$name" $((($(host_ticks "$name") - others) * 10)) $(($(now) - began))
   record "$row" "$name" "$value" "n=$n wall=$(($(now) - began))ms host-cpu=$(((host1 - host0) * 10))ms machine-cpu=$(((all1 - all0) * 10))ms"
   [ "$2" != flush ] || delay_flushes default
 }
 
-group() { # group ROUNDS PRODUCT...
-  local rounds=$1 names=("${@:2}") name row round since lasted=0
-  for name in "${names[@]}"; do prepare "$name"; done
-  memory "${names[@]}"
-  for name in "${names[@]}"; do record seed "$name" "$(bench "$name" seed 10000)"; done
-  for row in ${ROWS/start/}; do
-    for name in "${names[@]}"; do # at least 0.6 s, for the JIT compiler
-      since=$(now)
-      while measure "$name" "$row" 8 warm-up; [ "$value" != - ] && (($(now) - since < 600)); do :; done
+# Repeats row $2 until product $1 is level. Fails if the row does not apply to the product.
+warm() {
+  local limit=$((WARM * 1000 / SHRINK)) began since values before after windows=
+  [[ $2 =~ queued|sql|spread ]] && ((limit *= 4))
+  began=$(now) after=$(bench "$1" compiled 0)
+  while :; do
+    since=$(now) before=$after values=()
+    while :; do
+      measure "$1" "$2" 2 warm-up
+      [[ $value == [0-9]* ]] || { record "$2" "$1" "$value"; return 1; }
+      values+=("+$value")
+      (($(now) - since < 500 / SHRINK)) || break
     done
+    after=$(bench "$1" compiled 0)
+    windows+=$(awk "BEGIN { print (${values[*]}) / ${#values[@]}, ($after - $before) * 1000 / $(($(now) - since)) }")$'\n'
+    printf %s "$windows" | awk -f "$here/level.awk" && return
+    (($(now) - began < limit)) || { record unlevel "$1" "$2"; return; }
   done
-  for round in $(seq "$rounds"); do
-    ((round > 1 && SECONDS + lasted > BUDGET)) && break
-    since=$SECONDS
-    for row in ${ROWS/start/}; do
-      for name in "${names[@]}"; do measure "$name" "$row" 1; done
-    done
-    names=("${names[@]:1}" "${names[0]}") lasted=$((SECONDS - since)) completed=$round
-  done
-  stop "${names[@]}" temporal-server
 }
 
-table() {
-  sort -s -t $'\t' -k3,3g "$raw" | awk -F '\t' -v names="$FAST $SLOW" '
-    $3 ~ /^FAILED/ || $3 == "" { failed[$1, $2] = 1; failures++ }
-    $1 == "errors" { errors[$2] += $3; failures += $3; next }
-    { seen[$1]; values[$1, $2, ++count[$1, $2]] = $3 }
-    function line(row, title,   i, k, v, text) {
-      text = sprintf("| %-42s |", title)
-      for (i = 1; i <= columns; i++) {
-        k = count[row, name[i]]
-        v = k ? values[row, name[i], int((k + 1) / 2)] : "-"
-        if (v != "-") v = sprintf(v < 10 ? "%.2f" : v < 100 ? "%.1f" : "%.0f", k % 2 ? v : (v + values[row, name[i], k / 2 + 1]) / 2)
-        text = text sprintf(" %9s |", row == "" ? name[i] : row == "errors" ? errors[name[i]] + 0 : failed[row, name[i]] ? "FAILED" : v)
-      }
-      if (row == "" || row == "errors" || row in seen) print text
-    }
-    END {
-      columns = split(names, name, " ")
-      line("", "median of the rounds")
-      for (i = 0; i <= columns; i++) printf "|---"
-      print "|"
-      line("chain", "chain of 100 hops, ms")
-      line("messages", "messages/s")
-      line("sql", "messages/s, own SQL row")
-      line("flush", "  with 1 ms more per flush")
-      line("shared", "  with Batch(32), which is not the default")
-      line("broker", "messages/s from and to RabbitMQ")
-      line("flow", "workflow of 10 steps, ms")
-      line("flows", "workflows/s, 64 at once")
-      line("long", "workflow of 1,000 steps, ms")
-      line("fan", "fan-out to 1,000 steps, ms")
-      line("calls", "fan-out to 1,000 handlers, ms")
-      line("burst", "  1,000 messages without a workflow, ms")
-      split("spread hot locked", http, " "); split("10,000 keys;one key;one key, LockAsync", titles, ";")
-      for (h = 1; h <= 3; h++) {
-        line(http[h], "POST, " titles[h] ", requests/s")
-        line(http[h] "-done", "  until their messages are handled, /s")
-        line(http[h] "-p99", "  p99, ms")
-      }
-      line("beside", "POST, other keys beside a hot one, /s")
-      line("beside-p99", "  p99, ms")
-      line("errors", "HTTP errors")
-      line("first", "first start to first response, ms")
-      line("start", "restart to first response, ms")
-      line("memory", "idle memory (RSS), MiB")
-      line("size", "dotnet publish, MiB")
-      line("size-x64", "  only the files for linux-x64, MiB")
-      exit failures > 0
-    }'
+group() { # group ROUNDS PRODUCT...
+  local names name row
+  for name in "${@:2}"; do
+    prepare "$name"
+    memory "$name"
+    [[ $ROWS =~ spread|hot|locked|beside ]] && record seed "$name" "$(bench "$name" seed 10000)"
+    pause "$name"
+  done
+  for row in ${ROWS/start/}; do
+    names=()
+    for name in "${@:2}"; do applies "$name" "$row" && names+=("$name"); done
+    if ((SECONDS > BUDGET)); then
+      for name in "${names[@]}"; do record late "$name" "$row"; done
+    else
+      echo "$SECONDS s: $row: ${names[*]}" >&2
+      compare "$1" "$row" "${names[@]}"
+    fi
+  done
+  stop "${@:2}" temporal-server
+}
+
+compare() { # compare ROUNDS ROW PRODUCT...
+  local names=() name round
+  for name in "${@:3}"; do turn warm "$name" "$2" && names+=("$name"); done
+  for ((round = 0; round < $1; round++)); do
+    for name in "${names[@]}"; do turn measure "$name" "$2" 1; done
+    names=("${names[@]:1}" "${names[@]:0:1}")
+  done
 }
 
 [ -d "$WORK/bin" ] || { echo "Run '$0 build' first." >&2; exit 1; }
@@ -329,17 +345,17 @@ as_postgres "$PGBIN/pg_ctl" -s -w -D "$data/pg" -l "$data/pg/log" -o "-p $PORT -
   -c fsync=on -c synchronous_commit=on -c max_connections=500 -c shared_buffers=512MB -c max_wal_size=8GB -c checkpoint_timeout=30min \
   ${PG_OPTIONS:-}" start || exit 1
 [[ $FAST == *-mq* ]] && start_broker
-for slow in $SLOW; do group 1 "$slow"; done
 [ "$FAST" ] && group "$ROUNDS" $FAST
-echo "ROWS='$ROWS' FAST='$FAST' SLOW='$SLOW' ROUNDS=$ROUNDS BUDGET=$BUDGET SHRINK=$SHRINK" \
+for slow in $SLOW; do group 1 "$slow"; done
+echo "ROWS='$ROWS' FAST='$FAST' SLOW='$SLOW' ROUNDS=$ROUNDS WARM=$WARM BUDGET=$BUDGET SHRINK=$SHRINK" \
   "${PG_OPTIONS:+PG_OPTIONS='$PG_OPTIONS' }benchmarks/Peers/run.sh"
 echo "$(nproc) cores ($(sed -n 's/^model name\s*: //p' /proc/cpuinfo | head -1)), $(. /etc/os-release && echo "$PRETTY_NAME")," \
   ".NET SDK $(dotnet --version), $("$PGBIN/postgres" --version)"
 [[ $SLOW == *temporal* ]] && "$TEMPORAL" --version
 echo
-table
+awk -v names="$FAST $SLOW" -f "$here/table.awk" "$raw"
 status=$?
 grep -cE '^(warn|fail|crit):' "$data"/*.log /dev/null | grep -v ':0$' | sed 's/^/warnings and errors in /' >&2
-printf '\nRounds: %s (1 for SLOW). Duration: %s s.\n' "$completed" "$SECONDS"
+printf '\nRounds: %s (1 for SLOW). Duration: %s s.\n' "$ROUNDS" "$SECONDS"
 echo "Each measurement: $raw" >&2
 exit $status

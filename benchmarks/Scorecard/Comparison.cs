@@ -7,41 +7,73 @@ namespace Scorecard;
 /// </summary>
 internal sealed record Comparison(double Measured, double Baseline, double Ratio)
 {
-    /// <summary>Warms both sides up, and then runs them alternately in changing order.</summary>
+    public double? MeasuredSpread { get; init; }
+
+    public double? BaselineSpread { get; init; }
+
+    /// <summary>Whether both sides became level. Null if they were not warmed up.</summary>
+    public bool? IsLevel { get; init; }
+
+    /// <summary>Warms both sides until they are level, and then runs them alternately.</summary>
     public static async Task<Comparison> RunAsync(
         int rounds,
         Func<Task<double>> product,
         Func<Task<double>> baseline
     )
     {
-        await product();
-        await baseline();
-        var measured = new double[rounds];
-        var compared = new double[rounds];
-        var ratios = new double[rounds];
+        var isLevel = await WarmUp.RunAsync(product, baseline);
+        var values = await AlternateAsync(rounds, product, baseline);
+        return Of(values[0], values[1]) with { IsLevel = isLevel };
+    }
+
+    /// <summary>Compares work that does not warm up, such as starts. Discards one round.</summary>
+    public static async Task<Comparison> ColdAsync(
+        int rounds,
+        Func<Task<double>> product,
+        Func<Task<double>> baseline
+    )
+    {
+        var values = await AlternateAsync(rounds + 1, product, baseline);
+        return Of(values[0][1..], values[1][1..]);
+    }
+
+    /// <summary>Returns the values by side and round. Each round begins with the next side.</summary>
+    public static async Task<double[][]> AlternateAsync(
+        int rounds,
+        params Func<Task<double>>[] sides
+    )
+    {
+        var values = sides.Select(_ => new double[rounds]).ToArray();
         for (var round = 0; round < rounds; round++)
         {
-            if (round % 2 == 0)
+            for (var step = 0; step < sides.Length; step++)
             {
-                measured[round] = await product();
-                compared[round] = await baseline();
+                var side = (round + step) % sides.Length;
+                values[side][round] = await sides[side]();
             }
-            else
-            {
-                compared[round] = await baseline();
-                measured[round] = await product();
-            }
-
-            ratios[round] = measured[round] / compared[round];
         }
 
-        return new Comparison(Median(measured), Median(compared), Median(ratios));
+        return values;
     }
 
-    public static double Median(double[] values)
-    {
-        var sorted = values.Order().ToArray();
-        var middle = sorted.Length / 2;
-        return sorted.Length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
-    }
+    public static Comparison Of(double[] measured, double[] baseline) =>
+        new(
+            Median(measured),
+            Median(baseline),
+            Median([.. measured.Zip(baseline, (ours, theirs) => ours / theirs)])
+        )
+        {
+            MeasuredSpread = Statistics.Spread(measured),
+            BaselineSpread = Statistics.Spread(baseline),
+        };
+
+    public static double Median(double[] values) => Statistics.Median(values);
+
+    /// <summary>Subtracts the baseline from the measured value. The spreads are unchanged.</summary>
+    public Comparison Added() =>
+        this with
+        {
+            Measured = Measured - Baseline,
+            Ratio = (Measured - Baseline) / Baseline,
+        };
 }

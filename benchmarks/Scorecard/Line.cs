@@ -22,6 +22,19 @@ internal sealed record Line(
     long Errors = 0
 )
 {
+    /// <summary>Null if the line does not come from alternating rounds.</summary>
+    public Comparison? Rounds { get; init; }
+
+    /// <summary>Settings that are not the default. Empty if there are none.</summary>
+    public string Settings { get; init; } = "";
+
+    public string Remarks =>
+        (Errors == 0 ? "" : $"{Errors} ERRORS; ")
+        + (Statistics.IsNoisy(Rounds?.BaselineSpread) ? "NOISY; " : "")
+        + (Rounds?.IsLevel == false ? "NOT LEVEL; " : "")
+        + Against
+        + (Settings.Length == 0 ? "" : $" [not the default: {Settings}]");
+
     public bool IsOk => Errors == 0 && Bar.IsMet(Measured, Ratio);
 
     public string Verdict => IsOk ? "ok" : "SHORT";
@@ -34,5 +47,9 @@ internal sealed record Line(
         Bar bar,
         string against,
         long errors = 0
-    ) => new(row, unit, rounds.Measured, rounds.Baseline, rounds.Ratio, bar, against, errors);
+    ) =>
+        new(row, unit, rounds.Measured, rounds.Baseline, rounds.Ratio, bar, against, errors)
+        {
+            Rounds = rounds,
+        };
 }

@@ -1,3 +1,4 @@
+using System.Runtime;
 using System.Runtime.InteropServices;
 
 namespace Scorecard;
@@ -7,5 +8,6 @@ internal static class Machine
 {
     public static string Describe() =>
         $"{Environment.ProcessorCount} cores, {RuntimeInformation.OSDescription}, "
-        + $"{RuntimeInformation.FrameworkDescription}";
+        + $"{RuntimeInformation.FrameworkDescription}, "
+        + (GCSettings.IsServerGC ? "server GC" : "workstation GC");
 }

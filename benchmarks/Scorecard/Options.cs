@@ -6,6 +6,12 @@ namespace Scorecard;
 /// <param name="Long">Whether to run benchmarks that take minutes.</param>
 internal sealed record Options(string? JsonFile, IReadOnlyList<string> Only, bool Long)
 {
+    /// <summary>Time after which a warm-up ends.</summary>
+    public TimeSpan WarmUpTimeout { get; init; }
+
+    /// <summary>Time after which no further benchmark begins.</summary>
+    public TimeSpan Budget { get; init; }
+
     /// <summary>
     /// Parses the command line. Prints an error and returns null if it is invalid.
     /// </summary>
@@ -14,6 +20,7 @@ internal sealed record Options(string? JsonFile, IReadOnlyList<string> Only, boo
         string? json = null;
         List<string> only = [];
         var isLong = false;
+        var (warm, budget) = (30u, uint.MaxValue);
         for (var index = 0; index < args.Length; index++)
         {
             var value = index + 1 < args.Length ? args[index + 1] : null;
@@ -30,18 +37,32 @@ internal sealed record Options(string? JsonFile, IReadOnlyList<string> Only, boo
                     only.Add(value);
                     index++;
                     break;
+                case "--warm" when uint.TryParse(value, out warm):
+                case "--budget" when uint.TryParse(value, out budget):
+                    index++;
+                    break;
                 default:
                     Console.Error.WriteLine(
                         $"Unknown option '{args[index]}'; "
-                            + "expected [--json FILE] [--long] [--only PART-OF-A-ROW'S-NAME]..."
+                            + "expected [--json FILE] [--long] [--warm SECONDS] [--budget SECONDS] "
+                            + "[--only PART-OF-A-ROW'S-NAME]..."
                     );
                     return null;
             }
         }
 
-        return new Options(json, only, isLong);
+        return new Options(json, only, isLong)
+        {
+            WarmUpTimeout = TimeSpan.FromSeconds(warm),
+            Budget = TimeSpan.FromSeconds(budget),
+        };
     }
 
-    public bool Wants(string row) =>
-        Only.Count == 0 || Only.Any(part => row.Contains(part, StringComparison.OrdinalIgnoreCase));
+    /// <summary>Returns the selected benchmarks, in the order of the command line.</summary>
+    public IEnumerable<IRow> Select(IReadOnlyList<IRow> rows) =>
+        Only.DefaultIfEmpty("")
+            .SelectMany(part =>
+                rows.Where(row => row.Name.Contains(part, StringComparison.OrdinalIgnoreCase))
+            )
+            .Distinct();
 }

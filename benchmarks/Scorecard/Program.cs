@@ -1,3 +1,4 @@
+using Harness.Nodes;
 using Scorecard;
 using Scorecard.Children;
 using Scorecard.Rows;
@@ -40,6 +41,7 @@ if (options is null)
     return 2;
 }
 
+BenchmarkNode.BuildHost = Settings.BuildWebHost;
 IRow[] rows =
 [
     new FreshInvocationRow(),
@@ -67,6 +69,7 @@ IRow[] rows =
     new BacklogHopRow(),
     new SmallTenantRow(),
     new FairRateRow(),
+    new TenantBytesRow(),
     new ConcurrencyRow(),
     new OldValueRow(),
     new ScanRow(),

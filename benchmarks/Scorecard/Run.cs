@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 
 namespace Scorecard;
@@ -8,18 +9,26 @@ internal static class Run
     /// <summary>
     /// Returns 0 if all targets were met, and 1 if one was missed or could not be measured.
     /// </summary>
-    public static async Task<int> AllAsync(IEnumerable<IRow> rows, Options options)
+    public static async Task<int> AllAsync(IReadOnlyList<IRow> rows, Options options)
     {
         var arguments = string.Join(' ', Environment.GetCommandLineArgs()[1..]);
         Console.WriteLine(
             $"dotnet run -c Release --project benchmarks/Scorecard -- {arguments}".TrimEnd(' ', '-')
         );
         Console.WriteLine(Machine.Describe());
-        Print("row", "measured", "baseline", "ratio", "bar", "", "against");
+        Print("row", "measured", "baseline", "spreads, %", "ratio", "bar", "", "against");
         List<Line> lines = [];
         var failed = 0;
-        foreach (var row in rows.Where(row => options.Wants(row.Name)))
+        var clock = Stopwatch.StartNew();
+        WarmUp.Timeout = options.WarmUpTimeout;
+        foreach (var row in options.Select(rows))
         {
+            if (clock.Elapsed > options.Budget)
+            {
+                Console.WriteLine($"{row.Name}: not run, because the time of --budget is over.");
+                continue;
+            }
+
             if (row.IsLong && !options.Long)
             {
                 Console.WriteLine(
@@ -34,12 +43,13 @@ internal static class Run
                 continue;
             }
 
+            await Console.Error.WriteLineAsync($"{clock.Elapsed.TotalSeconds:0} s: {row.Name}");
             try
             {
                 foreach (var line in await row.MeasureAsync())
                 {
-                    Print(line);
-                    lines.Add(line);
+                    lines.Add(line with { Settings = Settings.Of(row.Name) });
+                    Print(lines[^1]);
                 }
             }
             catch (Exception e) when (e is not OutOfMemoryException)
@@ -64,24 +74,30 @@ internal static class Run
             line.Row,
             $"{Number(line.Measured)} {line.Unit}",
             $"{Number(line.Baseline)} {line.Unit}",
+            $"{Percent(line.Rounds?.MeasuredSpread)} / {Percent(line.Rounds?.BaselineSpread)}",
             line.Ratio.ToString("0.00", CultureInfo.InvariantCulture),
             line.Bar.Text(line.Unit),
             line.Verdict,
-            line.Errors == 0 ? line.Against : $"{line.Errors} ERRORS; {line.Against}"
+            line.Remarks
         );
 
     private static void Print(
         string row,
         string measured,
         string baseline,
+        string spreads,
         string ratio,
         string bar,
         string verdict,
         string against
     ) =>
         Console.WriteLine(
-            $"{row, -36}{measured, 14}{baseline, 14}{ratio, 8}  {bar, -11}{verdict, -6}{against}"
+            $"{row, -36}{measured, 14}{baseline, 14}{spreads, 12}{ratio, 8}  "
+                + $"{bar, -11}{verdict, -6}{against}"
         );
+
+    private static string Percent(double? share) =>
+        (100 * share)?.ToString("0", CultureInfo.InvariantCulture) ?? "-";
 
     private static string Number(double value) =>
         value.ToString(value < 100 ? "0.00" : "0", CultureInfo.InvariantCulture);

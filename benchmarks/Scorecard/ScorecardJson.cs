@@ -26,7 +26,13 @@ internal static class ScorecardJson
             json.WriteNumber("ratio", Math.Round(line.Ratio, 3));
             json.WriteString("bar", line.Bar.Text(line.Unit));
             json.WriteString("verdict", line.Verdict);
-            json.WriteString("against", line.Against);
+            json.WriteString("against", line.Remarks);
+            if (line.Rounds is { MeasuredSpread: { } measured, BaselineSpread: { } baseline })
+            {
+                json.WriteNumber("measuredSpread", Math.Round(measured, 3));
+                json.WriteNumber("baselineSpread", Math.Round(baseline, 3));
+            }
+
             json.WriteNumber("errors", line.Errors);
             json.WriteEndObject();
         }

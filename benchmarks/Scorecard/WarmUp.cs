@@ -1,38 +1,47 @@
 using System.Diagnostics;
 using System.Runtime;
+using Scorecard.Children;
 
 namespace Scorecard;
 
 /// <summary>
-/// Runs both sides of a benchmark until the runtime has compiled them with all optimizations. A
-/// fixed number of runs is not enough: a method is recompiled 100 ms after the last compilation of
-/// other methods, and again with profile data.
+/// Runs the sides of a benchmark until they are level. A fixed number of runs is not enough: a method is
+/// recompiled 100 ms after the last compilation of other methods, and again with profile data.
 /// </summary>
 internal static class WarmUp
 {
-    /// <summary>Number of methods per second below which the compilation counts as complete.</summary>
-    private const int QuietMethods = 20;
+    private static readonly TimeSpan Window = TimeSpan.FromMilliseconds(500);
 
-    private const int SecondsMin = 3;
-    private const int SecondsMax = 30;
+    public static TimeSpan Timeout { get; set; }
 
-    /// <summary>Runs both sides alternately for 3 to 30 seconds, at least once each.</summary>
-    public static async Task RunAsync(Func<Task> product, Func<Task> baseline)
+    /// <summary>Runs the sides in turns, at least once. Returns false if the timeout came first.</summary>
+    public static async Task<bool> RunAsync(params Func<Task<double>>[] sides)
     {
-        var began = Stopwatch.GetTimestamp();
-        double Seconds() => Stopwatch.GetElapsedTime(began).TotalSeconds;
-        long compiled;
+        var clock = Stopwatch.StartNew();
+        var pending = sides.Select(run => (Run: run, Windows: new List<double>())).ToList();
         do
         {
-            compiled = JitInfo.GetCompiledMethodCount();
-            var until = Seconds() + 1;
-            do
+            foreach (var side in pending.ToArray())
             {
-                await product();
-                await baseline();
-            } while (Seconds() < until);
+                var (compiled, began) = (await CompiledAsync(), clock.Elapsed);
+                List<double> values = [];
+                do
+                {
+                    values.Add(await side.Run());
+                } while (clock.Elapsed - began < Window);
 
-            compiled = JitInfo.GetCompiledMethodCount() - compiled;
-        } while (Seconds() < (compiled < QuietMethods ? SecondsMin : SecondsMax));
+                side.Windows.Add(Statistics.Median(values));
+                var seconds = (clock.Elapsed - began).TotalSeconds;
+                if (Statistics.IsLevel(side.Windows, (await CompiledAsync() - compiled) / seconds))
+                {
+                    pending.Remove(side);
+                }
+            }
+        } while (pending.Count > 0 && clock.Elapsed < Timeout);
+
+        return pending.Count == 0;
     }
+
+    private static async Task<long> CompiledAsync() =>
+        JitInfo.GetCompiledMethodCount() + await ChildServers.CompiledMethodsAsync();
 }

@@ -8,12 +8,21 @@ using Waverless.Storage;
 
 namespace Harness.Nodes;
 
-/// <summary>A generic host with a node that stores its data in a folder.</summary>
+/// <summary>A host with a node that stores its data in a folder.</summary>
 public sealed class BenchmarkNode : IAsyncDisposable
 {
     private readonly IHost _host;
 
     private BenchmarkNode(IHost host) => _host = host;
+
+    /// <summary>Builds the hosts of this process. The default is a generic host, without HTTP.</summary>
+    public static Func<Action<IHostApplicationBuilder>, IHost> BuildHost { get; set; } =
+        configure =>
+        {
+            var builder = Host.CreateApplicationBuilder();
+            configure(builder);
+            return builder.Build();
+        };
 
     public IServiceProvider Services => _host.Services;
 
@@ -30,19 +39,20 @@ public sealed class BenchmarkNode : IAsyncDisposable
         StorageDurability durability = StorageDurability.Process
     )
     {
-        var builder = Host.CreateApplicationBuilder();
-        builder.Logging.ClearProviders();
-        builder.Services.AddWaverless(configure);
-        builder.Services.AddWaverless(waverless =>
-            waverless
-                .UseDefaults("1.3")
-                .Configure(options =>
-                {
-                    options.DataFolder = dataFolder;
-                    options.Durability = durability;
-                })
-        );
-        var host = builder.Build();
+        var host = BuildHost(builder =>
+        {
+            builder.Logging.ClearProviders();
+            builder.Services.AddWaverless(configure);
+            builder.Services.AddWaverless(waverless =>
+                waverless
+                    .UseDefaults("1.3")
+                    .Configure(options =>
+                    {
+                        options.DataFolder = dataFolder;
+                        options.Durability = durability;
+                    })
+            );
+        });
         await host.StartAsync();
         return new BenchmarkNode(host);
     }

@@ -8,6 +8,7 @@ using Waverless.Runtime;
 using Waverless.Workflows;
 #if POSTGRES
 using Npgsql;
+using Waverless.Sql;
 #endif
 
 var builder = WebApplication.CreateBuilder(args);
@@ -121,6 +122,13 @@ public static class Shop
         Bench.Handled(item.Run);
     }
 
+    [QueueTrigger]
+    public static void Queue(Item item, ISqlQueue sql)
+    {
+        sql.Add($"insert into own_rows values ({item.Run}, {item.N})");
+        Bench.Handled(item.Run);
+    }
+
     // Each message still has its own statement.
     [QueueTrigger, Batch(32, withinMs: 0)]
     public static async Task SharedAsync(
@@ -177,6 +185,8 @@ internal sealed class WaverlessProduct(IKvStore store, IWorkflows workflows) : P
     private readonly NpgsqlDataSource _db = NpgsqlDataSource.Create(Bench.Database);
 
     public override Task SendSqlAsync(int run, int n) => EnqueueAsync("shop/insert", run, n);
+
+    public override Task SendQueuedAsync(int run, int n) => EnqueueAsync("shop/queue", run, n);
 
     public override Task SendSharedAsync(int run, int n) => EnqueueAsync("shop/shared", run, n);
 

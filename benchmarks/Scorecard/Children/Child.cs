@@ -41,6 +41,8 @@ internal sealed class Child : IDisposable
     public Task<string?> ReadLineAsync() =>
         _process.StandardOutput.ReadLineAsync().WaitAsync(WaitTime);
 
+    public Task WriteLineAsync() => _process.StandardInput.WriteLineAsync();
+
     /// <summary>Asks the process to exit, and kills it if it does not.</summary>
     public async Task StopAsync()
     {

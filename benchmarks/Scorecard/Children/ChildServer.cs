@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime;
 using System.Text;
 using Harness.Nodes;
 using Harness.Wasm;
@@ -84,7 +85,11 @@ internal static class ChildServer
         Map(app, kind, module);
         await app.StartAsync();
         Console.WriteLine(new Uri(app.Urls.First()).Port);
-        await Console.In.ReadLineAsync();
+        while (await Console.In.ReadLineAsync() is not null)
+        {
+            Console.WriteLine(JitInfo.GetCompiledMethodCount());
+        }
+
         await app.StopAsync();
         return 0;
     }

@@ -1,8 +1,11 @@
+using System.Globalization;
+
 namespace Scorecard.Children;
 
 /// <summary>Several kinds of servers, each in its own process.</summary>
 internal sealed class ChildServers : IAsyncDisposable
 {
+    private static readonly List<Child> Running = [];
     private readonly Child[] _servers;
 
     private ChildServers(Child[] servers, int[] ports) => (_servers, Ports) = (servers, ports);
@@ -27,7 +30,23 @@ internal sealed class ChildServers : IAsyncDisposable
             throw;
         }
 
+        Running.AddRange(servers);
         return started;
+    }
+
+    /// <summary>Returns the number of methods that all running servers have compiled.</summary>
+    public static async Task<long> CompiledMethodsAsync()
+    {
+        var methods = 0L;
+        foreach (var server in Running)
+        {
+            await server.WriteLineAsync();
+            var line =
+                await server.ReadLineAsync() ?? throw new IOException("A server has exited.");
+            methods += long.Parse(line, CultureInfo.InvariantCulture);
+        }
+
+        return methods;
     }
 
     /// <summary>Returns the processor time that a server has used.</summary>
@@ -37,6 +56,7 @@ internal sealed class ChildServers : IAsyncDisposable
     {
         foreach (var server in _servers)
         {
+            Running.Remove(server);
             await server.StopAsync();
             server.Dispose();
         }

@@ -7,7 +7,6 @@ internal sealed record HttpLoad(int Connections, string Route, string Body, stri
 {
     private const int Rounds = 15;
     private static readonly TimeSpan RoundTime = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan WarmUpTime = TimeSpan.FromSeconds(3);
 
     /// <summary>
     /// Header with a number that is unique for each connection. Null for no such header.
@@ -31,52 +30,37 @@ internal sealed record HttpLoad(int Connections, string Route, string Body, stri
     }
 
     /// <summary>Returns the requests per second of each server in each round.</summary>
-    public double[][] Measure(int[] ports, out long errors)
+    public async Task<HttpRates> MeasureAsync(int[] ports)
     {
         var all = ports.Select(port => new LoadGenerator(port, this)).ToArray();
-        foreach (var load in all)
-        {
-            load.Run(WarmUpTime);
-        }
-
-        var rates = all.Select(_ => new double[Rounds]).ToArray();
-        for (var round = 0; round < Rounds; round++)
-        {
-            for (var step = 0; step < all.Length; step++)
-            {
-                var server = (round + step) % all.Length;
-                rates[server][round] = all[server].Run(RoundTime);
-            }
-        }
-
-        errors = all.Sum(load => load.Errors);
+        var sides = all.Select(load => new Func<Task<double>>(() =>
+                Task.FromResult(load.Run(RoundTime))
+            ))
+            .ToArray();
+        var isLevel = await WarmUp.RunAsync(sides);
+        var rates = await Comparison.AlternateAsync(Rounds, sides);
         foreach (var load in all)
         {
             load.Dispose();
         }
 
-        return rates;
+        return new(rates, isLevel, all.Sum(load => load.Errors));
     }
+}
 
-    public static Line Compare(
-        string row,
-        double[] ours,
-        double[] theirs,
-        Bar bar,
-        string against,
-        long errors
-    )
-    {
-        var ratios = ours.Zip(theirs, (left, right) => left / right).ToArray();
-        return new Line(
+/// <summary>Requests per second, by server and round.</summary>
+internal sealed class HttpRates(double[][] rates, bool isLevel, long errors)
+{
+    public Line Compare(string row, int ours, int theirs, Bar bar, string against) =>
+        Line.From(
             row,
             "/s",
-            Comparison.Median(ours),
-            Comparison.Median(theirs),
-            Comparison.Median(ratios),
+            Comparison.Of(rates[ours], rates[theirs]) with
+            {
+                IsLevel = isLevel,
+            },
             bar,
             against,
             errors
         );
-    }
 }

@@ -40,12 +40,6 @@ internal sealed class BacklogHopRow : IRow
         Task<double> Hops() => HopProbe.MedianAsync(RoundHops, index => busy.Hop(store, index));
         Task<double> EmptyHops() =>
             HopProbe.MedianAsync(RoundHops, index => idle.Hop(emptyStore, index));
-        for (var round = 0; round < 10; round++)
-        {
-            await Hops();
-            await EmptyHops();
-        }
-
         var rounds = await Comparison.RunAsync(Rounds, Hops, EmptyHops);
         errors += BacklogOf(node) > 0 ? 0 : 1;
         return

@@ -25,11 +25,7 @@ internal sealed class BlockingRow(MessageWork work) : IRow
         }
 
         Comparison Compare(Func<Round, double> measured, Func<Round, double> baseline) =>
-            new(
-                Comparison.Median([.. rounds.Select(measured)]),
-                Comparison.Median([.. rounds.Select(baseline)]),
-                Comparison.Median([.. rounds.Select(one => measured(one) / baseline(one))])
-            );
+            Comparison.Of([.. rounds.Select(measured)], [.. rounds.Select(baseline)]);
 
         var sleeps = work is MessageWork.Sleep or MessageWork.AwaitSleep;
         return

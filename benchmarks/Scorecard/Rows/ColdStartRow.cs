@@ -57,12 +57,6 @@ internal sealed class ColdStartRow : IRow
             return Task.FromResult(micros);
         }
 
-        for (var round = 0; round < Rounds; round++)
-        {
-            await Product();
-            await Raw();
-        }
-
         var rounds = await Comparison.RunAsync(Rounds, Product, Raw);
         return
         [

@@ -23,7 +23,7 @@ internal sealed class DashboardRow : IRow
 
         // Waits until the work of the start is done.
         await Task.Delay(Look);
-        var rounds = await Comparison.RunAsync(
+        var rounds = await Comparison.ColdAsync(
             Rounds,
             () => PercentAsync(servers, 0),
             () => PercentAsync(servers, 1)
@@ -41,18 +41,15 @@ internal sealed class DashboardRow : IRow
     {
         await using var servers = await ChildServers.StartAsync(BusyServer.Node);
         await Task.Delay(Look);
-        var rounds = await Comparison.RunAsync(
+        var rounds = await Comparison.ColdAsync(
             Rounds,
             () => OpenPercentAsync(servers),
             () => PercentAsync(servers, 0)
         );
-        var difference = rounds.Measured - rounds.Baseline;
-        return new Line(
+        return Line.From(
             "open dashboard at 10,000 invocations/s, added",
             "%",
-            difference,
-            rounds.Baseline,
-            difference / rounds.Baseline,
+            rounds.Added(),
             Bar.AtMost(3),
             "of one processor; the baseline is the node with it closed"
         );

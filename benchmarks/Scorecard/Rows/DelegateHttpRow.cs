@@ -19,24 +19,28 @@ internal sealed class DelegateHttpRow : IRow
         List<Line> lines = [];
         foreach (var connections in (int[])[16, 64])
         {
-            lines.Add(Measure(servers, connections, "text", DelegateServer.Text));
-            lines.Add(Measure(servers, connections, "JSON", DelegateServer.Json));
+            lines.Add(await MeasureAsync(servers, connections, "text", DelegateServer.Text));
+            lines.Add(await MeasureAsync(servers, connections, "JSON", DelegateServer.Json));
         }
 
         return lines;
     }
 
-    private static Line Measure(ChildServers servers, int connections, string what, Exchange call)
+    private static async Task<Line> MeasureAsync(
+        ChildServers servers,
+        int connections,
+        string what,
+        Exchange call
+    )
     {
         var load = new HttpLoad(connections, call.Route, call.Body, call.Answer);
-        var rates = load.Measure(servers.Ports, out var errors);
-        return HttpLoad.Compare(
+        var rates = await load.MeasureAsync(servers.Ports);
+        return rates.Compare(
             $".NET delegate, {what}, {connections} connections",
-            rates[0],
-            rates[1],
+            0,
+            1,
             Bar.RatioAtLeast(0.95),
-            "the same delegate as a minimal-API endpoint",
-            errors
+            "the same delegate as a minimal-API endpoint"
         );
     }
 }

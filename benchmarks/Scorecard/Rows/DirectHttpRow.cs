@@ -22,8 +22,8 @@ internal sealed class DirectHttpRow(DirectApp app) : IRow
         int[] ports = [node.Ports[0], own, proxy.Ports[0]];
         return
         [
-            .. Measure(ports, 16),
-            .. Measure(ports, 64),
+            .. await MeasureAsync(ports, 16),
+            .. await MeasureAsync(ports, 64),
             await ForwardingCost.MeasureAsync(app, Load(16), node, proxy),
         ];
     }
@@ -43,9 +43,9 @@ internal sealed class DirectHttpRow(DirectApp app) : IRow
             NumberHeader = DirectApp.CallHeader,
         };
 
-    private IEnumerable<Line> Measure(int[] ports, int connections)
+    private async Task<IEnumerable<Line>> MeasureAsync(int[] ports, int connections)
     {
-        var rates = Load(connections).Measure(ports, out var errors);
+        var rates = await Load(connections).MeasureAsync(ports);
         var row = $"call: direct, {app.Title}, {connections} connections";
         return
         [
@@ -54,6 +54,6 @@ internal sealed class DirectHttpRow(DirectApp app) : IRow
         ];
 
         Line Compare(int other, Bar bar, string against) =>
-            HttpLoad.Compare(row, rates[0], rates[other], bar, against, errors);
+            rates.Compare(row, 0, other, bar, against);
     }
 }

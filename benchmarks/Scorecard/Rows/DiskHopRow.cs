@@ -22,7 +22,6 @@ internal sealed class DiskHopRow : IRow
         Task<double> Hops() => HopProbe.MedianAsync(RoundHops, index => probe.Hop(store, index));
         Task<double> Batches() =>
             HopProbe.MedianAsync(RoundHops, index => probe.Batch(bare, index));
-        await WarmUp.RunAsync(Hops, Batches);
         var rounds = await Comparison.RunAsync(Rounds, Hops, Batches);
         return
         [

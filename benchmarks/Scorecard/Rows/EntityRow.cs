@@ -57,9 +57,7 @@ internal sealed class EntityRow : IRow
             );
         Task<double> PagesAsync() =>
             TimeAsync(Reads, call => ScanAsync(store, call * PageSize % Writes));
-        await WarmUp.RunAsync(SaveAsync, SetAsync);
         var puts = await Comparison.RunAsync(Rounds, SaveAsync, SetAsync);
-        await WarmUp.RunAsync(QueryAsync, PagesAsync);
         var pages = await Comparison.RunAsync(Rounds, QueryAsync, PagesAsync);
         return
         [

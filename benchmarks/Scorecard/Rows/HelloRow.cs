@@ -41,7 +41,7 @@ internal sealed class HelloRow(string title, string app, string program) : IRow
         var guest = await GuestMebibytesAsync(node, cluster);
         await CallAsync(node, $"{app}/hello");
         var process = ProcessMemory.OfDescendants();
-        var starts = await Comparison.RunAsync(
+        var starts = await Comparison.ColdAsync(
             Rounds,
             async () =>
             {

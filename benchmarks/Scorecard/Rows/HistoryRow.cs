@@ -47,7 +47,7 @@ internal sealed class HistoryRow : IRow
         int expected
     )
     {
-        var rounds = await Comparison.RunAsync(
+        var rounds = await Comparison.ColdAsync(
             Rounds,
             () => AskAsync(HistoryServer.Open, folder, query, expected),
             () => Task.FromResult(ReadFiles(folder))

@@ -18,29 +18,20 @@ internal sealed class HttpRow : IRow
             ChildServer.Raw,
             ChildServer.Lean
         );
-        return [.. Measure(16, servers.Ports), .. Measure(64, servers.Ports)];
+        return [.. await MeasureAsync(16, servers.Ports), .. await MeasureAsync(64, servers.Ports)];
     }
 
-    private static IEnumerable<Line> Measure(int connections, int[] ports)
+    private static async Task<IEnumerable<Line>> MeasureAsync(int connections, int[] ports)
     {
         var load = new HttpLoad(connections, ChildServer.Route, Body: "", "hello world");
-        var rates = load.Measure(ports, out var errors);
+        var rates = await load.MeasureAsync(ports);
         var name = $"HTTP POST /fn2/fn2, {connections} connections";
         var information = $"HTTP for information, {connections} connections";
         return
         [
-            Compare(name, rates, 1, Bar.RatioAtLeast(0.7), "minimal API, text", errors),
-            Compare(name, rates, 2, Bar.RatioAtLeast(0.9), "same, raw C API", errors),
-            Compare(information, rates, 3, Bar.None, "leanest RequestDelegate", errors),
+            rates.Compare(name, 0, 1, Bar.RatioAtLeast(0.7), "minimal API, text"),
+            rates.Compare(name, 0, 2, Bar.RatioAtLeast(0.9), "same, raw C API"),
+            rates.Compare(information, 0, 3, Bar.None, "leanest RequestDelegate"),
         ];
     }
-
-    private static Line Compare(
-        string row,
-        double[][] rates,
-        int other,
-        Bar bar,
-        string against,
-        long errors
-    ) => HttpLoad.Compare(row, rates[0], rates[other], bar, against, errors);
 }

@@ -67,8 +67,6 @@ internal sealed class LongChainRow(
             return Task.FromResult(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
         }
 
-        await WarmUp.RunAsync(Chain, Batches);
-
         var rounds = await Comparison.RunAsync(Rounds, Chain, Batches);
         var state = await invoker.InvokeAsync(new InvocationRequest("longchain/chain_state"));
         errors += state.Text == "100" ? 0 : 1;

@@ -39,7 +39,7 @@ internal sealed class ManyKeysRow : IRow
         var buffer = new byte[Value.Length];
         var errors = 0L;
         var (ours, theirs) = (0L, 0L);
-        var rounds = await Comparison.RunAsync(
+        var rounds = await Comparison.ColdAsync(
             Rounds,
             async () =>
             {

@@ -33,7 +33,6 @@ internal sealed class MessageRateRow(StorageDurability durability) : IRow
         }
 
         Task<double> Batches() => Task.Run(() => IsSynced ? Grouped(bare) : Alone(bare));
-        await WarmUp.RunAsync(Messages, Batches);
         var rounds = await Comparison.RunAsync(Rounds, Messages, Batches);
         return
         [

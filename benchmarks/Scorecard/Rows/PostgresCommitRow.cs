@@ -33,7 +33,6 @@ internal sealed class PostgresCommitRow() : PostgresRow("postgres-commit")
         }
 
         Task<double> BareAsync() => bare.MedianAsync(RoundCalls);
-        await WarmUp.RunAsync(CommitAsync, BareAsync);
         var rounds = await Comparison.RunAsync(Rounds, CommitAsync, BareAsync);
         return Line.From(
             "PostgreSQL, commit p50",

@@ -47,7 +47,6 @@ internal sealed class PostgresContentionRow : IRow
                     )
         );
         _invoker = node.Invoker;
-        await WarmUp.RunAsync(() => RateAsync(25, 4), () => RateAsync(1, 4));
         List<Line> lines = [];
         foreach (var keys in (int[])[1, 4, Calls])
         {

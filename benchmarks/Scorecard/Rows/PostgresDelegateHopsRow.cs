@@ -48,7 +48,6 @@ internal sealed class PostgresDelegateHopsRow() : PostgresRow("postgres-hops-del
             return Stopwatch.GetElapsedTime(began).TotalMilliseconds;
         }
 
-        await WarmUp.RunAsync(ChainAsync, BareAsync);
         return Line.From(
             "PostgreSQL, 100 hops of .NET",
             "ms",

@@ -67,7 +67,6 @@ internal sealed class PostgresFanOutRow() : PostgresRow("postgres-fan-out")
             return Stopwatch.GetElapsedTime(began).TotalMilliseconds;
         }
 
-        await WarmUp.RunAsync(FanOutAsync, MessagesAsync);
         return Line.From(
             "PostgreSQL, fan-out to 1,000 functions",
             "ms",

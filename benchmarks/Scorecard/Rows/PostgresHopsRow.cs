@@ -40,7 +40,6 @@ internal sealed class PostgresHopsRow() : PostgresRow("postgres-hops")
             return Stopwatch.GetElapsedTime(began).TotalMilliseconds;
         }
 
-        await WarmUp.RunAsync(ChainAsync, BareAsync);
         var rounds = await Comparison.RunAsync(Rounds, ChainAsync, BareAsync);
         return Line.From(
             "PostgreSQL, 100 durable hops",

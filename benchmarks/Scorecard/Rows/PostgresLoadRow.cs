@@ -21,7 +21,7 @@ internal sealed class PostgresLoadRow() : PostgresRow("postgres-load")
         await FillAsync(database, data);
         var errors = 0L;
         var number = 0;
-        var rounds = await Comparison.RunAsync(
+        var rounds = await Comparison.ColdAsync(
             Rounds,
             async () =>
             {

@@ -35,7 +35,6 @@ internal sealed class PostgresReadRow() : PostgresRow("postgres-read")
 
         Task<double> SharedAsync() => ReadAsync(node.Store(KvNode.App));
         Task<double> SingleAsync() => ReadAsync(single.Store(KvNode.App));
-        await WarmUp.RunAsync(SharedAsync, SingleAsync);
         var rounds = await Comparison.RunAsync(Rounds, SharedAsync, SingleAsync);
         return Line.From(
             "PostgreSQL, get of a key",

@@ -24,7 +24,6 @@ internal sealed class ProcessLatencyRow : IRow
         var errors = 0L;
         var payload = new byte[16];
         var buffer = new byte[FrameBytes];
-        await WarmUp.RunAsync(CallsAsync, EchoesAsync);
         var rounds = await Comparison.RunAsync(Rounds, CallsAsync, EchoesAsync);
         return
         [

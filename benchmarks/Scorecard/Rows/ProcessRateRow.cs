@@ -22,7 +22,6 @@ internal sealed class ProcessRateRow : IRow
         _ = raw.ReadAsync();
         var errors = 0L;
         var payload = new byte[16];
-        await WarmUp.RunAsync(() => RateAsync(AskAsync), () => RateAsync(raw.AskAsync));
         var rounds = await Comparison.RunAsync(
             Rounds,
             () => RateAsync(AskAsync),

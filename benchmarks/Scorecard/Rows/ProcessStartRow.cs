@@ -37,7 +37,7 @@ internal sealed class ProcessStartRow(JavaApp app, StartMeans means, double bar)
             }
         );
         await PrepareAsync(fast);
-        var rounds = await Comparison.RunAsync(
+        var rounds = await Comparison.ColdAsync(
             Rounds,
             async () =>
             {

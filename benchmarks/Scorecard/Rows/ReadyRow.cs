@@ -13,20 +13,17 @@ internal sealed class ReadyRow : IRow
 
     public async Task<IReadOnlyList<Line>> MeasureAsync()
     {
-        var rounds = await Comparison.RunAsync(
+        var rounds = await Comparison.ColdAsync(
             Rounds,
             () => StartAsync(ChildStart.Node),
             () => StartAsync(ChildStart.Empty)
         );
-        var difference = rounds.Measured - rounds.Baseline;
         return
         [
-            new Line(
+            Line.From(
                 "AddWaverless() to ready, added",
                 "ms",
-                difference,
-                rounds.Baseline,
-                difference / rounds.Baseline,
+                rounds.Added(),
                 Bar.AtMost(200),
                 "the baseline is the empty host's start, a process each"
             ),

@@ -18,7 +18,7 @@ internal sealed class TelemetryRow : IRow
             ObservedServer.At(sink.Ports[0], traces: 1)
         );
         var load = new HttpLoad(16, ChildServer.Route, Body: "", "hello world");
-        var rates = load.Measure(servers.Ports, out var errors);
+        var rates = await load.MeasureAsync(servers.Ports);
         return
         [
             Compare("HTTP with /metrics, as by default", 1, Bar.RatioAtLeast(0.9)),
@@ -27,13 +27,6 @@ internal sealed class TelemetryRow : IRow
         ];
 
         Line Compare(string row, int server, Bar bar) =>
-            HttpLoad.Compare(
-                row,
-                rates[server],
-                rates[0],
-                bar,
-                "the same node, unobserved",
-                errors
-            );
+            rates.Compare(row, server, 0, bar, "the same node, unobserved");
     }
 }

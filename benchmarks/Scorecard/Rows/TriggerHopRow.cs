@@ -11,7 +11,8 @@ internal sealed class TriggerHopRow : IRow
 {
     private const int Rounds = 31;
     private const int RoundHops = 1_000;
-    private const int IdleHops = 400;
+    private const int IdleRounds = 5;
+    private const int IdleHops = 100;
 
     public string Name => "trigger-hop";
 
@@ -25,10 +26,12 @@ internal sealed class TriggerHopRow : IRow
         Task<double> Hops() => HopProbe.MedianAsync(RoundHops, index => probe.Hop(store, index));
         Task<double> Batches() =>
             HopProbe.MedianAsync(RoundHops, index => probe.Batch(bare, index));
-        await WarmUp.RunAsync(Hops, Batches);
         var busy = await Comparison.RunAsync(Rounds, Hops, Batches);
-        var idle = await IdleAsync(index => probe.Hop(store, index));
-        var idleBatch = await IdleAsync(index => probe.Batch(bare, index));
+        var idle = await Comparison.RunAsync(
+            IdleRounds,
+            () => IdleAsync(index => probe.Hop(store, index)),
+            () => IdleAsync(index => probe.Batch(bare, index))
+        );
         return
         [
             Line.From(
@@ -39,12 +42,10 @@ internal sealed class TriggerHopRow : IRow
                 "one RocksDB batch of put + event record",
                 probe.Errors
             ),
-            new Line(
+            Line.From(
                 "KV set to triggered function, idle",
                 "us",
                 idle,
-                idleBatch,
-                idle / idleBatch,
                 Bar.AtMost(60),
                 "the same batch; 2 ms idle before each, for both",
                 probe.Errors

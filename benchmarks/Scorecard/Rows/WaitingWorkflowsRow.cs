@@ -66,7 +66,6 @@ internal sealed class WaitingWorkflowsRow : IRow
 
         Task<double> Wakes() => HopProbe.MedianAsync(RoundWakes, _ => probe.UntilLanded(Raise));
         Task<double> Hops() => HopProbe.MedianAsync(RoundWakes, index => probe.Hop(store, index));
-        await WarmUp.RunAsync(Wakes, Hops);
         return Line.From(
             "100,000 waiting workflows, wake one",
             "us",

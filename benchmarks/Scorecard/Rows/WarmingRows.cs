@@ -27,7 +27,7 @@ internal sealed class ColdChainRow(string work) : IRow
     {
         const int All = ChainNode.Apps;
         const string Against = "the same without warming";
-        var waits = await Comparison.RunAsync(
+        var waits = await Comparison.ColdAsync(
             Rounds,
             () => WaitMsAsync(true),
             () => WaitMsAsync(false)

@@ -51,7 +51,6 @@ internal sealed class WordCountRow : IRow
             return Task.FromResult(TextBytes / seconds / (1 << 20));
         }
 
-        await WarmUp.RunAsync(Product, Counting);
         var rounds = await Comparison.RunAsync(Rounds, Product, Counting);
         errors += await IsSameAsync(invoker, counter!) ? 0 : 1;
         return
@@ -60,7 +59,7 @@ internal sealed class WordCountRow : IRow
                 "word_count over 64 MiB",
                 "MiB/s",
                 rounds,
-                Bar.RatioAtLeast(1.2),
+                Bar.RatioAtLeast(1.3),
                 "single-threaded C#, same bytes; results compared",
                 errors
             ),

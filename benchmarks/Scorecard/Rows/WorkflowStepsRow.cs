@@ -51,7 +51,6 @@ internal sealed class WorkflowStepsRow(StorageDurability durability) : IRow
 
         Task<double> Measured() => MedianAsync(Workflow);
         Task<double> Baseline() => MedianAsync(IsSynced ? Writes : Hops);
-        await WarmUp.RunAsync(Measured, Baseline);
         return
         [
             Line.From(

@@ -17,19 +17,15 @@ internal sealed class ComponentHttpRow : IRow
             ComponentServer.Endpoints
         );
         var load = new HttpLoad(Connections, ComponentServer.Route, Body: "", "hello");
-
-        // The first pass lets both servers finish their tiered compilation.
-        load.Measure(servers.Ports, out var earlyErrors);
-        var rates = load.Measure(servers.Ports, out var errors);
+        var rates = await load.MeasureAsync(servers.Ports);
         return
         [
-            HttpLoad.Compare(
+            rates.Compare(
                 $"HTTP, component, {Connections} connections",
-                rates[0],
-                rates[1],
+                0,
+                1,
                 Bar.RatioAtLeast(0.6),
-                "minimal API, text",
-                earlyErrors + errors
+                "minimal API, text"
             ),
         ];
     }

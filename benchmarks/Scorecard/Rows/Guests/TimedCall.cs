@@ -33,7 +33,6 @@ internal sealed class TimedCall(
         string against
     )
     {
-        await WarmUp.RunAsync(RunAsync, baseline);
         return Line.From(
             row,
             "us",

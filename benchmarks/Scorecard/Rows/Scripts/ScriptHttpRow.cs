@@ -69,19 +69,15 @@ internal sealed class ScriptHttpRow : IRow
                 PricingRule.Input,
                 PricingRule.Answer
             );
-
-            // The first pass lets both servers finish their tiered compilation.
-            load.Measure(ports, out var earlyErrors);
-            var rates = load.Measure(ports, out var errors);
+            var rates = await load.MeasureAsync(ports);
             return
             [
-                HttpLoad.Compare(
+                rates.Compare(
                     $"HTTP, JavaScript, {Connections} connections",
-                    rates[0],
-                    rates[1],
+                    0,
+                    1,
                     Bar.RatioAtLeast(0.5),
-                    "workerd, which has one thread and a warm isolate",
-                    earlyErrors + errors
+                    "workerd, which has one thread and a warm isolate"
                 ),
             ];
         }

@@ -1,0 +1,53 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.Hosting;
+
+namespace Scorecard;
+
+/// <summary>The host of the README, and the rows that differ from its defaults.</summary>
+internal static class Settings
+{
+    private static readonly (string Part, string Setting)[] ByName =
+    [
+        ("disk", "Durability Disk"),
+        ("postgres", "UsePostgres"),
+        ("partitions", "PartitionBy"),
+        ("three-hosts", "PartitionBy"),
+        ("shared-rate", "a limit"),
+        ("postgres-table", "a table"),
+        ("longchain-atomic", "commit: atomic"),
+        ("batch-window", "Batch"),
+        ("event-concurrency", "Concurrency"),
+        ("fair-rate", "fairness keys and a limit"),
+        ("small-tenant", "fairness keys"),
+        ("tenant-bytes", "UseTenants"),
+        ("direct-http", "call: direct"),
+        ("telemetry", "exporters, and a baseline without /metrics"),
+        ("guest-snapshot", "a snapshot"),
+        ("checkpoint", "a checkpoint"),
+        ("standby", "a standby process"),
+        ("tcp", "TCP"),
+    ];
+
+    /// <summary>Returns the settings of a row that are not the default. Empty if there are none.</summary>
+    public static string Of(string row) =>
+        string.Join(
+            ", ",
+            ByName
+                .Where(one => row.Contains(one.Part, StringComparison.OrdinalIgnoreCase))
+                .Select(one => one.Setting)
+        );
+
+    /// <summary>Builds a web host, whose route for metrics makes the node record them.</summary>
+    public static IHost BuildWebHost(Action<IHostApplicationBuilder> configure)
+    {
+        var builder = WebApplication.CreateBuilder(
+            new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory }
+        );
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        configure(builder);
+        var app = builder.Build();
+        app.MapWaverless();
+        return app;
+    }
+}
