@@ -10,7 +10,7 @@ using Waverless.Sql;
 
 namespace Waverless.OutboxNode;
 
-/// <summary>Books random entries with queued or awaited SQL, and prints rows, keys and dead letters.</summary>
+/// <summary>Books random entries with queued or awaited SQL, and writes the results to a file.</summary>
 internal static class Ledger
 {
     private const int Entries = 400;

@@ -25,6 +25,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
     private readonly Lock _lock = new();
     private FunctionTransaction? _transaction;
     private QueuedTransaction? _queued;
+    private StepScope? _step;
     private NpgsqlConnection? _connection;
     private Task<NpgsqlTransaction>? _beginning;
     private Action<DbTransaction>? _onBegun;
@@ -77,9 +78,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
         && Isolation == IsolationLevel.ReadCommitted
         && Context.Host is InvocationHost
         && Context.Call.Replay?.Preview is null
-        && (
-            !Context.Call.Function.IsWorkflow || StepScope.Of(Context) is { CanFailInCommit: true }
-        );
+        && (!Context.Call.Function.IsWorkflow || _step is { CanFailInCommit: true });
 
     public override void CheckBeforeCommit(Func<string?> check)
     {
@@ -113,7 +112,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
                 throw CallGate.Ended(Context.Address);
             }
 
-            (_queued ??= new() { Owner = (this, Context, default) }).Add(statement, Context);
+            (_queued ??= new() { Owner = (this, Context) }).Add(statement, Context);
         }
     }
 
@@ -125,7 +124,8 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
             return;
         }
 
-        queued.Owner = (this, Context, ct);
+        (queued.Owner, _step) = ((this, Context), StepScope.Of(Context));
+        queued.MarkDue();
         if (CanJoinGroup && Groups.Admit(Context.Address.Function))
         {
             KeepConnectionIfUsed();
@@ -136,7 +136,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
         }
     }
 
-    /// <summary>Begins the transaction for queued statements that their group has left out.</summary>
+    /// <summary>Runs queued statements that their group has left out in a new transaction.</summary>
     public Task<NpgsqlTransaction> BeginAfterEndAsync(CancellationToken ct)
     {
         _hasEnded = true;
@@ -240,7 +240,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
 
     private string? FindUnsent() =>
         _queued?.Close() == false
-            ? "A statement was queued after the function had returned. Await all of its tasks."
+            ? "A queued statement has failed, or was queued after the function had returned."
             : null;
 
     private ConnectionSlot? TakeUsed()
@@ -293,7 +293,15 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
             slot = await OpenAsync(connection, either.Token).ConfigureAwait(false);
         }
 
-        return BeginOn(slot, context);
+        var transaction = BeginOn(slot, context);
+        if (_queued is not null)
+        {
+            await _queued
+                .SendAsync(transaction, ct.CanBeCanceled ? ct : context.Resources.InterruptToken)
+                .ConfigureAwait(false);
+        }
+
+        return transaction;
     }
 
     private NpgsqlTransaction BeginOn(ConnectionSlot slot, FunctionContext context)
@@ -322,7 +330,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
         var host = Context.Host as InvocationHost;
         var slot = new ConnectionSlot(ShareKey.Of(Context.Call, host?.Run), host?.Run)
         {
-            Step = StepScope.Of(Context)?.Strand,
+            Step = (_step ?? StepScope.Of(Context))?.Strand,
             IsCommitting = _hasEnded,
         };
         (_lastRequested, _isOpening) = (slot, true);

@@ -314,6 +314,74 @@ public sealed class QueuedSqlTests : IAsyncDisposable
         Assert.Equal(("a a a", 5), (await ItemsAsync(), attempts));
     }
 
+    [Fact]
+    public async Task The_statements_of_an_event_precede_the_awaited_ones_of_the_next_event_of_its_batch()
+    {
+        var host = await StartAsync(waverless =>
+            waverless.AddFunction(
+                "shop/batch",
+                (IReadOnlyList<FunctionEvent> events, FunctionContext context, ISqlQueue sql) =>
+                    context.ForEachAsync(async one =>
+                    {
+                        if (one.Payload.Span[0] == 1)
+                        {
+                            sql.Add($"INSERT INTO orders VALUES (1, 'new')");
+                            return;
+                        }
+
+                        await SqlDatabase.RunAsync(
+                            context.Services.GetRequiredService<NpgsqlTransaction>(),
+                            "UPDATE orders SET item = 'paid'"
+                        );
+                    }),
+                f => f.OnMessage().Batch(2, TimeSpan.FromSeconds(10))
+            )
+        );
+
+        await host.Store("shop")
+            .CommitAsync(new KvBatch().Enqueue("batch", [1]).Enqueue("batch", [2]), Ct);
+
+        Assert.Equal("paid", await Eventually.ReadAsync(ItemsAsync, items => items is string));
+    }
+
+    [FullRunFact]
+    public async Task A_step_that_waits_for_a_row_until_its_deadline_has_used_its_attempt()
+    {
+        var host = await StartAsync(waverless =>
+            waverless.AddWorkflow(
+                "shop/flow",
+                async (WorkflowContext flow, string input) =>
+                    (
+                        await Assert.ThrowsAsync<StepFailedException>(() =>
+                            flow.Step(
+                                "insert",
+                                () =>
+                                {
+                                    _runs.AddOrUpdate(1, 1, (_, runs) => runs + 1);
+                                    flow.Services.GetRequiredService<ISqlQueue>()
+                                        .Add($"INSERT INTO orders VALUES (1, '')");
+                                    return Task.CompletedTask;
+                                }
+                            )
+                        )
+                    ).Message,
+                f => f.Retry(attempts: 1).Timeout(TimeSpan.FromSeconds(2))
+            )
+        );
+        await using var other = new NpgsqlConnection($"{_database};Pooling=false");
+        await other.OpenAsync(Ct);
+        await SqlDatabase.RunAsync(await other.BeginTransactionAsync(Ct), "LOCK orders");
+        var workflows = host.Services.GetRequiredService<IWorkflows>();
+
+        var ended = await workflows.WaitAsync(
+            "shop/flow",
+            await workflows.StartAsync("shop/flow", "a", ct: Ct),
+            Ct
+        );
+
+        Assert.Equal((WorkflowState.Succeeded, 1), (ended!.State, _runs[1]));
+    }
+
     private Task<object?> ItemsAsync() =>
         SqlDatabase.RunAsync(_database, "SELECT string_agg(item, ' ' ORDER BY id) FROM orders");
 

@@ -11,28 +11,33 @@ namespace Waverless.Workflows;
 /// </summary>
 internal static class LateStepFailures
 {
-    private static readonly ConditionalWeakTable<Invocation, Dictionary<long, Exception>> Turns =
-    [];
+    private static readonly ConditionalWeakTable<object, Dictionary<long, Exception>> Turns = [];
 
-    public static void Add(Invocation turn, long step, TransactionFailure failure)
+    public static void Add(TurnContext turn, long step, TransactionFailure failure)
     {
-        // A conflict or an outage uses no attempt of the step.
+        // A conflict or a stop of the node uses no attempt of the step.
         if (
             failure.IsStatementError
-            || failure.Status is not (InvocationStatus.Conflict or InvocationStatus.Unavailable)
+            || failure.Status is not (InvocationStatus.Conflict or InvocationStatus.Cancelled)
         )
         {
-            Turns.GetOrAdd(turn, static _ => [])[step] =
+            Turns.GetOrAdd(KeyOf(turn), static _ => [])[step] =
                 failure.Thrown?.Exception
                 ?? new InvocationRefusedException(failure.Status, failure.Reason);
         }
     }
 
-    public static void ThrowIfAny(Invocation turn, long step)
+    public static void ThrowIfAny(TurnContext turn, long step)
     {
-        if (Turns.TryGetValue(turn, out var failures) && failures.Remove(step, out var failure))
+        if (
+            Turns.TryGetValue(KeyOf(turn), out var failures)
+            && failures.Remove(step, out var failure)
+        )
         {
             ExceptionDispatchInfo.Throw(failure);
         }
     }
+
+    // After a timeout, the message gets another invocation.
+    private static object KeyOf(TurnContext turn) => (object?)turn.Host.Source?.Event ?? turn.Call;
 }

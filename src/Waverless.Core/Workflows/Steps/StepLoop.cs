@@ -221,7 +221,7 @@ internal sealed class StepLoop(
         catch (InvocationRefusedException)
             when (end.Writes?.ChangedRows is { IsQueued: true, Failure: { } failure })
         {
-            LateStepFailures.Add(turn.Call, outcome.Step, failure);
+            LateStepFailures.Add(turn, outcome.Step, failure);
             return RetryConflicted(outcome.Step, isParallel);
         }
         catch (Exception failure) when (end.Middleware is { } middleware)

@@ -101,7 +101,7 @@ internal sealed class StepRunner(
                 throw new StepFailedException(invalid);
             }
 
-            LateStepFailures.ThrowIfAny(turn.Call, step.Number);
+            LateStepFailures.ThrowIfAny(turn, step.Number);
             using var held = HeldLimits.Enter(step.Limits);
             scope.Enter();
             if (step.Deferrals > 0)

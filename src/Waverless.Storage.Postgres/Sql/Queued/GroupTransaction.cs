@@ -30,6 +30,12 @@ internal sealed class GroupTransaction(FunctionConnections connections, List<Gro
     /// <summary>Completes the members and returns null, or rolls back. Never fails.</summary>
     public async Task<GroupFault?> CommitAsync()
     {
+        if (connections.Shares.HeldCount >= connections.Shares.Size)
+        {
+            // The holders of the connections can be waiting for this group.
+            return new(null, IsDelay: true);
+        }
+
         var running = RunStatementsAsync();
 
         // A server that has stopped responding also ignores the cancellation.

@@ -20,21 +20,19 @@ internal sealed class QueuedTransaction : ISharedTransaction, IPrecedingTransact
     private const int StatementsPerTrip = 1_000;
 
     private readonly Lock _gate = new();
-    private List<QueuedStatement> _unsent = [];
+    private readonly List<QueuedStatement> _statements = [];
+    private int _due;
+    private int _sent;
     private ISharedTransaction? _own;
     private TransactionFailure? _failure;
     private bool _changesOnlyRows = true;
     private bool _isClosed;
 
-    /// <summary>The scope that has ended last, and the token that interrupts its run.</summary>
-    public (
-        FunctionDatabase Database,
-        FunctionContext Context,
-        CancellationToken Token
-    ) Owner { get; set; }
+    /// <summary>The scope that has ended last.</summary>
+    public (FunctionDatabase Database, FunctionContext Context) Owner { get; set; }
 
     /// <summary>Number of statements, including those that were sent.</summary>
-    public int Count { get; private set; }
+    public int Count => _statements.Count;
 
     public bool CanShare => _changesOnlyRows && Count <= SqlGroups.StatementsMax;
 
@@ -69,9 +67,8 @@ internal sealed class QueuedTransaction : ISharedTransaction, IPrecedingTransact
                 );
             }
 
-            _unsent.Add(statement);
+            _statements.Add(statement);
             _changesOnlyRows &= statement.CanShare;
-            Count++;
         }
     }
 
@@ -80,25 +77,29 @@ internal sealed class QueuedTransaction : ISharedTransaction, IPrecedingTransact
     {
         lock (_gate)
         {
-            _isClosed = true;
-            return _unsent.Count == 0;
+            (_isClosed, _due) = (true, Count);
+            return _sent == Count;
         }
     }
 
-    /// <summary>Runs the statements in the run's own transaction.</summary>
+    /// <summary>Makes the statements precede all later SQL, such as that of a batch's next event.</summary>
+    public void MarkDue() => _due = Count;
+
+    /// <summary>Runs the statements that are due in the run's own transaction.</summary>
     public async Task SendAsync(NpgsqlTransaction transaction, CancellationToken ct)
     {
-        List<QueuedStatement> statements;
-        lock (_gate)
-        {
-            (statements, _unsent) = (_unsent, []);
-        }
-
-        foreach (var chunk in statements.Chunk(StatementsPerTrip))
+        while (Math.Min(_due - _sent, StatementsPerTrip) is > 0 and var count)
         {
             await using var batch = new NpgsqlBatch(transaction.Connection, transaction);
-            Array.ForEach(chunk, one => batch.BatchCommands.Add(one.ToCommand()));
+            lock (_gate)
+            {
+                _statements
+                    .GetRange(_sent, count)
+                    .ForEach(one => batch.BatchCommands.Add(one.ToCommand()));
+            }
+
             await batch.ExecuteNonQueryAsync(ct).ConfigureAwait(false);
+            _sent += count;
         }
     }
 
@@ -157,38 +158,64 @@ internal sealed class QueuedTransaction : ISharedTransaction, IPrecedingTransact
     }
 
     private GroupMember Join() =>
-        new(Owner.Database.Groups, Owner.Context.Address.Function, _unsent)
+        new(Owner.Database.Groups, Owner.Context.Address.Function, _statements)
         {
             IsIndependent = IsIndependent,
         };
 
     private async Task<bool> TryRunAloneAsync()
     {
-        var (database, context, ct) = Owner;
+        var database = Owner.Database;
+        using var bound = Run.Attempt.BoundWait(Run.Time);
         try
         {
-            await SendAsync(await database.BeginAfterEndAsync(ct), ct);
+            await database.BeginAfterEndAsync(bound.Token);
             _own = database.Transaction!;
             (_own.IsIndependent, _own.OnStaged) = (IsIndependent, OnStaged);
             await _own.CompleteAsync();
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            var result = Run.Log.WithoutSecrets(
-                InvocationOutcome.OfException(
-                    context.Resources.Environment,
-                    context,
-                    e,
-                    context.Resources.CallerToken,
-                    isHandled: context.Call.Function.IsWorkflow
-                )
-            );
-            _failure = (database.Transaction!.Failure ?? new(result.Status, result.Error!)) with
-            {
-                Thrown = (e, result),
-            };
+            _failure = FailureOf(e);
         }
 
         return Failure is null;
+    }
+
+    /// <summary>Returns the failure that the run would have had if it had awaited the statement.</summary>
+    private TransactionFailure FailureOf(Exception e)
+    {
+        var ((database, context), caller) = (Owner, Run.Attempt.Cancellation);
+        var (environment, isStep) = (
+            context.Resources.Environment,
+            context.Call.Function.IsWorkflow
+        );
+        var result =
+            e is OperationCanceledException
+                ? InvocationOutcome.OfToken(environment, context.Call, caller)
+                : Run.Log.WithoutSecrets(
+                    InvocationOutcome.OfException(
+                        environment,
+                        context,
+                        e,
+                        caller,
+                        isHandled: isStep
+                    )
+                );
+        if (database.IsUnreached && (isStep || result.Status == InvocationStatus.TimedOut))
+        {
+            // An outage uses no attempt of a step.
+            return new(
+                isStep ? InvocationStatus.Conflict : InvocationStatus.Unavailable,
+                InvocationOutcome.NotConnected(context.Call).Error!
+            );
+        }
+
+        return e is OperationCanceledException
+            ? new(result.Status, result.Error!)
+            : (database.FailureOf(e) ?? new(result.Status, result.Error!)) with
+            {
+                Thrown = (e, result),
+            };
     }
 }
