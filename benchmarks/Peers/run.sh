@@ -155,7 +155,7 @@ prepare() {
   stop "$name" temporal-server
   start "$name"
   record start "$name" "$took"
-  all=$(du -sk "$bin" | cut -f1)
+  all=$(du -sk "$bin/" | cut -f1)
   record size "$name" $((all / 1024))
   record size-x64 "$name" $(((all - $(du -skc /dev/null "$bin"/runtimes/!(linux-x64|linux|unix) | tail -1 | cut -f1)) / 1024))
 }
