@@ -50,7 +50,7 @@ internal sealed class ClusterDeadlocks(
             .ToList();
         var known = _previousWaits;
         _previousWaits = [.. waits.Select(wait => wait.Id)];
-        waits.RemoveAll(wait => !known.Contains(wait.Id));
+        waits = LockWait.ResolveAliases(waits.FindAll(wait => known.Contains(wait.Id)));
 
         var found = new List<(InvocationRef, string)>();
         while (LockWait.FindCycle(waits) is { } circle)

@@ -12,7 +12,8 @@ namespace Waverless.Storage.Postgres.Connections;
 /// </summary>
 /// <remarks>
 /// The members only postpone the test. If they show a fault, the node discards any run that has started,
-/// and the result comes from a run on a tested connection.
+/// and the result comes from a run on a tested connection. A savepoint, which Npgsql can prepend, is no
+/// substitute for the mark: <c>SET TRANSACTION</c> cannot follow it.
 /// </remarks>
 internal readonly struct PhysicalConnection(object connector)
 {
@@ -58,11 +59,17 @@ internal readonly struct PhysicalConnection(object connector)
         return null;
     }
 
-    /// <summary>Sends statements with the next command, as Npgsql sends <c>BEGIN</c>.</summary>
-    public bool TryPrepend(string sql, int statements)
+    /// <summary>Returns the protocol's message for statements without parameters.</summary>
+    public static byte[] Encode(string sql)
     {
         var query = Encoding.ASCII.GetBytes($"Q....{sql}\0");
         BinaryPrimitives.WriteInt32BigEndian(query.AsSpan(1), query.Length - 1);
+        return query;
+    }
+
+    /// <summary>Sends statements with the next command, as Npgsql sends <c>BEGIN</c>.</summary>
+    public bool TryPrepend(byte[] query, int statements)
+    {
         try
         {
             Prepend(connector, query, responses: statements + 1);

@@ -15,6 +15,8 @@ internal sealed class ConnectionShares(int size, bool hasReserve, bool canOverdr
     private readonly HashSet<ConnectionSlot> _held = [];
     private readonly Dictionary<ShareKey, int> _counts = [];
     private readonly Dictionary<ShareKey, LinkedList<ConnectionSlot>> _waiting = [];
+    private readonly Stack<int> _freeNumbers = [];
+    private int _lastNumber;
 
     public int Size { get; private set; } = size;
 
@@ -61,6 +63,11 @@ internal sealed class ConnectionShares(int size, bool hasReserve, bool canOverdr
             Dequeue(slot);
             if (_held.Remove(slot))
             {
+                if (!slot.IsLost)
+                {
+                    _freeNumbers.Push(slot.Number);
+                }
+
                 Count(slot.Key, -1);
                 Admit();
             }
@@ -138,6 +145,7 @@ internal sealed class ConnectionShares(int size, bool hasReserve, bool canOverdr
 
     private void Grant(ConnectionSlot slot)
     {
+        slot.Number = _freeNumbers.TryPop(out var free) ? free : ++_lastNumber;
         _held.Add(slot);
         Count(slot.Key, 1);
         slot.TrySetResult();

@@ -60,11 +60,24 @@ internal sealed class ConnectionSlot(ShareKey key, InvocationRun? run = null)
     /// <summary>The server's process. 0 behind a pooler.</summary>
     public int ProcessId { get; set; }
 
+    /// <summary>Distinguishes the granted slots. A later slot can have the same number.</summary>
+    public int Number { get; set; }
+
+    /// <summary>Whether the connection has broken, so that the server can still have its label.</summary>
+    public bool IsLost { get; private set; }
+
+    /// <summary>Identifies the transaction among the node's published waits. 0 if it has no alias.</summary>
+    public ulong AliasNumber { get; set; }
+
     /// <summary>The application name of the transaction. Null if it has no label.</summary>
     public string? Label { get; set; }
 
     /// <summary>Why the node has cancelled a statement. Null if it has not.</summary>
     public TransactionFailure? Cancellation { get; set; }
+
+    /// <summary>Called before the connection is closed.</summary>
+    public void End() =>
+        (HasEnded, IsLost) = (true, Connection!.FullState == ConnectionState.Broken);
 
     /// <summary>Returns the failure that repeats the run on a tested connection.</summary>
     public TransactionFailure DemandTest()

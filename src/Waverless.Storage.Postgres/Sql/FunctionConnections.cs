@@ -53,7 +53,7 @@ internal sealed class FunctionConnections : IDisposable
         );
         var name = node.Sources.Settings.ApplicationName ?? DataSources.ApplicationName;
         var hasLabels = name == DataSources.ApplicationName || node.Behaviors.LabelSqlTransactions;
-        Marks = new(hasLabels ? name : null, self.Cluster, self.Node);
+        Marks = new(hasLabels ? name : null, self.Cluster, self.Node, Shares);
         Monitor = new(node, Shares, Marks, health);
     }
 
@@ -136,7 +136,7 @@ internal sealed class FunctionConnections : IDisposable
     {
         try
         {
-            slot.HasEnded = true;
+            slot.End();
             slot.Connection!.Dispose();
         }
         finally
@@ -149,7 +149,7 @@ internal sealed class FunctionConnections : IDisposable
     {
         try
         {
-            slot.HasEnded = true;
+            slot.End();
             await slot.Connection!.DisposeAsync();
         }
         finally

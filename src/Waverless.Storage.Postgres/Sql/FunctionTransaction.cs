@@ -80,12 +80,13 @@ internal sealed class FunctionTransaction(
             return false;
         }
 
-        if (
-            Checks.Select(check => check()).FirstOrDefault(found => found is not null) is { } reason
-        )
+        foreach (var check in Checks)
         {
-            Fail(new TransactionFailure(InvocationStatus.Failed, reason));
-            return false;
+            if (check() is { } reason)
+            {
+                Fail(new TransactionFailure(InvocationStatus.Failed, reason));
+                return false;
+            }
         }
 
         if (mayDefer && connections.IsBusy && _policy.TrySkip())

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Npgsql;
 using Waverless.Invocations;
+using Waverless.Locks;
 using Waverless.Storage.Postgres.Connections;
 
 namespace Waverless.Storage.Postgres.Sql;
@@ -10,10 +11,20 @@ namespace Waverless.Storage.Postgres.Sql;
 /// Gives the transaction of a function two local settings. One ends with the transaction, also if SQL begins
 /// another. The other labels it in <c>pg_stat_activity</c>, also behind a pooler.
 /// </summary>
+/// <remarks>
+/// Labels repeat, because <c>pg_stat_statements</c> keeps an entry for each. The server's process identifies
+/// a transaction, or behind a pooler the number of its slot. The node publishes these aliases with its waits.
+/// </remarks>
 /// <param name="name">The application name that begins each label. Null for no labels.</param>
 /// <param name="cluster">Distinguishes the clusters of one database.</param>
 /// <param name="node">Id of this node.</param>
-internal sealed partial class TransactionMarks(string? name, long cluster, uint node)
+/// <param name="shares">The connections of the functions.</param>
+internal sealed partial class TransactionMarks(
+    string? name,
+    long cluster,
+    uint node,
+    ConnectionShares shares
+)
 {
     /// <summary>SQL that is true unless the function has ended the transaction that it received.</summary>
     public const string IsIntact =
@@ -22,9 +33,13 @@ internal sealed partial class TransactionMarks(string? name, long cluster, uint 
     /// <summary>Characters of the name that fit beside the ids in the server's 63.</summary>
     private const int NameLength = 16;
 
+    private static readonly Mark Unlabelled = new(null);
+
     private readonly string? _name = name is null
         ? null
         : Special().Replace(name[..Math.Min(name.Length, NameLength)], "_");
+
+    private Mark? _ofProcesses;
 
     public bool HasLabels => _name is not null;
 
@@ -41,43 +56,82 @@ internal sealed partial class TransactionMarks(string? name, long cluster, uint 
     /// <summary>Marks a transaction that has not sent a statement.</summary>
     public void Apply(ConnectionSlot slot)
     {
-        // A query would take the snapshot, after which the function could not set its isolation level.
-        var sql = "SET LOCAL waverless.function = 'on'";
-        if (_name is not null && slot.Run is { Contention: var waits })
-        {
-            var id = slot.Holder?.Id ?? waits.NewWaiterId();
-            slot.Label = $"{_name}{Prefix}{node}.{waits.BootId:x}.{id:x}";
-            sql += $"; SET LOCAL application_name = '{slot.Label}'";
-        }
-
+        var mark = _name is not null && slot.Run is { } run ? MarkOf(slot, run) : Unlabelled;
+        slot.Label = mark.Label;
         if (
             PhysicalOf(slot.Connection!) is { } physical
-            && physical.TryPrepend(sql, statements: slot.Label is null ? 1 : 2)
+            && physical.TryPrepend(mark.Query, statements: mark.Label is null ? 1 : 2)
         )
         {
             slot.Beginning = (physical, physical.PendingResponses);
         }
         else
         {
-            using var command = new NpgsqlCommand(sql, slot.Connection);
+            using var command = new NpgsqlCommand(mark.Sql, slot.Connection);
             command.ExecuteNonQuery();
         }
     }
 
-    /// <summary>Returns the ids in a label. Null if the name is not a label of this cluster.</summary>
-    public (string Node, InvocationRef Run)? Parse(string label) =>
-        label.Split(Prefix) is [_, var ids]
+    /// <summary>Returns the node of a process, and its run or an alias. Null without a label.</summary>
+    public (string Node, InvocationRef Run)? Parse(ServerProcess process) =>
+        process.Name.Split(Prefix) is [_, var ids]
         && ids.Split('.') is [var owner, var boot, var run]
-        && ulong.TryParse(
-            boot,
-            NumberStyles.HexNumber,
-            CultureInfo.InvariantCulture,
-            out var bootId
-        )
-        && ulong.TryParse(run, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var id)
+        && ParseHex(boot) is { } bootId
+        && run switch
+        {
+            "p" => ~(ulong)process.Id,
+            ['s', .. var slot] => ~ParseHex(slot),
+            _ => ParseHex(run),
+        }
+            is { } id
             ? (owner, new(bootId, id, ""))
             : null;
 
+    private static ulong? ParseHex(string text) =>
+        ulong.TryParse(text, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var value)
+            ? value
+            : null;
+
+    private Mark MarkOf(ConnectionSlot slot, InvocationRun run)
+    {
+        var waits = run.Contention;
+        Mark Create(string id) => new($"{_name}{Prefix}{node}.{waits.BootId:x}.{id}");
+
+        // Nodes of release 1.2 resolve no aliases, so they need the id of the run.
+        if (run.Commits.Contexts.Formats.FindBelow(FormatLevel.Mailbox) is not null)
+        {
+            return Create($"{slot.Holder?.Id ?? waits.NewWaiterId():x}");
+        }
+
+        waits.Deadlocks.ReadAliases ??= ReadAliases;
+        slot.AliasNumber = ~waits.NewWaiterId();
+        return slot.ProcessId == 0 ? Create($"s{slot.Number:x}") : _ofProcesses ??= Create("p");
+    }
+
+    private IEnumerable<LockWait> ReadAliases()
+    {
+        foreach (var slot in shares.Read().Held)
+        {
+            if (slot is { AliasNumber: > 0, Holder: { } holder, Run.Contention.BootId: var bootId })
+            {
+                var alias = ~(ulong)(slot.ProcessId == 0 ? slot.Number : slot.ProcessId);
+                yield return LockWait.Alias(bootId, slot.AliasNumber, alias, holder.Id);
+            }
+        }
+    }
+
     [GeneratedRegex("[^A-Za-z0-9 ._-]")]
     private static partial Regex Special();
+
+    private sealed class Mark(string? label)
+    {
+        public string? Label => label;
+
+        // A query would take the snapshot, after which the function could not set its isolation level.
+        public string Sql =>
+            "SET LOCAL waverless.function = 'on'"
+            + (label is null ? "" : $"; SET LOCAL application_name = '{label}'");
+
+        public byte[] Query => field ??= PhysicalConnection.Encode(Sql);
+    }
 }

@@ -9,13 +9,13 @@ namespace Waverless.Storage.Postgres.Connections;
 /// <summary>Bounds the round trips to the database, which decide the speed of most functions.</summary>
 public sealed class RoundTripTests
 {
-    private const int Count = 320;
+    private static int Count => DeepRun.Choose(64, 320);
 
     // Half a round trip more than needed leaves room for new connections and background work.
-    [DeepRunTheory]
+    [FullRunTheory]
     [InlineData("read", 0.5)]
     [InlineData("write", 1.5)]
-    [InlineData("sql", 4.5)]
+    [InlineData("sql", 3.5)]
     [InlineData("queued", 2.5)]
     public Task A_call_by_itself_needs_few_round_trips(string function, double max) =>
         CheckAsync(
@@ -30,10 +30,10 @@ public sealed class RoundTripTests
         );
 
     // A message with SQL needs its statement and its commit. It shares the log entry with others.
-    [DeepRunTheory]
+    [FullRunTheory]
     [InlineData("write", 0.7)]
-    [InlineData("sql", 3.5)]
-    [InlineData("shared", 1.7)]
+    [InlineData("sql", 3.0)]
+    [InlineData("shared", 1.5)]
     [InlineData("queued", 0.7)]
     public Task Waiting_messages_share_round_trips(string function, double max) =>
         CheckAsync(
@@ -58,7 +58,8 @@ public sealed class RoundTripTests
         await SqlDatabase.RunAsync(database, "CREATE TABLE seen (n integer)");
         using var relay = new CountingRelay(database);
         await using var host = await PostgresHost.StartAsync(
-            relay.ConnectionString,
+            // Each new connection costs round trips.
+            $"{relay.ConnectionString};Maximum Pool Size=12",
             w =>
                 w.AddFunction(
                         "shop/read",

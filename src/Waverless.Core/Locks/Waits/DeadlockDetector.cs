@@ -52,6 +52,9 @@ internal sealed class DeadlockDetector(
     private FunctionAddress[] _stalled = [];
     private bool _isRunning;
 
+    /// <summary>Returns a <see cref="LockWait.Alias"/> for each holder of external locks.</summary>
+    public Func<IEnumerable<LockWait>>? ReadAliases { get; set; }
+
     /// <summary>
     /// Registers a wait. Does nothing if <paramref name="wait"/> is null, which means that the
     /// invocation runs on another node.
@@ -128,7 +131,11 @@ internal sealed class DeadlockDetector(
     {
         lock (_lock)
         {
-            return [.. _waits.Select(wait => wait.Published).OfType<LockWait>()];
+            return
+            [
+                .. _waits.Select(wait => wait.Published).OfType<LockWait>(),
+                .. ReadAliases?.Invoke() ?? [],
+            ];
         }
     }
 

@@ -24,6 +24,34 @@ internal sealed record LockWait(
 
     public InvocationRef Waiter => Chain[0];
 
+    private bool IsAlias => this is { Key: "", Chain: [{ Function: "" }], Blockers.Count: 1 };
+
+    /// <summary>Returns an entry that names the strand behind an id that other nodes can observe.</summary>
+    public static LockWait Alias(ulong bootId, ulong number, ulong alias, ulong strand) =>
+        new(bootId, number, "", [new(bootId, alias, "")], [new(bootId, strand, "")]);
+
+    /// <summary>Returns the waits, with each <see cref="Alias"/> replaced by its strand.</summary>
+    public static List<LockWait> ResolveAliases(List<LockWait> entries)
+    {
+        var strands = entries
+            .Where(entry => entry.IsAlias)
+            .ToLookup(alias => alias.Waiter, alias => alias.Blockers[0]);
+        return
+        [
+            .. entries
+                .Where(entry => !entry.IsAlias)
+                .Select(wait =>
+                    wait with
+                    {
+                        Blockers =
+                        [
+                            .. wait.Blockers.SelectMany(one => strands[one].DefaultIfEmpty(one)),
+                        ],
+                    }
+                ),
+        ];
+    }
+
     /// <summary>
     /// Finds a deadlock: a cycle of lock requests that block each other. Returns null if there is none.
     /// </summary>

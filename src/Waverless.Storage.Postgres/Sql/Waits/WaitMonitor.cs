@@ -171,7 +171,7 @@ internal sealed class WaitMonitor(
                 .Select(root => new RowHolder(
                     root,
                     SlotOf(root, held),
-                    marks.Parse(root.Name),
+                    marks.Parse(root),
                     _blocksSince.GetValueOrDefault((root.Id, root.Transaction), now)
                 ))
                 .ToArray()

@@ -79,14 +79,46 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
         Assert.Empty(await AssertConsistentAsync());
     }
 
-    [DeepRunFact]
+    [FullRunTheory]
+    [InlineData(false, 1)]
+    [InlineData(true, 4)]
+    public async Task Transactions_share_their_labels(bool isPooled, int labelsMax)
+    {
+        await StartAsync(isPooled, waverless => waverless.AddSqlFunction(), "Maximum Pool Size=4");
+
+        var labels = await Task.WhenAll(
+            Enumerable.Range(0, 20).Select(_ => _host.SqlAsync("SHOW application_name"))
+        );
+
+        Assert.InRange(labels.Distinct().Count(), 1, labelsMax);
+
+        // Release 1.2 reads the id of the run from the label.
+        AssumeEarlierNode();
+        Assert.Matches(
+            @" wv:\w+\.\d+\.\w+\.[0-9a-f]+$",
+            await _host.SqlAsync("SHOW application_name")
+        );
+    }
+
+    [DeepRunTheory]
     [ExpectsLog(Faults.Peers)]
-    public async Task A_deadlock_with_a_caller_on_another_node_is_found()
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task A_deadlock_with_a_caller_on_another_node_is_found(
+        bool isPooled,
+        bool hasEarlierNode
+    )
     {
         string[] apps = [.. Enumerable.Range(0, 12).Select(number => $"bank{number}")];
         void AddApps(IWaverlessBuilder waverless) =>
             Array.ForEach(apps, app => _bank.AddTo(waverless, app));
-        await StartAsync(configure: AddApps);
+        await StartAsync(isPooled, AddApps);
+        if (hasEarlierNode)
+        {
+            AssumeEarlierNode();
+        }
+
         await using var second = await PostgresHost.StartAsync(_database, AddApps);
         await Eventually.HoldsAsync(() =>
             second.Shards >= 100 && _host.Shards + second.Shards == 256
@@ -365,6 +397,9 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
         );
         Assert.Empty(await AssertConsistentAsync());
     }
+
+    private void AssumeEarlierNode() =>
+        _host.Node.Commits.Contexts.Formats.FindOldest = () => new(FormatLevel.Tagged, "");
 
     private async Task EnqueueAsync(string app, string key, string plan) =>
         await _host
