@@ -57,6 +57,7 @@ internal static class WebServices
         services.AddSingleton<MatcherPolicy>(new HostRoutesPolicy());
         services.AddSingleton<MatcherPolicy>(new PlainPathPolicy());
         services.AddSingleton<MatcherPolicy>(new UnmatchedPathPolicy());
+        services.AddSingleton<MatcherPolicy>(provider => new LiteralRoutePolicy(provider));
         services.AddSingleton(provider => new UploadedAppDescriptions(provider));
         services.AddSingleton<IApiDescriptionProvider>(provider =>
             provider.GetRequiredService<UploadedAppDescriptions>()

@@ -95,7 +95,7 @@ internal sealed class CallerIdentity(IServiceProvider services, WaverlessHttpOpt
 
     /// <summary>Returns the user of a request, without creating an anonymous user.</summary>
     public static ClaimsPrincipal? UserOf(HttpContext context) =>
-        context.Features.Get<IHttpAuthenticationFeature>()?.User;
+        context.FindFeature<IHttpAuthenticationFeature>()?.User;
 
     /// <summary>
     /// Returns the principal of the caller's idempotency keys, and the principal that earlier releases used

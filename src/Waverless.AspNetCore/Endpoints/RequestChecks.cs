@@ -18,7 +18,7 @@ internal static class RequestChecks
     public static Task? Reject(HttpContext context, OwnRoute route)
     {
         var request = context.Request;
-        if (context.Features.Get<IAntiforgeryValidationFeature>() is { IsValid: false })
+        if (context.FindFeature<IAntiforgeryValidationFeature>() is { IsValid: false })
         {
             return FunctionResponder.RejectAsync(
                 context,

@@ -49,7 +49,7 @@ internal static class FunctionResponder
         }
 
         var (body, contentType) = (result.Body, result.ContentType);
-        if (context.Features.Get<CgiResponse>() is not null)
+        if (context.FindFeature<CgiResponse>() is not null)
         {
             if (CgiResponse.ApplyHead(context, ref body) is { } reason)
             {
@@ -109,7 +109,7 @@ internal static class FunctionResponder
 
         // Kestrel flushes at the end of the response. Middleware that has replaced the body may not.
         var isKestrel = ReferenceEquals(
-            context.Features.Get<IHttpResponseBodyFeature>(),
+            context.FindFeature<IHttpResponseBodyFeature>(),
             context.Features
         );
         var starting = response.StartAsync(context.RequestAborted);

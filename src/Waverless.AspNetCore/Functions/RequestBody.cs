@@ -156,7 +156,7 @@ internal readonly struct RequestBody
     /// <summary>Sets the web server's size limit for the request body. Null removes the limit.</summary>
     public static void SetServerLimit(HttpContext context, long? bytes)
     {
-        var limit = context.Features.Get<IHttpMaxRequestBodySizeFeature>();
+        var limit = context.FindFeature<IHttpMaxRequestBodySizeFeature>();
         if (limit is { IsReadOnly: false })
         {
             limit.MaxRequestBodySize = bytes;
@@ -207,7 +207,7 @@ internal readonly struct RequestBody
     public static bool HasBody(HttpContext context) =>
         context.Request.ContentLength is { } length
             ? length > 0
-            : context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody ?? true;
+            : context.FindFeature<IHttpRequestBodyDetectionFeature>()?.CanHaveBody ?? true;
 
     /// <summary>
     /// Returns the limit that the host has set for the server or the endpoint. Null if none.
@@ -215,7 +215,7 @@ internal readonly struct RequestBody
     public static long? HostLimitOf(HttpContext context) =>
         context.GetEndpoint()?.Metadata.GetMetadata<IRequestSizeLimitMetadata>() is { } own
             ? own.MaxRequestBodySize
-        : context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize
+        : context.FindFeature<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize
             is < ServerBytesMaxDefault
                 and var lower
             ? lower

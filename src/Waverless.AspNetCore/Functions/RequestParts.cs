@@ -31,7 +31,7 @@ internal static class RequestParts
         return new RequestValues
         {
             Route = trigger.Route is null ? null : RouteOf(context.Request),
-            Headers = HeadersOf(context.Request, needs),
+            Headers = needs.IsEmpty ? [] : HeadersOf(context.Request, needs),
             User = readsUser ? context.User : null,
         };
     }
@@ -93,17 +93,21 @@ internal static class RequestParts
         return headers.DrainToImmutable();
     }
 
-    private static ImmutableArray<KeyValuePair<string, string>> RouteOf(HttpRequest request) =>
-        [
-            .. request
-                .RouteValues.Where(value => value.Value is not null)
-                .Select(value =>
-                    KeyValuePair.Create(
-                        value.Key,
-                        Convert.ToString(value.Value, CultureInfo.InvariantCulture)!
-                    )
-                ),
-        ];
+    private static ImmutableArray<KeyValuePair<string, string>> RouteOf(HttpRequest request)
+    {
+        var route = ImmutableArray.CreateBuilder<KeyValuePair<string, string>>(
+            request.RouteValues.Count
+        );
+        foreach (var (name, value) in request.RouteValues)
+        {
+            if (value is not null)
+            {
+                route.Add(new(name, Convert.ToString(value, CultureInfo.InvariantCulture)!));
+            }
+        }
+
+        return route.DrainToImmutable();
+    }
 
     private static ImmutableArray<KeyValuePair<string, string>> HeadersOf(
         HttpRequest request,

@@ -9,7 +9,8 @@ namespace Waverless.Storage.Logs;
 /// Keys that were changed and ranges that were deleted by consecutive log entries of a partition.
 /// The keys do not include the partition's prefix. Not thread-safe.
 /// </summary>
-internal sealed class ChangedKeys : ILogReader
+/// <param name="after">Revision before the first entry, if no checkpoint has read the entries.</param>
+internal sealed class ChangedKeys(ulong after = ulong.MaxValue) : ILogReader
 {
     /// <summary>Approximate size of an array's header and its place in a collection.</summary>
     private const int OverheadBytes = 56;
@@ -44,6 +45,14 @@ internal sealed class ChangedKeys : ILogReader
                 _ranges.Add((key.ToArray(), reader.Value[MovedKeys.NumberBytes..].ToArray()));
                 Bytes += key.Length + reader.Value.Length + (2 * OverheadBytes);
             }
+            else if (
+                reader.Kind == BatchTag.Delete
+                && IsNewEvent(key)
+                && _keys.GetAlternateLookup<ReadOnlySpan<byte>>().Remove(key)
+            )
+            {
+                Bytes -= key.Length + OverheadBytes;
+            }
             else
             {
                 AddRecord(key, default);
@@ -60,4 +69,9 @@ internal sealed class ChangedKeys : ILogReader
         Array.Sort(keys, static (a, b) => a.AsSpan().SequenceCompareTo(b));
         return keys;
     }
+
+    // The key of an event contains the revision that created it, so no earlier checkpoint has a new one.
+    private bool IsNewEvent(ReadOnlySpan<byte> key) =>
+        key[0] == (byte)KeySpace.Events
+        && PartitionKeys.ReadPosition(key[^PartitionKeys.PositionBytes..]).Revision > after;
 }

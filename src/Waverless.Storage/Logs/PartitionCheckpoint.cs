@@ -209,7 +209,7 @@ internal sealed class PartitionCheckpoint(
         }
 
         var due = new DueEntries(revision) { Changed = _changed };
-        (_changed, _bytes, _entries) = (new ChangedKeys(), 0, 0);
+        (_changed, _bytes, _entries) = (new ChangedKeys(revision), 0, 0);
         return due;
     }
 

@@ -14,6 +14,9 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
     // A batch from an earlier change, kept so that the next change can reuse its buffers.
     private static KvBatch? _spare;
 
+    // Only a hint for the parser. The state can be from another partition or host.
+    private static IndexState? _lastState;
+
     private readonly KvBatch _batch = Interlocked.Exchange(ref _spare, null) ?? new KvBatch();
 
     private bool _isDuplicate;
@@ -52,7 +55,7 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
         while (true)
         {
             var store = await source.LocateAsync(key);
-            var state = await store.ExpectStateAsync(T.Entity.StateKey);
+            var state = _lastState = await store.ExpectStateAsync(T.Entity.StateKey, _lastState);
             _guard = null;
 
             // For a new entity, skip reading the old value: the commit fails if the key already
@@ -81,7 +84,7 @@ internal sealed class EntityChange<T>(IEntitySource source, KvKey key)
         while (true)
         {
             var store = await source.LocateAsync(key);
-            var state = await store.ExpectStateAsync(T.Entity.StateKey);
+            var state = _lastState = await store.ExpectStateAsync(T.Entity.StateKey, _lastState);
             if (await store.GetAsync(key) is not { } entry || T.Entity.IsForeign(entry))
             {
                 return Check(CommitResult.ConditionFailed(0), "does not exist");

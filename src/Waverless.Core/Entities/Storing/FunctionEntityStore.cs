@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Compatibility;
@@ -17,9 +16,6 @@ namespace Waverless.Entities;
 /// <summary>Access to entities from a function.</summary>
 internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySource
 {
-    // A field of the context would enlarge every invocation.
-    private static readonly ConditionalWeakTable<FunctionContext, Gate> Locks = [];
-
     public Behaviors Behaviors => context.Behaviors;
 
     public IEntityRules Rules => context.Resources.Environment.Entities;
@@ -30,7 +26,7 @@ internal sealed class FunctionEntityStore(FunctionContext context) : IEntitySour
 
     public TenantView? Tenant => (TenantView?)(context.Host as INodeHost)?.KeyView;
 
-    public Gate ChangeLock => Locks.GetValue(context, static _ => new(concurrency: 1, queueMax: 0));
+    public Gate ChangeLock => context.Gate.SequenceLock;
 
     public void CheckKeyKind(KeyPattern entities, string type, string property)
     {

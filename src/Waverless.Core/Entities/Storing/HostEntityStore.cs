@@ -137,7 +137,7 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
         public ValueTask<CommitResult> CommitQuietlyAsync(KvBatch batch) =>
             Own is { } own ? own.CommitQuietlyAsync(batch) : CommitAsync(batch);
 
-        public async ValueTask<IndexState> ExpectStateAsync(KvKey key)
+        public async ValueTask<IndexState> ExpectStateAsync(KvKey key, IndexState? earlier)
         {
             if (!cache.States.TryGetValue(PlaceOf(key), out var state))
             {
@@ -146,7 +146,7 @@ internal sealed class HostEntityStore(IKvStore store, CancellationToken ct) : IE
                     cache.States.Clear();
                 }
 
-                cache.States[PlaceOf(key)] = state = await IndexState.ReadAsync(this, key);
+                cache.States[PlaceOf(key)] = state = await IndexState.ReadAsync(this, key, earlier);
             }
 
             return state;

@@ -26,7 +26,8 @@ internal interface IEntityStore
     /// Returns the index state of an entity type. The state may come from a cache and be outdated.
     /// Use the state as a commit condition, so that the commit fails if the state is outdated.
     /// </summary>
-    ValueTask<IndexState> ExpectStateAsync(KvKey key) => IndexState.ReadAsync(this, key);
+    ValueTask<IndexState> ExpectStateAsync(KvKey key, IndexState? earlier) =>
+        IndexState.ReadAsync(this, key, earlier);
 
     /// <summary>
     /// Discards the cached index state of an entity type. Called if that state was outdated or a

@@ -23,6 +23,7 @@ internal sealed record IndexState(ulong? Revision, IReadOnlyList<string> Names)
     // Entity type for which IsKnownTo last returned true. The result is cached because many commits
     // check the same IndexState.
     private object? _knownTo;
+    private byte[]? _stored;
 
     /// <summary>Names of the indexes that are complete or are being built.</summary>
     public IEnumerable<string> Indexes =>
@@ -31,15 +32,34 @@ internal sealed record IndexState(ulong? Revision, IReadOnlyList<string> Names)
             .Where(name => name is not ['=' or '#', ..])
             .Distinct();
 
-    public static async ValueTask<IndexState> ReadAsync(IEntityStore store, KvKey key) =>
-        await store.GetAsync(key) is { } entry
-            ? new IndexState(
-                entry.Number,
-                Encoding
-                    .UTF8.GetString(entry.Value.Span)
-                    .Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            )
-            : new IndexState(null, []);
+    /// <summary>Reads the record. An earlier state with the same content saves the parsing.</summary>
+    public static async ValueTask<IndexState> ReadAsync(
+        IEntityStore store,
+        KvKey key,
+        IndexState? earlier = null
+    )
+    {
+        if (await store.GetAsync(key) is not { } entry)
+        {
+            return new IndexState(null, []);
+        }
+
+        if (earlier?._stored is { } stored && entry.Value.Span.SequenceEqual(stored))
+        {
+            return earlier.Revision == entry.Number
+                ? earlier
+                : earlier with
+                {
+                    Revision = entry.Number,
+                };
+        }
+
+        var text = Encoding.UTF8.GetString(entry.Value.Span);
+        return new IndexState(entry.Number, text.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+        {
+            _stored = entry.Value.ToArray(),
+        };
+    }
 
     public static byte[] Encode(IEnumerable<string> names) =>
         Encoding.UTF8.GetBytes(string.Join('\n', names));

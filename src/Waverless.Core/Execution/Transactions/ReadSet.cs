@@ -114,6 +114,14 @@ internal sealed class ReadSet(InvocationRun run, int bytesMax = int.MaxValue)
         Grow(BytesOf(key));
     }
 
+    /// <summary>Returns the recorded revision or absence of a key. Null if neither is recorded.</summary>
+    public ReadMark? FindExact(KvKey key) =>
+        _marks is not null
+        && _marks.TryGetValue(key, out var known)
+        && known.Mark.Kind != ReadKind.Present
+            ? known.Mark
+            : null;
+
     /// <summary>
     /// Records the state of a key that the run writes. The read limit is not checked, because the
     /// number of writes has its own limit.

@@ -292,7 +292,14 @@ internal sealed class Transaction(InvocationRun run) : IDisposable
         }
 
         await QueueAsync(new KeyScope(step.Key), ct);
-        var read = await ReadAsync(step.Key, new DiscardingBufferWriter(), ct);
+
+        // A failure needs a read, because the recorded state is outdated after a conflict.
+        var read =
+            _snapshot is not null
+            && _reads?.FindExact(step.Key) is { } known
+            && step.Holds(known.Kind == ReadKind.Revision, known.Revision)
+                ? new KvRead(known.Kind == ReadKind.Revision, known.Revision, 0)
+                : await ReadAsync(step.Key, new DiscardingBufferWriter(), ct);
         var mark = ReadMark.OfRead(read.Found, read.Number);
         Unchecked?.Record(step.Key, mark);
         var holds = step.Holds(read.Found, read.Number);

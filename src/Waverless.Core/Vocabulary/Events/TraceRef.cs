@@ -44,10 +44,11 @@ public readonly record struct TraceRef(ulong TraceHigh, ulong TraceLow, ulong Sp
             return default;
         }
 
+        // The ids are stored as text, which their CopyTo methods convert one character at a time.
         Span<byte> trace = stackalloc byte[16];
         Span<byte> span = stackalloc byte[8];
-        context.TraceId.CopyTo(trace);
-        context.SpanId.CopyTo(span);
+        Convert.FromHexString(context.TraceId.ToHexString(), trace, out _, out _);
+        Convert.FromHexString(context.SpanId.ToHexString(), span, out _, out _);
         return new TraceRef(
             System.Buffers.Binary.BinaryPrimitives.ReadUInt64BigEndian(trace),
             System.Buffers.Binary.BinaryPrimitives.ReadUInt64BigEndian(trace[8..]),

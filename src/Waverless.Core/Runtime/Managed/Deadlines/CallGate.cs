@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Concurrency;
 
 namespace Waverless.Runtime.Managed;
 
@@ -24,8 +25,17 @@ internal struct CallGate
 
     private int _state;
     private bool _isCancelled;
-    private Queue<TaskCompletionSource>? _waiting;
+    private Waiters? _waiters;
     private TaskCompletionSource? _drained;
+
+    /// <summary>Lock for sequences of operations that must not overlap each other.</summary>
+    public Gate SequenceLock =>
+        LazyInitializer.EnsureInitialized(
+            ref Waiting.Sequences,
+            static () => new(concurrency: 1, queueMax: 0)
+        );
+
+    private Waiters Waiting => LazyInitializer.EnsureInitialized(ref _waiters, static () => new());
 
     /// <summary>Whether the invocation has ended.</summary>
     public readonly bool IsClosed => (Volatile.Read(in _state) & Closed) != 0;
@@ -52,12 +62,7 @@ internal struct CallGate
     /// <exception cref="InvalidOperationException">The invocation has ended.</exception>
     public Task EnterAsync(FunctionAddress function)
     {
-        if (Volatile.Read(ref _waiting) is null)
-        {
-            Interlocked.CompareExchange(ref _waiting, new Queue<TaskCompletionSource>(), null);
-        }
-
-        var waiting = _waiting!;
+        var waiting = Waiting.Operations;
         lock (waiting)
         {
             while (!TryEnterConcurrent(function))
@@ -220,12 +225,13 @@ internal struct CallGate
     /// </summary>
     private bool TryHandOver()
     {
-        lock (_waiting!)
+        var waiting = Waiting.Operations;
+        lock (waiting)
         {
             if (!IsClosed)
             {
-                var next = _waiting.Dequeue();
-                if (_waiting.Count == 0)
+                var next = waiting.Dequeue();
+                if (waiting.Count == 0)
                 {
                     Interlocked.And(ref _state, ~Queued);
                 }
@@ -234,7 +240,7 @@ internal struct CallGate
                 return true;
             }
 
-            while (_waiting.TryDequeue(out var late))
+            while (waiting.TryDequeue(out var late))
             {
                 late.SetException(Rejection((FunctionAddress)late.Task.AsyncState!));
             }
@@ -242,5 +248,12 @@ internal struct CallGate
             Interlocked.And(ref _state, ~Queued);
             return false;
         }
+    }
+
+    // A separate object, because each field of the gate enlarges every invocation.
+    private sealed class Waiters
+    {
+        public readonly Queue<TaskCompletionSource> Operations = new();
+        public Gate? Sequences;
     }
 }
