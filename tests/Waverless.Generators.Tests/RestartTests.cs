@@ -1,4 +1,6 @@
+using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.Text;
 using Waverless.Generators.HotReload;
 
 namespace Waverless.Generators;
@@ -187,9 +189,29 @@ public sealed class RestartTests
         Assert.Equal(before, Generate(host.Replace("22", "1", StringComparison.Ordinal)));
     }
 
+    [Fact]
+    public void A_real_build_declares_the_enum_without_analyzing_the_program()
+    {
+        var generated = Generate([], Source);
+
+        Assert.Contains("enum RestartRequired", generated, StringComparison.Ordinal);
+        Assert.Equal(
+            generated,
+            Generate([], Source.Replace("a/greet", "a/other", StringComparison.Ordinal))
+        );
+    }
+
     private static string Generate(string source, params string[] libraries) =>
+        Generate([new WatchFile()], source, libraries);
+
+    private static string Generate(
+        AdditionalText[] files,
+        string source,
+        params string[] libraries
+    ) =>
         CSharpGeneratorDriver
             .Create(new RestartGenerator())
+            .AddAdditionalTexts([.. files])
             .RunGenerators(
                 Compiled
                     .Compile(source)
@@ -205,4 +227,12 @@ public sealed class RestartTests
             .GetRunResult()
             .GeneratedTrees.Single()
             .ToString();
+
+    private sealed class WatchFile : AdditionalText
+    {
+        public override string Path => "obj/Waverless.Watch.txt";
+
+        public override SourceText GetText(CancellationToken cancellationToken = default) =>
+            SourceText.From("");
+    }
 }

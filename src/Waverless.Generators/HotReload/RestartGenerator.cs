@@ -1,4 +1,4 @@
-using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 using Microsoft.CodeAnalysis.Diagnostics;
@@ -12,27 +12,40 @@ namespace Waverless.Generators.HotReload;
 /// Writes a hash of everything that a node reads only once into an enum. Hot reload cannot change the value
 /// of an enum member, so such an edit restarts the host.
 /// </summary>
+/// <remarks>
+/// Hot reload compares two design-time compilations, and never reads the values in the built assembly. A real
+/// build therefore declares the same enum without analyzing the program.
+/// </remarks>
 [Generator(LanguageNames.CSharp)]
 internal sealed class RestartGenerator : IIncrementalGenerator
 {
+    // Unlike a syntax provider, this cache searches no file during a real build.
+    private static readonly ConditionalWeakTable<SyntaxTree, SyntaxNode[]> Roots = new();
+
     public void Initialize(IncrementalGeneratorInitializationContext context)
     {
         // Each test starts a new node, so its code can change without a restart.
         var isTest = context.AnalyzerConfigOptionsProvider.Select(
             static (options, _) => TrimmingGenerator.IsSet(options, "IsTestProject")
         );
-        var code = context
-            .SyntaxProvider.CreateSyntaxProvider(
-                static (node, _) => StartupCode.IsRoot(node),
-                static (found, _) => found.Node
-            )
+        var isDesignTime = context
+            .AdditionalTextsProvider.Where(IsWatchFile)
             .Collect()
-            .Combine(context.CompilationProvider)
-            .Combine(isTest)
+            .Select(static (files, _) => !files.IsEmpty);
+        // Hot reload cannot edit optimized code.
+        var code = context
+            .CompilationProvider.Combine(isTest.Combine(isDesignTime))
             .Select(
                 static (input, ct) =>
-                    input is (var (found, compilation), false)
-                        ? HashProgram(compilation, found, ct)
+                    input
+                        is (
+                            { Options.OptimizationLevel: OptimizationLevel.Debug },
+
+                            (false, var isAnalyzed)
+                        )
+                        ? isAnalyzed
+                            ? HashProgram(input.Left, ct)
+                            : ""
                         : null
             );
         // The code of an entity also depends on the bodies of its indexed properties.
@@ -60,12 +73,11 @@ internal sealed class RestartGenerator : IIncrementalGenerator
         );
     }
 
-    /// <summary>Returns null for optimized code, which hot reload cannot edit.</summary>
-    private static string? HashProgram(
-        Compilation compilation,
-        ImmutableArray<SyntaxNode> registrations,
-        CancellationToken ct
-    )
+    /// <summary>Returns whether this is the file that only design-time builds list.</summary>
+    private static bool IsWatchFile(AdditionalText file) =>
+        Path.GetFileName(file.Path) == "Waverless.Watch.txt";
+
+    private static string HashProgram(Compilation compilation, CancellationToken ct)
     {
         // During hot reload, referenced projects are compilations. They may lack this generator.
         Compilation[] projects =
@@ -75,12 +87,16 @@ internal sealed class RestartGenerator : IIncrementalGenerator
                 .References.OfType<CompilationReference>()
                 .Select(project => project.Compilation),
         ];
-        return compilation.Options.OptimizationLevel == OptimizationLevel.Debug
-            ? HashUnordered([
-                .. projects.SelectMany(Declarations.In),
-                .. new StartupCode(new ProgramCode(projects, ct), ct).Describe(registrations),
-            ])
-            : null;
+        var registrations = compilation.SyntaxTrees.SelectMany(tree =>
+            Roots.GetValue(
+                tree,
+                _ => [.. tree.GetRoot(ct).DescendantNodes().Where(StartupCode.IsRoot)]
+            )
+        );
+        return HashUnordered([
+            .. projects.SelectMany(Declarations.In),
+            .. new StartupCode(new ProgramCode(projects, ct), ct).Describe(registrations),
+        ]);
     }
 
     private static string DescribeAppFile(
@@ -89,7 +105,7 @@ internal sealed class RestartGenerator : IIncrementalGenerator
         CancellationToken ct
     ) =>
         (
-            Path.GetFileName(file.Path) == "Waverless.Watch.txt"
+            IsWatchFile(file)
             || (
                 options.TryGetValue("build_property._WaverlessAppsPath", out var folder)
                 && folder.Length > 0
