@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Waverless.Cluster;
@@ -20,7 +22,9 @@ internal sealed class NodeChecks(
     IEnumerable<IFunctionRuntime> runtimes,
     IOptions<WaverlessOptions> options,
     SettingsCheck settingsCheck,
-    TimeProvider time
+    TimeProvider time,
+    IHostEnvironment? environment = null,
+    IConfiguration? configuration = null
 )
 {
     /// <summary>Maximum number of tasks, nodes or settings that a finding names.</summary>
@@ -57,6 +61,11 @@ internal sealed class NodeChecks(
         }
 
         yield return CheckConfiguration();
+        if (CheckContentRoot() is { } watched)
+        {
+            yield return watched;
+        }
+
         if (settingsCheck.List(node.Catalog).Take(NamedMax).ToList() is [_, ..] doubtful)
         {
             var found = string.Join(" ", doubtful.Select(setting => setting.Text));
@@ -193,6 +202,41 @@ internal sealed class NodeChecks(
                     : FindingStatus.Unavailable,
                 "Not checked yet, because no app has run as a process."
             );
+
+    /// <summary>Reports a data folder below the content root. Null in development.</summary>
+    private Finding? CheckContentRoot()
+    {
+        if (
+            options.Value.DataFolder is not { } folder
+            || environment is null
+            || environment.IsDevelopment()
+            || (
+                bool.TryParse(configuration?["hostBuilder:reloadConfigOnChange"], out var reloads)
+                && !reloads
+            )
+        )
+        {
+            return null;
+        }
+
+        var root = environment.ContentRootPath;
+        var path = Path.GetFullPath(folder, root);
+        var relative = Path.GetRelativePath(root, path);
+        return Path.IsPathRooted(relative) || relative.Split(Path.DirectorySeparatorChar)[0] == ".."
+            ? null
+            : new Finding(
+                "content root",
+                FindingStatus.Warning,
+                $"The data folder '{path}' is inside the content root '{root}'."
+            )
+            {
+                Impact = "Each commit wakes the file watcher that reloads appsettings.json.",
+                Fix =
+                    "Stop the host, move the folder out of the content root, and set "
+                    + "'Waverless:DataFolder' to the new path. Or turn off reloading with "
+                    + "DOTNET_hostBuilder__reloadConfigOnChange=false.",
+            };
+    }
 
     private Finding CheckConfiguration()
     {

@@ -48,6 +48,38 @@ public sealed class FindingTests
         Assert.Contains(MachineChecks.CheckCriu(), findings);
     }
 
+    [Theory]
+    [InlineData("data", "Production", null, true)]
+    [InlineData("..data", "Staging", "true", true)]
+    [InlineData("../site-data", "Production", null, false)]
+    [InlineData("data", "Development", null, false)]
+    [InlineData("data", "Production", "false", false)]
+    public async Task A_data_folder_in_the_watched_content_root_produces_a_warning(
+        string data,
+        string environment,
+        string? reloads,
+        bool warns
+    )
+    {
+        using var folder = new TempFolder();
+        await using var node = await TestNode.StartAsync(
+            w => w.Configure(options => options.DataFolder = data),
+            host =>
+            {
+                host.Environment.ContentRootPath = Path.Combine(folder.Path, "site");
+                host.Environment.EnvironmentName = environment;
+                host.Configuration["hostBuilder:reloadConfigOnChange"] = reloads;
+            }
+        );
+
+        var findings = node.Services.GetRequiredService<NodeChecks>().RunAll();
+
+        Assert.Equal(
+            warns,
+            findings.Any(one => one is { Name: "content root", Status: FindingStatus.Warning })
+        );
+    }
+
     private static void Check(Finding finding, string standing)
     {
         Assert.Equal(standing, finding.Status.ToString());

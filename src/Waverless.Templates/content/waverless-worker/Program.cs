@@ -2,6 +2,7 @@ var builder = Host.CreateApplicationBuilder(args);
 #if (postgres)
 builder.Services.AddWaverless(waverless => waverless.UsePostgres().AddGeneratedFunctions());
 #else
+// In production, set Waverless__DataFolder to a path outside the application's folder.
 builder.Services.AddWaverless(waverless => waverless.AddGeneratedFunctions());
 #endif
 builder.Build().Run();
