@@ -1,0 +1,128 @@
+#!/usr/bin/env bash
+# Measures what the packages add to a start and to a compilation. See README.md.
+set -euo pipefail
+export LC_NUMERIC=C
+feed=$(realpath "${1:?usage: run.sh FEED [start] [compile]}")
+shift
+rows=${*:-start compile}
+root=$(realpath "$(dirname "$0")/../..")
+runs=${RUNS:-7}
+packages=("$feed"/Waverless.AspNetCore.*.nupkg)
+if [ ${#packages[@]} -ne 1 ] || [ ! -e "${packages[0]}" ]; then
+  echo "$feed must contain exactly one version of Waverless.AspNetCore." >&2
+  exit 2
+fi
+version=$(basename "${packages[0]#"$feed"/Waverless.AspNetCore.}" .nupkg)
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+cd "$work"
+
+# Builds the sources in the folder $1 with the package. Further arguments go to MSBuild.
+build() {
+  cat > "$1/host.csproj" << XML
+<Project Sdk="Microsoft.NET.Sdk.Web">
+  <PropertyGroup>
+    <TargetFramework>net10.0</TargetFramework>
+    <Nullable>enable</Nullable>
+    <ImplicitUsings>enable</ImplicitUsings>
+    <RestorePackagesPath>$work/packages</RestorePackagesPath>
+    <RestoreAdditionalProjectSources>$feed</RestoreAdditionalProjectSources>
+    <ProvideCommandLineArgs>true</ProvideCommandLineArgs>
+  </PropertyGroup>
+  <ItemGroup Condition="'$1' != 'bare'">
+    <PackageReference Include="Waverless.AspNetCore" Version="[$version]" />
+  </ItemGroup>
+  <Target Name="WriteArguments" AfterTargets="CoreCompile">
+    <WriteLinesToFile File="arguments.rsp" Lines="@(CscCommandLineArgs)" />
+  </Target>
+</Project>
+XML
+  dotnet build "$@" -o "$1/bin" --disable-build-servers > build.log || { cat build.log >&2; exit 1; }
+}
+
+# Prints the median and the range of the column $2 of the file $1.
+spread() {
+  cut -d' ' -f"$2" "$1" | sort -g |
+    awk '{ v[NR] = $1 } END { printf "%s (%s to %s)", v[int((NR + 1) / 2)], v[1], v[NR] }'
+}
+
+readme_host() {
+  sed -n '/^var builder = WebApplication/,/^app.Run();/{p;/^app.Run();/q}' "$root/README.md"
+}
+
+# Replaces app.Run(). HttpClient would add its own methods and memory.
+probe() {
+  cat << 'CS'
+app.Start();
+using var client = new System.Net.Sockets.TcpClient();
+client.Connect(System.Net.IPAddress.Loopback, new Uri(app.Urls.First()).Port);
+client.GetStream().Write("GET /hello/greet?name=Ada HTTP/1.0\r\nHost: localhost\r\n\r\n"u8);
+var response = new StreamReader(client.GetStream()).ReadToEnd();
+var methods = System.Runtime.JitInfo.GetCompiledMethodCount();
+var time = Environment.CpuUsage.TotalTime.TotalMilliseconds;
+Thread.Sleep(300);
+var memory = Environment.WorkingSet >> 20;
+Console.WriteLine($"{methods} {memory} {time:0}");
+app.StopAsync().Wait();
+return response.EndsWith("hello Ada", StringComparison.Ordinal) ? 0 : 1;
+CS
+}
+
+measure_start() {
+  mkdir bare readme
+  { readme_host | sed '$d'; probe; } > readme/Program.cs
+  {
+    echo 'var app = WebApplication.CreateBuilder(args).Build();'
+    echo 'app.MapGet("/hello/greet", (string name) => $"hello {name}");'
+    probe
+  } > bare/Program.cs
+  build bare -c Release
+  build readme -c Release
+  for _ in $(seq "$runs"); do
+    for host in bare readme; do
+      dotnet "$host/bin/host.dll" --contentRoot "$(mktemp -d -p "$work")" --urls http://127.0.0.1:0 \
+        --Logging:LogLevel:Default=Error >> "$host.txt"
+    done
+  done
+  for host in bare readme; do
+    echo "start of the $host host: $(spread "$host.txt" 1) methods compiled," \
+      "$(spread "$host.txt" 2) MiB resident, $(spread "$host.txt" 3) processor ms"
+  done
+}
+
+# Prints the processor seconds of a new compiler process with the arguments in the file $1.
+compile() {
+  local TIMEFORMAT='%U %S'
+  { time dotnet "$compiler" /noconfig "@$1" > compiler.log; } 2> time.txt || { cat compiler.log >&2; exit 1; }
+  awk '{ print $1 + $2 }' time.txt
+}
+
+measure_compile() {
+  mkdir hello template
+  readme_host > hello/Program.cs
+  cp "$root"/src/Waverless.Templates/content/waverless/*.cs template
+  for project in hello template; do
+    build "$project" -p:EmitCompilerGeneratedFiles=true -p:WaverlessImplicitUsings=enable
+    cd "$project"
+    compiler=$(dotnet msbuild -getProperty:RoslynTargetsPath)/bincore/csc.dll
+    grep -vE '^/(noconfig|generatedfilesout)' arguments.rsp > with.rsp
+    grep -v '^/analyzer:.*/Waverless\.[^/]*$' with.rsp > without.rsp
+    find obj -path '*/Waverless.Generators/*.cs' ! -name Waverless.Restart.g.cs >> without.rsp
+    for _ in $(seq "$runs"); do
+      with=$(compile with.rsp)
+      without=$(compile without.rsp)
+      echo "$with $without" | awk '{ printf "%.2f %.2f %.2f\n", $1, $2, $1 / $2 }' >> times.txt
+    done
+    echo "compilation of $project: $(spread times.txt 1) processor s," \
+      "without our generators and analyzers $(spread times.txt 2), ratio $(spread times.txt 3)"
+    cd ..
+  done
+}
+
+for row in $rows; do
+  case $row in
+    start) measure_start ;;
+    compile) measure_compile ;;
+    *) echo "Unknown row '$row'; expected 'start' or 'compile'." >&2; exit 2 ;;
+  esac
+done
