@@ -1,5 +1,3 @@
-using OpenTelemetry.Metrics;
-
 namespace Waverless.AspNetCore.Telemetry;
 
 /// <summary>All metrics that have the same name in Prometheus.</summary>
@@ -11,7 +9,7 @@ internal sealed record MetricFamily(
     string Name,
     string Kind,
     string Unit,
-    IReadOnlyList<Metric> Metrics
+    IReadOnlyList<MetricValue> Metrics
 )
 {
     public const string Counter = "counter";
@@ -23,11 +21,10 @@ internal sealed record MetricFamily(
     /// have different types, only those with the first type are kept, because Prometheus rejects a
     /// response with both.
     /// </summary>
-    public static List<MetricFamily> Of(IReadOnlyList<Metric> metrics, bool isOpenMetrics) =>
+    public static List<MetricFamily> Of(IReadOnlyList<MetricValue> metrics, bool isOpenMetrics) =>
         [
             .. metrics
                 .Select(metric => Describe(metric, isOpenMetrics))
-                .Where(one => one.Kind.Length > 0)
                 .GroupBy(one => one.Name, StringComparer.Ordinal)
                 .OrderBy(family => family.Key, StringComparer.Ordinal)
                 .Select(family => Merge([.. family])),
@@ -42,25 +39,13 @@ internal sealed record MetricFamily(
             ],
         };
 
-    private static MetricFamily Describe(Metric metric, bool isOpenMetrics)
+    private static MetricFamily Describe(MetricValue metric, bool isOpenMetrics)
     {
-        var kind = KindOf(metric.MetricType);
-        var unit = PrometheusNames.UnitOf(metric.Unit);
+        var (kind, instrument) = (metric.Metric.Kind, metric.Metric.Instrument);
+        var unit = PrometheusNames.UnitOf(instrument.Unit);
         var name = isOpenMetrics
-            ? PrometheusNames.OpenMetricsName(metric.Name, unit, kind == Counter)
-            : PrometheusNames.TextName(metric.Name, unit, kind == Counter);
+            ? PrometheusNames.OpenMetricsName(instrument.Name, unit, kind == Counter)
+            : PrometheusNames.TextName(instrument.Name, unit, kind == Counter);
         return new MetricFamily(name, kind, unit, [metric]);
     }
-
-    /// <summary>
-    /// Returns the Prometheus type. Empty for exponential histograms, which are not exported.
-    /// </summary>
-    private static string KindOf(MetricType type) =>
-        type switch
-        {
-            MetricType.LongSum or MetricType.DoubleSum => Counter,
-            MetricType.Histogram => Histogram,
-            MetricType.ExponentialHistogram => "",
-            _ => Gauge,
-        };
 }

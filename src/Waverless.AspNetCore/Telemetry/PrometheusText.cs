@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text;
-using OpenTelemetry.Metrics;
 
 namespace Waverless.AspNetCore.Telemetry;
 
@@ -19,7 +18,7 @@ internal sealed class PrometheusText(
     /// <param name="metrics">Metrics to write.</param>
     public void Write(
         IEnumerable<KeyValuePair<string, object>> resource,
-        IReadOnlyList<Metric> metrics
+        IReadOnlyList<MetricValue> metrics
     )
     {
         Line(isOpenMetrics ? "# TYPE target info" : "# TYPE target_info gauge");
@@ -47,124 +46,77 @@ internal sealed class PrometheusText(
             Line($"# UNIT {family.Name} {family.Unit}");
         }
 
-        if (family.Metrics[0].Description is { Length: > 0 } help)
+        if (family.Metrics[0].Metric.Instrument.Description is { Length: > 0 } help)
         {
             Line($"# HELP {family.Name} {SeriesLabels.Escape(help, isQuoted: isOpenMetrics)}");
         }
 
-        foreach (var metric in family.Metrics)
+        foreach (var (metric, all) in family.Metrics)
         {
-            foreach (ref readonly var point in metric.GetMetricPoints())
+            foreach (var series in all)
             {
-                Write(family, metric.MetricType, in point);
+                Write(family.Name, metric, series);
             }
         }
     }
 
-    private void Write(MetricFamily family, MetricType type, in MetricPoint point)
+    private void Write(string name, CollectedMetric metric, SeriesValue series)
     {
-        var labels = SeriesLabels.Of(point.Tags, node);
-        switch (family.Kind)
+        var labels = SeriesLabels.Of(series.Tags, node);
+        var value = NumberOf(metric, series.Integer, series.Real);
+        switch (metric.Kind)
         {
             case MetricFamily.Histogram:
-                WriteHistogram(family.Name, labels, in point);
+                WriteBuckets(name, labels, metric, series);
+                Line($"{name}_sum{{{labels}}} {value}");
+                Line($"{name}_count{{{labels}}} {PrometheusNumbers.Of(series.Counts.Sum())}");
                 break;
             case MetricFamily.Counter:
                 var suffix = isOpenMetrics ? "_total" : "";
-                var exemplar = LatestExemplar(type, in point);
-                Line($"{family.Name}{suffix}{{{labels}}} {ValueOf(type, in point)}{exemplar}");
-                WriteCreated(family.Name, labels, in point);
+                Line($"{name}{suffix}{{{labels}}} {value}{ExemplarOf(metric, series, 0)}");
                 break;
             default:
-                Line($"{family.Name}{{{labels}}} {ValueOf(type, in point)}");
-                break;
+                Line($"{name}{{{labels}}} {value}");
+                return;
+        }
+
+        if (isOpenMetrics)
+        {
+            Line($"{name}_created{{{labels}}} {PrometheusNumbers.Of(metric.Created)}");
         }
     }
 
-    private void WriteHistogram(string name, string labels, in MetricPoint point)
+    private void WriteBuckets(
+        string name,
+        string labels,
+        CollectedMetric metric,
+        SeriesValue series
+    )
     {
         var count = 0L;
-        var lower = double.NegativeInfinity;
-        foreach (var bucket in point.GetHistogramBuckets())
+        foreach (var (bucket, bound) in metric.Bounds.Index())
         {
-            count += bucket.BucketCount;
-            var bound = bucket.ExplicitBound;
+            count += series.Counts[bucket];
             var le = isOpenMetrics
                 ? PrometheusNumbers.Canonical(bound)
                 : PrometheusNumbers.Of(bound);
-            var exemplar = ExemplarIn(lower, bound, in point);
+            var exemplar = ExemplarOf(metric, series, bucket);
             Line($"{name}_bucket{{{labels},le=\"{le}\"}} {PrometheusNumbers.Of(count)}{exemplar}");
-            lower = bound;
         }
-
-        Line($"{name}_sum{{{labels}}} {PrometheusNumbers.Of(point.GetHistogramSum())}");
-        Line($"{name}_count{{{labels}}} {PrometheusNumbers.Of(point.GetHistogramCount())}");
-        WriteCreated(name, labels, in point);
     }
 
-    private void WriteCreated(string name, string labels, in MetricPoint point)
+    private static string NumberOf(CollectedMetric metric, long integer, double real) =>
+        metric.IsInteger ? PrometheusNumbers.Of(integer) : PrometheusNumbers.Of(real);
+
+    /// <summary>Returns the exemplar of a bucket or a counter. Empty if there is none.</summary>
+    private string ExemplarOf(CollectedMetric metric, SeriesValue series, int bucket)
     {
-        if (isOpenMetrics)
-        {
-            Line($"{name}_created{{{labels}}} {PrometheusNumbers.Of(point.StartTime)}");
-        }
-    }
-
-    private static string ValueOf(MetricType type, in MetricPoint point) =>
-        type switch
-        {
-            MetricType.LongSum or MetricType.LongSumNonMonotonic => PrometheusNumbers.Of(
-                point.GetSumLong()
-            ),
-            MetricType.DoubleSum or MetricType.DoubleSumNonMonotonic => PrometheusNumbers.Of(
-                point.GetSumDouble()
-            ),
-            MetricType.LongGauge => PrometheusNumbers.Of(point.GetGaugeLastValueLong()),
-            _ => PrometheusNumbers.Of(point.GetGaugeLastValueDouble()),
-        };
-
-    /// <summary>Returns the newest exemplar of a counter. Empty if there is none.</summary>
-    private string LatestExemplar(MetricType type, in MetricPoint point)
-    {
-        var latest = default(Exemplar);
-        if (isOpenMetrics && point.TryGetExemplars(out var exemplars))
-        {
-            foreach (ref readonly var exemplar in exemplars)
-            {
-                latest = exemplar.Timestamp > latest.Timestamp ? exemplar : latest;
-            }
-        }
-
-        return TextOf(
-            in latest,
-            type == MetricType.LongSum
-                ? PrometheusNumbers.Of(latest.LongValue)
-                : PrometheusNumbers.Of(latest.DoubleValue)
-        );
-    }
-
-    /// <summary>Returns an exemplar of a histogram bucket. Empty if there is none.</summary>
-    private string ExemplarIn(double lower, double upper, in MetricPoint point)
-    {
-        if (isOpenMetrics && point.TryGetExemplars(out var exemplars))
-        {
-            foreach (ref readonly var exemplar in exemplars)
-            {
-                if (exemplar.DoubleValue > lower && exemplar.DoubleValue <= upper)
-                {
-                    return TextOf(in exemplar, PrometheusNumbers.Of(exemplar.DoubleValue));
-                }
-            }
-        }
-
-        return "";
-    }
-
-    private static string TextOf(in Exemplar exemplar, string value) =>
-        exemplar.TraceId == default
+        var one = series.Exemplars.ElementAtOrDefault(bucket);
+        return !isOpenMetrics || one.TraceId == default
             ? ""
-            : $" # {{trace_id=\"{exemplar.TraceId}\",span_id=\"{exemplar.SpanId}\"}} {value} "
-                + PrometheusNumbers.Of(exemplar.Timestamp);
+            : $" # {{trace_id=\"{one.TraceId}\",span_id=\"{one.SpanId}\"}} "
+                + $"{NumberOf(metric, one.Integer, one.Real)} {PrometheusNumbers.Of(one.Time)}";
+    }
 
     private void Line(string text)
     {

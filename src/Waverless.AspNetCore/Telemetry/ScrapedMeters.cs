@@ -1,7 +1,8 @@
 using System.Buffers;
+using System.Diagnostics.Metrics;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Net.Http.Headers;
-using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 using Waverless.Telemetry;
 using Waverless.Telemetry.Metrics;
@@ -11,8 +12,7 @@ namespace Waverless.AspNetCore.Telemetry;
 /// <summary>Collects the node's metrics and returns them for <c>GET /metrics</c>.</summary>
 internal sealed class ScrapedMeters : IDisposable
 {
-    private readonly MeterProvider _meters;
-    private readonly PullMetricExporter _collected = new();
+    private readonly MetricCollector _meters;
     private readonly SemaphoreSlim _scrapeLock = new(1);
     private readonly IServiceProvider _services;
     private Resource? _resource;
@@ -23,11 +23,7 @@ internal sealed class ScrapedMeters : IDisposable
     {
         _services = services;
         var options = HostTelemetry.OptionsOf(services);
-        _meters = NodeMeters
-            .CreateBuilder(services, options)
-            .SetResourceBuilder(ResourceBuilder.CreateEmpty())
-            .AddReader(new BaseExportingMetricReader(_collected))
-            .Build();
+        _meters = new(NodeMeters.NamesOf(options), services.GetRequiredService<IMeterFactory>());
     }
 
     /// <summary>
@@ -50,9 +46,8 @@ internal sealed class ScrapedMeters : IDisposable
     }
 
     /// <summary>
-    /// Reads all meters. Only one scrape can read at a time, because the SDK reuses the metrics
-    /// that it passes to an exporter. The lock is released before the response is sent, so a slow
-    /// client does not block others.
+    /// Reads all meters, for one scrape at a time. The lock is released before the response is sent, so a
+    /// slow client does not block others.
     /// </summary>
     private async Task<ReadOnlyMemory<byte>> ReadAsync(bool isOpenMetrics, CancellationToken ct)
     {
@@ -66,7 +61,7 @@ internal sealed class ScrapedMeters : IDisposable
                 new(NodeResource.Node, _node ??= NodeResource.NodeOf(_services))
             );
             var resource = _resource ??= CreateResource();
-            _collected.Read(metrics => text.Write(resource.Attributes, metrics));
+            text.Write(resource.Attributes, _meters.Read());
             _expectedBytes = Math.Max(output.WrittenCount, 1);
             return output.WrittenMemory;
         }

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using OpenTelemetry;
 
 namespace Waverless.AspNetCore.Telemetry;
 
@@ -11,9 +10,9 @@ internal static class SeriesLabels
     /// Formats a metric's tags and the node label as comma-separated Prometheus labels. Prometheus
     /// rejects duplicate labels, so tags that map to the same label are joined with a semicolon.
     /// </summary>
-    public static string Of(ReadOnlyTagCollection tags, KeyValuePair<string, string> node)
+    public static string Of(KeyValuePair<string, object?>[] tags, KeyValuePair<string, string> node)
     {
-        var labels = new List<KeyValuePair<string, string>>(tags.Count + 1);
+        var labels = new List<KeyValuePair<string, string>>(tags.Length + 1);
         foreach (var (name, value) in tags)
         {
             Add(labels, PrometheusNames.LabelName(name), TextOf(value));

@@ -22,6 +22,9 @@ internal static class NodeMeters
     /// </summary>
     private const int NodeSeriesMax = 100;
 
+    /// <summary>Maximum number of series for all other metrics, as in OpenTelemetry.</summary>
+    private const int OtherSeriesMax = 2000;
+
     private const string MeterPattern = "Waverless.*";
 
     /// <summary>
@@ -35,20 +38,26 @@ internal static class NodeMeters
         var host = services.GetRequiredService<IMeterFactory>();
         return Sdk.CreateMeterProviderBuilder()
             .SetExemplarFilter(ExemplarFilterType.TraceBased)
-            .AddMeter([MeterPattern, .. options.Meters])
+            .AddMeter(NamesOf(options))
             .AddView(instrument => ViewOf(instrument, host));
     }
 
-    private static MetricStreamConfiguration? ViewOf(Instrument instrument, IMeterFactory host)
-    {
-        var scope = instrument.Meter.Scope;
-        return scope is not null && !ReferenceEquals(scope, host) ? MetricStreamConfiguration.Drop
-            : IsPerFunction(instrument)
-                ? new MetricStreamConfiguration { CardinalityLimit = SeriesMax }
-            : IsNodeWide(instrument.Meter)
-                ? new MetricStreamConfiguration { CardinalityLimit = NodeSeriesMax }
-            : null;
-    }
+    /// <summary>Returns the names of the collected meters, with wildcards.</summary>
+    public static string[] NamesOf(TelemetryOptions options) => [MeterPattern, .. options.Meters];
+
+    /// <summary>Returns false for the instruments of another host in the process.</summary>
+    public static bool BelongsTo(Instrument instrument, IMeterFactory? host) =>
+        instrument.Meter.Scope is not { } scope || ReferenceEquals(scope, host);
+
+    public static int SeriesMaxOf(Instrument instrument) =>
+        IsPerFunction(instrument) ? SeriesMax
+        : IsNodeWide(instrument.Meter) ? NodeSeriesMax
+        : OtherSeriesMax;
+
+    private static MetricStreamConfiguration ViewOf(Instrument instrument, IMeterFactory host) =>
+        BelongsTo(instrument, host)
+            ? new() { CardinalityLimit = SeriesMaxOf(instrument) }
+            : MetricStreamConfiguration.Drop;
 
     /// <summary>
     /// Returns whether an instrument has a series for each function, trigger and outcome.

@@ -3,31 +3,21 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Text;
 using System.Text.RegularExpressions;
-using OpenTelemetry;
-using OpenTelemetry.Metrics;
-using OpenTelemetry.Resources;
 
 namespace Waverless.AspNetCore.Telemetry;
 
 /// <summary>Metrics in the text format of Prometheus.</summary>
 public sealed partial class PrometheusTextTests : IDisposable
 {
-    private readonly PullMetricExporter _collected = new();
     private readonly Meter _meter = new($"text-{Guid.NewGuid()}");
     private readonly Meter _other = new($"text-{Guid.NewGuid()}");
-    private readonly MeterProvider _provider;
+    private readonly MetricCollector _collector;
 
-    public PrometheusTextTests() =>
-        _provider = Sdk.CreateMeterProviderBuilder()
-            .ConfigureResource(resource => resource.Clear().AddService("shop"))
-            .SetExemplarFilter(ExemplarFilterType.TraceBased)
-            .AddMeter(_meter.Name, _other.Name)
-            .AddReader(new BaseExportingMetricReader(_collected))
-            .Build();
+    public PrometheusTextTests() => _collector = new([_meter.Name, _other.Name], host: null);
 
     public void Dispose()
     {
-        _provider.Dispose();
+        _collector.Dispose();
         _meter.Dispose();
         _other.Dispose();
     }
@@ -152,8 +142,7 @@ public sealed partial class PrometheusTextTests : IDisposable
     {
         var output = new ArrayBufferWriter<byte>();
         var text = new PrometheusText(output, isOpenMetrics, new("node", "1"));
-        var resource = _collected.ParentProvider.GetResource().Attributes;
-        _collected.Read(metrics => text.Write(resource, metrics));
+        text.Write([new("service.name", "shop")], _collector.Read());
         var lines = Encoding.UTF8.GetString(output.WrittenSpan).Split('\n');
         Assert.StartsWith("target_info{service_name=\"shop\"", lines[2], StringComparison.Ordinal);
         return Moment().Replace(string.Join('\n', lines[3..]), " T");
