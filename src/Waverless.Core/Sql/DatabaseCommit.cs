@@ -161,8 +161,7 @@ internal sealed class DatabaseCommit(
                 {
                     IsStatementError = failure.IsStatementError,
                 }
-            : failure.Thrown is { } thrown
-                ? new(thrown.Result.WithFunction(run.Call.Address), false)
+            : failure.Result is { } result ? new(result.WithFunction(run.Call.Address), false)
             : final.Failed(failure.Status, failure.Reason);
     }
 

@@ -43,6 +43,9 @@ internal interface ISharedTransaction : IExternalTransaction
     /// <see cref="IExternalTransaction.Failure"/> if the commit fails.
     /// </summary>
     ValueTask CommitAsync();
+
+    /// <summary>Adds the queued statements to the service scope of another attempt.</summary>
+    void QueueAgain(IServiceProvider scope) => throw new NotSupportedException();
 }
 
 /// <summary>Finds steps whose rows were committed before a crash, but whose results were not.</summary>

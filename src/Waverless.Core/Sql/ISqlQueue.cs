@@ -15,7 +15,7 @@ public interface ISqlQueue
 
     /// <summary>Queues one statement with the parameters <c>$1</c>, <c>$2</c> and so on.</summary>
     /// <param name="sql">The statement. Do not build it from the input of users.</param>
-    /// <param name="values">The values, or instances of <c>NpgsqlParameter</c>.</param>
+    /// <param name="values">The values, or instances of <c>NpgsqlParameter</c>, which can have names.</param>
     /// <exception cref="ArgumentException">The statement is empty, or a value is a stream.</exception>
     /// <exception cref="InvalidOperationException">The caller is not a running function or step.</exception>
     void AddRaw(string sql, params object?[]? values);

@@ -25,7 +25,6 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
     private readonly Lock _lock = new();
     private FunctionTransaction? _transaction;
     private QueuedTransaction? _queued;
-    private StepScope? _step;
     private NpgsqlConnection? _connection;
     private Task<NpgsqlTransaction>? _beginning;
     private Action<DbTransaction>? _onBegun;
@@ -78,7 +77,10 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
         && Isolation == IsolationLevel.ReadCommitted
         && Context.Host is InvocationHost
         && Context.Call.Replay?.Preview is null
-        && (!Context.Call.Function.IsWorkflow || _step is { CanFailInCommit: true });
+        && (
+            !Context.Call.Function.IsWorkflow
+            || StepScope.Of(Context) is { IsAlone: true, Unsent: null, Store: null }
+        );
 
     public override void CheckBeforeCommit(Func<string?> check)
     {
@@ -124,7 +126,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
             return;
         }
 
-        (queued.Owner, _step) = ((this, Context), StepScope.Of(Context));
+        queued.Owner = (this, Context);
         queued.MarkDue();
         if (CanJoinGroup && Groups.Admit(Context.Address.Function))
         {
@@ -330,7 +332,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
         var host = Context.Host as InvocationHost;
         var slot = new ConnectionSlot(ShareKey.Of(Context.Call, host?.Run), host?.Run)
         {
-            Step = (_step ?? StepScope.Of(Context))?.Strand,
+            Step = StepScope.Of(Context)?.Strand,
             IsCommitting = _hasEnded,
         };
         (_lastRequested, _isOpening) = (slot, true);

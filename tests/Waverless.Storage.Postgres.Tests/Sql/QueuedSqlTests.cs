@@ -52,14 +52,23 @@ public sealed class QueuedSqlTests : IAsyncDisposable
                 );
                 sql.AddRaw("INSERT INTO orders VALUES (2, $1::text)", array);
                 sql.AddRaw("INSERT INTO orders VALUES (3, coalesce($1, 'none'));", null);
-                (list[0], array[0], json.Value) = (0, "", "[]");
+                List<byte[]> nested =
+                [
+                    [1],
+                ];
+                sql.AddRaw(
+                    "INSERT INTO orders VALUES (@id, get_byte(@b[1], 0))",
+                    new NpgsqlParameter("b", nested),
+                    new NpgsqlParameter<int>("id", 4)
+                );
+                (list[0], array[0], json.Value, nested[0][0]) = (0, "", "[]", 0);
                 return Task.CompletedTask;
             }
         );
 
         await _host!.TextOfAsync("shop/run", new Order(1, ""));
 
-        Assert.Equal("{1}7{2} {a,b} none", await ItemsAsync());
+        Assert.Equal("{1}7{2} {a,b} none 1", await ItemsAsync());
     }
 
     [Fact]
@@ -70,6 +79,9 @@ public sealed class QueuedSqlTests : IAsyncDisposable
             (id, sql, _) =>
             {
                 kept = sql;
+                Assert.Throws<ArgumentException>(() =>
+                    sql.Add($"SELECT {new List<int>().AsReadOnly()}")
+                );
                 Assert.Throws<ArgumentException>(() =>
                     sql.Add($"DELETE FROM orders WHERE item LIKE '%{id}'")
                 );
@@ -380,6 +392,41 @@ public sealed class QueuedSqlTests : IAsyncDisposable
         );
 
         Assert.Equal((WorkflowState.Succeeded, 1), (ended!.State, _runs[1]));
+    }
+
+    [Fact]
+    public async Task A_workflow_is_cancelled_while_its_last_step_waits_for_a_row()
+    {
+        var host = await StartAsync(waverless =>
+            waverless.AddWorkflow(
+                "shop/flow",
+                (WorkflowContext flow, string input) =>
+                    flow.Step(
+                        "insert",
+                        () =>
+                        {
+                            flow.Services.GetRequiredService<ISqlQueue>()
+                                .Add($"INSERT INTO orders VALUES (1, '')");
+                            return Task.CompletedTask;
+                        }
+                    )
+            )
+        );
+        await using var other = new NpgsqlConnection($"{_database};Pooling=false");
+        await other.OpenAsync(Ct);
+        await SqlDatabase.RunAsync(await other.BeginTransactionAsync(Ct), "LOCK orders");
+        var workflows = host.Services.GetRequiredService<IWorkflows>();
+        var id = await workflows.StartAsync("shop/flow", "a", ct: Ct);
+        var shares = host.Services.GetRequiredService<ApplicationDatabase>().Connections.Shares;
+        await Eventually.HoldsAsync(() => shares.Read().Held.Exists(slot => slot.Step is not null));
+
+        await workflows.CancelAsync("shop/flow", id, ct: Ct);
+        await other.CloseAsync();
+
+        Assert.Equal(
+            WorkflowState.Cancelled,
+            (await workflows.WaitAsync("shop/flow", id, Ct))!.State
+        );
     }
 
     private Task<object?> ItemsAsync() =>

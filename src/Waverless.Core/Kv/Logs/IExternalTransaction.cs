@@ -39,6 +39,6 @@ internal sealed record TransactionFailure(InvocationStatus Status, string Reason
     /// <summary>Whether the function's own code has asked for the rollback.</summary>
     public bool IsRequested { get; init; }
 
-    /// <summary>The exception of a queued statement, and the run's result for it. Otherwise null.</summary>
-    public (Exception Exception, InvocationResult Result)? Thrown { get; init; }
+    /// <summary>The run's result for the exception of a queued statement. Otherwise null.</summary>
+    public InvocationResult? Result { get; init; }
 }

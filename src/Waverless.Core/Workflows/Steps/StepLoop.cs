@@ -219,9 +219,9 @@ internal sealed class StepLoop(
             return RetryConflicted(outcome.Step, isParallel);
         }
         catch (InvocationRefusedException)
-            when (end.Writes?.ChangedRows is { IsQueued: true, Failure: { } failure })
+            when (end.Writes?.ChangedRows is { IsQueued: true, Failure: not null } queued)
         {
-            LateStepFailures.Add(turn, outcome.Step, failure);
+            new UnsentStep(outcome, queued).KeepFor(turn);
             return RetryConflicted(outcome.Step, isParallel);
         }
         catch (Exception failure) when (end.Middleware is { } middleware)

@@ -61,7 +61,8 @@ internal sealed class StepRunner(
             var scope = new StepScope(turn.Function, isOfStep: true, attempt.Token)
             {
                 Permit = permit,
-                CanFailInCommit =
+                Unsent = UnsentStep.Take(turn, step.Number),
+                IsAlone =
                     steps.Count == 1
                     && run.Open is { HasReadySteps: false, NextWait: null }
                     && step is { Timeout: null, IsInterruptible: false, FailedAttempts: 0 }
@@ -101,7 +102,6 @@ internal sealed class StepRunner(
                 throw new StepFailedException(invalid);
             }
 
-            LateStepFailures.ThrowIfAny(turn, step.Number);
             using var held = HeldLimits.Enter(step.Limits);
             scope.Enter();
             if (step.Deferrals > 0)
@@ -259,7 +259,11 @@ internal sealed class StepRunner(
         {
             attempt.Permit?.Begin();
             return TurnScheduler.RunOutside(() =>
-                scope.SaveAfterAsync(attempt.Middleware?.RunAsync() ?? step.Code!(attempt.Token))
+                scope.SaveAfterAsync(
+                    scope.Unsent?.ResumeAsync(scope)
+                        ?? attempt.Middleware?.RunAsync()
+                        ?? step.Code!(attempt.Token)
+                )
             );
         }
 

@@ -35,8 +35,11 @@ internal sealed class StepScope(
     /// <summary>Null unless the step has named limits.</summary>
     public LimitPermit? Permit { get; init; }
 
-    /// <summary>Whether the step's queued SQL can wait until its commit, which blocks the turn.</summary>
-    public bool CanFailInCommit { get; init; }
+    /// <summary>Whether no other step, wait, limit or middleware depends on the end of this step.</summary>
+    public bool IsAlone { get; init; }
+
+    /// <summary>The earlier run that replaces the step's code. Null for none.</summary>
+    public UnsentStep? Unsent { get; init; }
 
     /// <summary>Identifies the attempt as a holder of locks, keys and rows.</summary>
     public NestedStrand Strand =>

@@ -33,7 +33,7 @@ internal sealed class GroupTransaction(FunctionConnections connections, List<Gro
         if (connections.Shares.HeldCount >= connections.Shares.Size)
         {
             // The holders of the connections can be waiting for this group.
-            return new(null, IsDelay: true);
+            return new(null, IsDelay: false, HasNoConnection: true);
         }
 
         var running = RunStatementsAsync();
@@ -137,8 +137,8 @@ internal sealed class GroupTransaction(FunctionConnections connections, List<Gro
             return new(
                 settings.Rows > 0 && next < members.Count ? next : null,
                 IsDelay: limit.IsCancellationRequested
-                    || _slot.Connection?.State != ConnectionState.Open
-                    || e is PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable }
+                    || e is PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable },
+                HasNoConnection: _slot.Connection?.State != ConnectionState.Open
             );
         }
     }
@@ -183,4 +183,5 @@ internal sealed class GroupTransaction(FunctionConnections connections, List<Gro
 /// <summary>Why a group was rolled back.</summary>
 /// <param name="Member">Index of the first run whose statements did not end. Null if it is unknown.</param>
 /// <param name="IsDelay">Whether another attempt could wait again.</param>
-internal readonly record struct GroupFault(int? Member, bool IsDelay);
+/// <param name="HasNoConnection">Whether the group got no connection, or has lost it.</param>
+internal readonly record struct GroupFault(int? Member, bool IsDelay, bool HasNoConnection = false);

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -9,7 +10,7 @@ namespace Waverless.Storage.Postgres.Sql;
 /// <summary>A statement with the values that it had when it was queued.</summary>
 internal readonly struct QueuedStatement(StatementText text, object?[] values)
 {
-    private readonly object[] _values = Array.ConvertAll(values, Copy);
+    private readonly object?[] _values = Array.ConvertAll(values, Copy);
 
     public bool CanShare => text.CanShare;
 
@@ -19,22 +20,28 @@ internal readonly struct QueuedStatement(StatementText text, object?[] values)
         var command = new NpgsqlBatchCommand(text.Sql);
         foreach (var value in _values)
         {
-            command.Parameters.Add(
-                value is NpgsqlParameter own ? own.Clone() : new() { Value = value }
-            );
+            var parameter =
+                (value as NpgsqlParameter)?.Clone() ?? new() { Value = value ?? DBNull.Value };
+            if (text.IsInterpolated)
+            {
+                parameter.ParameterName = "";
+            }
+
+            command.Parameters.Add(parameter);
         }
 
         return command;
     }
 
     // The function can reuse or dispose a value before the statement is sent.
-    private static object Copy(object? value) =>
+    private static object? Copy(object? value) =>
         value switch
         {
-            null => DBNull.Value,
-            IConvertible => value,
+            null or IConvertible => value,
             NpgsqlParameter parameter => CopyParameter(parameter),
-            Array array => array.Clone(),
+            object?[] array => CopyItems((IList)array.Clone()),
+            Array or BitArray => ((ICloneable)value).Clone(),
+            Dictionary<string, string?> pairs => new Dictionary<string, string?>(pairs),
             ReadOnlyMemory<byte> bytes => new ReadOnlyMemory<byte>(bytes.ToArray()),
             Memory<byte> bytes => new Memory<byte>(bytes.ToArray()),
             ArraySegment<byte> bytes => new ArraySegment<byte>(bytes.ToArray()),
@@ -44,7 +51,7 @@ internal readonly struct QueuedStatement(StatementText text, object?[] values)
                 new() { MaxDepth = int.MaxValue }
             ),
             JsonNode json => json.DeepClone(),
-            IList list => CopyList(list),
+            IEnumerable when value.GetType().IsGenericType => CopyGeneric(value),
             Stream or TextReader => throw new ArgumentException(
                 "A queued statement cannot read a stream. Pass an array, or use an NpgsqlTransaction."
             ),
@@ -54,20 +61,35 @@ internal readonly struct QueuedStatement(StatementText text, object?[] values)
     private static NpgsqlParameter CopyParameter(NpgsqlParameter parameter)
     {
         var copy = parameter.Clone();
-        copy.ParameterName = "";
-        if (parameter.Value is not null || parameter.GetType() == typeof(NpgsqlParameter))
-        {
-            copy.Value = Copy(parameter.Value);
-        }
-
+        copy.Value = Copy(parameter.Value);
         return copy;
     }
 
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(List<>))]
     [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "The type is List<T>.")]
-    private static object CopyList(IList list) =>
-        list.GetType() is { IsGenericType: true } type
-        && type.GetGenericTypeDefinition() == typeof(List<>)
-            ? Activator.CreateInstance(type, [list])!
-            : list;
+    private static object CopyGeneric(object items)
+    {
+        var kind = items.GetType().GetGenericTypeDefinition();
+        if (kind == typeof(List<>))
+        {
+            return CopyItems((IList)Activator.CreateInstance(items.GetType(), [items])!);
+        }
+
+        return
+            kind == typeof(ArraySegment<>) || (items is IList && kind != typeof(ImmutableArray<>))
+            ? throw new ArgumentException(
+                $"A queued statement cannot copy a '{items.GetType()}'. Call ToArray() on the value."
+            )
+            : items;
+    }
+
+    private static IList CopyItems(IList items)
+    {
+        for (var index = 0; index < items.Count; index++)
+        {
+            items[index] = Copy(items[index]);
+        }
+
+        return items;
+    }
 }

@@ -132,7 +132,8 @@ internal sealed class QueuedTransaction : ISharedTransaction, IPrecedingTransact
         var (commits, app, operations) = (Run.Commits, Owner.Context.Address.App, commit.Mark());
         if (CanShare)
         {
-            commit.Transaction = Join();
+            var member = Join();
+            commit.Transaction = member;
             var result = await commits.CommitAsync(
                 app,
                 home,
@@ -143,6 +144,12 @@ internal sealed class QueuedTransaction : ISharedTransaction, IPrecedingTransact
             if (result.Rejection != CommitRejection.TransactionFailed)
             {
                 return result;
+            }
+
+            if (member.Head is null)
+            {
+                // The partition is on another node, or cannot stage commits.
+                Owner.Database.Groups.Separate(member);
             }
 
             commit.ResetTo(operations);
@@ -157,6 +164,9 @@ internal sealed class QueuedTransaction : ISharedTransaction, IPrecedingTransact
         return await commits.CommitAsync(app, home, commit, origin, CancellationToken.None);
     }
 
+    public void QueueAgain(IServiceProvider scope) =>
+        _statements.ForEach(((FunctionDatabase)RunDatabase.Of(scope)!).Queue);
+
     private GroupMember Join() =>
         new(Owner.Database.Groups, Owner.Context.Address.Function, _statements)
         {
@@ -165,6 +175,13 @@ internal sealed class QueuedTransaction : ISharedTransaction, IPrecedingTransact
 
     private async Task<bool> TryRunAloneAsync()
     {
+        if (Owner.Context.Call.Function.IsWorkflow)
+        {
+            // A wait for rows would keep the turn from receiving its messages.
+            _failure = new(InvocationStatus.Conflict, "The step's SQL needs its own transaction.");
+            return false;
+        }
+
         var database = Owner.Database;
         using var bound = Run.Attempt.BoundWait(Run.Time);
         try
@@ -186,36 +203,17 @@ internal sealed class QueuedTransaction : ISharedTransaction, IPrecedingTransact
     private TransactionFailure FailureOf(Exception e)
     {
         var ((database, context), caller) = (Owner, Run.Attempt.Cancellation);
-        var (environment, isStep) = (
-            context.Resources.Environment,
-            context.Call.Function.IsWorkflow
-        );
+        var environment = context.Resources.Environment;
         var result =
             e is OperationCanceledException
                 ? InvocationOutcome.OfToken(environment, context.Call, caller)
-                : Run.Log.WithoutSecrets(
-                    InvocationOutcome.OfException(
-                        environment,
-                        context,
-                        e,
-                        caller,
-                        isHandled: isStep
-                    )
-                );
-        if (database.IsUnreached && (isStep || result.Status == InvocationStatus.TimedOut))
+                : InvocationOutcome.OfException(environment, context, e, caller);
+        return (database.FailureOf(e) ?? new(result.Status, result.Error!)) with
         {
-            // An outage uses no attempt of a step.
-            return new(
-                isStep ? InvocationStatus.Conflict : InvocationStatus.Unavailable,
-                InvocationOutcome.NotConnected(context.Call).Error!
-            );
-        }
-
-        return e is OperationCanceledException
-            ? new(result.Status, result.Error!)
-            : (database.FailureOf(e) ?? new(result.Status, result.Error!)) with
-            {
-                Thrown = (e, result),
-            };
+            Result =
+                result.Status == InvocationStatus.TimedOut && database.IsUnreached
+                    ? InvocationOutcome.NotConnected(context.Call)
+                    : Run.Log.WithoutSecrets(result),
+        };
     }
 }

@@ -36,6 +36,15 @@ internal sealed class SqlGroups(FunctionConnections connections)
         }
     }
 
+    /// <summary>Keeps the next runs of a member's function out of groups.</summary>
+    public void Separate(GroupMember member)
+    {
+        lock (_gate)
+        {
+            _separate[member.Function] = SeparateRuns;
+        }
+    }
+
     public void Add(GroupMember member)
     {
         lock (_gate)
@@ -105,14 +114,11 @@ internal sealed class SqlGroups(FunctionConnections connections)
 
         var (first, end) =
             fault.Member is { } index ? (index, index + 1)
-            : fault.IsDelay || members.Count == 1 ? (0, members.Count)
+            : fault.IsDelay || fault.HasNoConnection || members.Count == 1 ? (0, members.Count)
             : (members.Count / 2, members.Count / 2);
         if (fault.IsDelay)
         {
-            lock (_gate)
-            {
-                members[first..end].ForEach(member => _separate[member.Function] = SeparateRuns);
-            }
+            members[first..end].ForEach(Separate);
         }
 
         await CommitAsync(members[..first]);

@@ -14,6 +14,9 @@ internal sealed partial class StatementText(string sql)
 
     public string Sql => sql;
 
+    /// <summary>Whether the names of parameters have no meaning.</summary>
+    public bool IsInterpolated { get; private init; }
+
     /// <summary>Whether the statement only changes rows, and no state of its transaction.</summary>
     public bool CanShare { get; } = ChangesRows().IsMatch(sql) && !UsesTransaction().IsMatch(sql);
 
@@ -34,7 +37,7 @@ internal sealed partial class StatementText(string sql)
                     + "parameters, so remove the quotes. For a name that varies, use AddRaw.",
                 nameof(sql)
             )
-            : new(marked.Replace(Mark, "$", StringComparison.Ordinal));
+            : new(marked.Replace(Mark, "$", StringComparison.Ordinal)) { IsInterpolated = true };
     }
 
     [GeneratedRegex(

@@ -109,6 +109,7 @@ internal static class PayloadArgument
             $"The parameter {parameter} is neither a registered service nor a type that can be "
                 + "read from JSON, because it is abstract. Expected a registered service or a "
                 + "concrete type."
+                + NeededService.HintFor(parameter.Type)
         );
     }
 
