@@ -88,7 +88,7 @@ internal sealed class ByteBuffer(int bytesMax, Func<Exception> refuse) : IBuffer
         Account?.Hold(held);
         var larger = IsPooled((int)capacity)
             ? ArrayPool<byte>.Shared.Rent((int)capacity)
-            : new byte[capacity];
+            : GC.AllocateUninitializedArray<byte>((int)capacity);
         Written.CopyTo(larger);
         Replace(larger);
         _heldBytes = held;

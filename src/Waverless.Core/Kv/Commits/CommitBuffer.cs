@@ -21,7 +21,8 @@ internal struct CommitBuffer
     // collections.
     private const int KeptBytesMax = (1024 + 256) * 1024;
 
-    // Room for the small fields after a large value, so that they do not double the buffer.
+    // Room for the small fields after a large value, so that they do not double the buffer. A further
+    // 1/64 of the size is for the events of the value.
     private const int SpareBytes = 32;
 
     private byte[] _bytes = new byte[256];
@@ -204,7 +205,10 @@ internal struct CommitBuffer
         var needed = _mark.Length + bytes;
         if (needed > _bytes.Length)
         {
-            Array.Resize(ref _bytes, Math.Max(needed + SpareBytes, _bytes.Length * 2));
+            Array.Resize(
+                ref _bytes,
+                Math.Max(needed + SpareBytes + (needed / 64), _bytes.Length * 2)
+            );
         }
     }
 
