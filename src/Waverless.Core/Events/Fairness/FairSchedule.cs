@@ -19,7 +19,7 @@ internal sealed class FairSchedule(Action<KeyAccount> wake)
     private const double RunTimeMin = 1e-6;
 
     private readonly Dictionary<string, KeyAccount> _accounts = new(StringComparer.Ordinal);
-    private readonly RankedHeap _ready = new();
+    private RankedHeap _ready;
     private double _time;
     private double _runTime = RunTimeMin;
     private long _tickets;

@@ -305,7 +305,7 @@ internal sealed class FunctionQueue : ILimitWaiter
         lock (_lock)
         {
             _policy.Running--;
-            lane.State.Running--;
+            lane.State.End(run.Event, run.Permit);
             _free.Count++;
             _schedule.End(run.Account, run.Charge, elapsed, run.Weight);
             isEmpty = lane.State.Events.AvailableCount == 0;

@@ -5,11 +5,13 @@ namespace Waverless.Events;
 /// <summary>The events and the used run time of one fairness key, in all lanes of a function.</summary>
 internal sealed class KeyAccount(Action<KeyAccount> wake, string? key) : Ranked, ILimitWaiter
 {
+    private RankedHeap _shares;
+
     /// <summary>The fairness key. Null for the events without a key.</summary>
     public string? Key => key;
 
     /// <summary>The key's shares that can start an event.</summary>
-    public RankedHeap Shares { get; } = new();
+    public ref RankedHeap Shares => ref _shares;
 
     /// <summary>Number of the key's shares, including those that cannot start an event.</summary>
     public int ShareCount { get; set; }

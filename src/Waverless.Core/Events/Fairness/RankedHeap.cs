@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Waverless.Events;
 
 /// <summary>An item of a <see cref="RankedHeap"/>, ordered by priority, used time and ticket.</summary>
@@ -21,40 +23,41 @@ internal abstract class Ranked
 }
 
 /// <summary>A binary heap that, unlike <c>PriorityQueue</c>, moves any item in logarithmic time.</summary>
-internal sealed class RankedHeap
+/// <remarks>The heap of a key usually has one item, and then needs no object.</remarks>
+internal struct RankedHeap
 {
     // An array of structs needs no type check for each write.
-    private ValueTuple<Ranked>[] _items = new ValueTuple<Ranked>[1];
+    private ValueTuple<Ranked>[]? _rest;
+    private Ranked _first;
 
     public int Count { get; private set; }
 
-    public Ranked? First => _items[0].Item1;
+    public readonly Ranked? First => _first;
 
     /// <summary>Adds an item, or moves it after its rank has changed.</summary>
     public void Place(Ranked item)
     {
         var index = item.Index < 0 ? Count++ : item.Index;
-        if (Count > _items.Length)
+        if (Count > 1 + (_rest?.Length ?? 0))
         {
-            Array.Resize(ref _items, 2 * Count);
+            Array.Resize(ref _rest, 2 * Count);
         }
 
-        while (index > 0 && item.IsBefore(_items[(index - 1) / 2].Item1))
+        while (index > 0 && item.IsBefore(At((index - 1) / 2)))
         {
-            Set(index, _items[(index - 1) / 2].Item1);
+            Set(index, At((index - 1) / 2));
             index = (index - 1) / 2;
         }
 
         for (var child = (2 * index) + 1; child < Count; child = (2 * index) + 1)
         {
-            child +=
-                child + 1 < Count && _items[child + 1].Item1.IsBefore(_items[child].Item1) ? 1 : 0;
-            if (!_items[child].Item1.IsBefore(item))
+            child += child + 1 < Count && At(child + 1).IsBefore(At(child)) ? 1 : 0;
+            if (!At(child).IsBefore(item))
             {
                 break;
             }
 
-            Set(index, _items[child].Item1);
+            Set(index, At(child));
             index = child;
         }
 
@@ -69,8 +72,8 @@ internal sealed class RankedHeap
             return;
         }
 
-        var last = _items[--Count].Item1;
-        _items[Count] = default;
+        var last = At(--Count);
+        At(Count) = null!;
         if (last != item)
         {
             last.Index = item.Index;
@@ -80,5 +83,8 @@ internal sealed class RankedHeap
         item.Index = -1;
     }
 
-    private void Set(int index, Ranked item) => (_items[index].Item1, item.Index) = (item, index);
+    [UnscopedRef]
+    private ref Ranked At(int index) => ref index == 0 ? ref _first : ref _rest![index - 1].Item1;
+
+    private void Set(int index, Ranked item) => (At(index), item.Index) = (item, index);
 }

@@ -3,7 +3,7 @@ namespace Waverless.Events;
 /// <summary>The events of a lane that have the same fairness key and priority.</summary>
 internal sealed class LaneShare(int lane, LaneBand band, KeyAccount account) : Ranked
 {
-    private readonly PriorityQueue<PendingEvent, CommitOrder> _ready = new(1);
+    private ReadyEvents _ready;
     private Queue<PendingEvent>? _retries;
 
     /// <summary>Number of the share's lane within its queue.</summary>
@@ -34,7 +34,7 @@ internal sealed class LaneShare(int lane, LaneBand band, KeyAccount account) : R
     /// <summary>Number of further ranges on disk, each for one ordering key.</summary>
     public int KeyRangeCount { get; set; }
 
-    public PendingEvent First => HasReadyRetry ? _retries!.Peek() : _ready.Peek();
+    public PendingEvent First => HasReadyRetry ? _retries!.Peek() : _ready.First;
 
     public void Enqueue(PendingEvent pending)
     {
@@ -44,13 +44,13 @@ internal sealed class LaneShare(int lane, LaneBand band, KeyAccount account) : R
         }
         else
         {
-            _ready.Enqueue(pending, pending.Order);
+            _ready.Add(pending);
         }
     }
 
     public PendingEvent Remove(PendingEvent pending)
     {
-        if (!_ready.Remove(pending, out _, out _))
+        if (!_ready.Remove(pending))
         {
             _retries = new(_retries!.Where(retry => retry != pending));
         }

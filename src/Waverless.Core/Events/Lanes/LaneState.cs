@@ -157,6 +157,18 @@ internal sealed class LaneState : IDisposable
         return pending;
     }
 
+    /// <summary>Ends a run. The event can already have the permit of its next run.</summary>
+    public void End(PendingEvent pending, LimitPermit? permit)
+    {
+        Running--;
+
+        // An event that has waited is in an older generation, and would keep its permit from being collected.
+        if (pending.Permit == permit)
+        {
+            pending.Permit = null;
+        }
+    }
+
     /// <summary>Replaces an event with its retry. Returns false if the event has ended.</summary>
     public bool TryPostpone(PendingEvent former, PendingEvent pending)
     {

@@ -64,6 +64,9 @@ internal sealed class PendingEvent
     /// <summary>Place in the lane's <see cref="TrackedEvents"/>.</summary>
     public int Slot { get; set; }
 
+    /// <summary>The next event in the list of its <see cref="ReadyEvents"/>, or null.</summary>
+    public PendingEvent? NextReady { get; set; }
+
     /// <summary>The ordering key that the event holds or waits for. Null if there is none.</summary>
     public KeyChain? Chain { get; set; }
 
@@ -199,11 +202,7 @@ internal sealed class PendingEvent
     }
 
     /// <summary>Permit of the current run or batch. Null if the function has no named limits.</summary>
-    public LimitPermit? Permit
-    {
-        get => _rare?.Permit;
-        set => RareFor(value)?.Permit = value;
-    }
+    public LimitPermit? Permit { get; set; }
 
     /// <summary>
     /// Whether the event holds its ordering key. If so, the event can run, and later events with the
@@ -259,7 +258,6 @@ internal sealed class PendingEvent
         public object? Progress;
         public object? Tag;
         public IEventAttempt? Run;
-        public LimitPermit? Permit;
     }
 }
 

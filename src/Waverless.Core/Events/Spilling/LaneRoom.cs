@@ -5,6 +5,8 @@ namespace Waverless.Events;
 /// </summary>
 internal sealed class LaneRoom(EventBounds bounds, FairSchedule schedule)
 {
+    private const int ManyShares = 64;
+
     /// <summary>Number of the lane's shares.</summary>
     public int ShareCount { get; set; }
 
@@ -68,11 +70,14 @@ internal sealed class LaneRoom(EventBounds bounds, FairSchedule schedule)
                             && HasRoom(range, chain)
                         )
                     : (
-                        share.ReadyCount + share.BlockedCount <= PerShare / 2
+                        share.ReadyCount + share.BlockedCount <= RefillAt
                         || share.ReadyCount < ReadyMin
                     ) && HasRoom(share)
             );
     }
+
+    // A read passes the events of all shares, so many shares wait until each has room for more of them.
+    private int RefillAt => PerShare / (ShareCount > ManyShares ? 8 : 2);
 
     private int ReadyMin => Math.Clamp(PerShare / 8, 1, 8);
 

@@ -68,6 +68,12 @@ internal static class EventErrors
             return false;
         }
 
+        if (count == 0)
+        {
+            // Another empty array would differ from the default of a record.
+            return true;
+        }
+
         var read = ImmutableArray.CreateBuilder<EventError>((int)count);
         for (var i = 0; i < (int)count; i++)
         {
