@@ -108,10 +108,16 @@ internal sealed class KeyPartitioner
     }
 
     /// <inheritdoc cref="PartitionOfValue(ReadOnlySpan{byte})"/>
-    public int PartitionOfValue(string value) =>
-        PartitionOfValue(
-            Encoding.UTF8.GetBytes(IsKeyed ? PartitionKeyText.Normalize(value) : value)
+    public int PartitionOfValue(string value)
+    {
+        value = IsKeyed ? PartitionKeyText.Normalize(value) : value;
+        Span<byte> small = stackalloc byte[128];
+        return PartitionOfValue(
+            Encoding.UTF8.TryGetBytes(value, small, out var length)
+                ? small[..length]
+                : Encoding.UTF8.GetBytes(value)
         );
+    }
 
     /// <summary>
     /// Returns the partition of all keys in which the partitioning placeholder has the given value.

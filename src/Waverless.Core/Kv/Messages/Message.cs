@@ -18,13 +18,23 @@ internal sealed record Message(
     MessageOptions Options
 )
 {
+    private readonly Rare _rare = Rare.None;
+
     /// <summary>
     /// Caller to which the idempotency key belongs. Null if the key belongs to the sender's app.
     /// </summary>
-    public string? Principal { get; init; }
+    public string? Principal
+    {
+        get => _rare.Principal;
+        init => _rare = value == Principal ? _rare : _rare with { Principal = value };
+    }
 
     /// <summary>Compartment of the idempotency key. Null if keys are shared.</summary>
-    public string? KeyCompartment { get; init; }
+    public string? KeyCompartment
+    {
+        get => _rare.KeyCompartment;
+        init => _rare = value == KeyCompartment ? _rare : _rare with { KeyCompartment = value };
+    }
 
     /// <summary>Flags that the platform sets on the event.</summary>
     public EventFlags Flags { get; init; }
@@ -36,7 +46,11 @@ internal sealed record Message(
     public ReadOnlyMemory<byte> Request { get; init; }
 
     /// <summary>Method and URL that an idempotency key covers. Null if it covers only the payload.</summary>
-    public string? RequestLine { get; init; }
+    public string? RequestLine
+    {
+        get => _rare.RequestLine;
+        init => _rare = value == RequestLine ? _rare : _rare with { RequestLine = value };
+    }
 
     /// <summary>
     /// Whether the target can be any function that accepts calls or messages, even if the sender does
@@ -75,19 +89,39 @@ internal sealed record Message(
     public bool HasFinalKey { get; init; }
 
     /// <summary>Why the message is stored as a dead letter. Null for a message that runs.</summary>
-    public string? Error { get; init; }
+    public string? Error
+    {
+        get => _rare.Error;
+        init => _rare = value == Error ? _rare : _rare with { Error = value };
+    }
 
     /// <summary>Null for a message that does not expire.</summary>
-    public ExpiryTiming? Expiry { get; init; }
+    public ExpiryTiming? Expiry
+    {
+        get => _rare.Expiry;
+        init => _rare = value == Expiry ? _rare : _rare with { Expiry = value };
+    }
 
     /// <summary>Phrase that completes "the partition key ...". Null unless the key is invalid.</summary>
-    public string? KeyError { get; init; }
+    public string? KeyError
+    {
+        get => _rare.KeyError;
+        init => _rare = value == KeyError ? _rare : _rare with { KeyError = value };
+    }
 
     /// <summary>The text of a truncated partition key. Null if the key is short or inherited.</summary>
-    public string? LongKey { get; init; }
+    public string? LongKey
+    {
+        get => _rare.LongKey;
+        init => _rare = value == LongKey ? _rare : _rare with { LongKey = value };
+    }
 
     /// <summary>The sender's partition key at other levels. Null if it is the same, or not needed.</summary>
-    public string? SenderSpelling { get; init; }
+    public string? SenderSpelling
+    {
+        get => _rare.SenderSpelling;
+        init => _rare = value == SenderSpelling ? _rare : _rare with { SenderSpelling = value };
+    }
 
     /// <summary>Value that selects the partition in a keyed app if the message has no key at all.</summary>
     public string? Spread { get; init; }
@@ -95,15 +129,27 @@ internal sealed record Message(
     /// <summary>
     /// Creation time of the event that this message forwards, in Unix milliseconds. Null for a new message.
     /// </summary>
-    public long? ForwardedFromMs { get; init; }
+    public long? ForwardedFromMs
+    {
+        get => _rare.ForwardedFromMs;
+        init => _rare = value == ForwardedFromMs ? _rare : _rare with { ForwardedFromMs = value };
+    }
 
     /// <summary>
     /// Baggage of the sender at the time of the send. Null for that of the commit's writer.
     /// </summary>
-    public Baggage? SenderBaggage { get; init; }
+    public Baggage? SenderBaggage
+    {
+        get => _rare.SenderBaggage;
+        init => _rare = value == SenderBaggage ? _rare : _rare with { SenderBaggage = value };
+    }
 
     /// <summary>Context of a message from the outbox. Null for that of the commit's writer.</summary>
-    public StrongBox<WorkContext>? Sender { get; init; }
+    public StrongBox<WorkContext>? Sender
+    {
+        get => _rare.Sender;
+        init => _rare = value == Sender ? _rare : _rare with { Sender = value };
+    }
 
     /// <summary>Depth in its cascade of the function that has put the message into an outbox.</summary>
     public ushort SenderDepth { get; init; }
@@ -321,5 +367,23 @@ internal sealed record Message(
         return Tag is { Spread: null }
             ? known ?? 0
             : layout.IdOfValue(Options.GroupKey ?? Tag?.Spread ?? Spread).Number;
+    }
+
+    /// <summary>The fields that most messages lack.</summary>
+    private sealed record Rare(
+        string? Principal = null,
+        string? KeyCompartment = null,
+        string? RequestLine = null,
+        string? Error = null,
+        string? KeyError = null,
+        string? LongKey = null,
+        string? SenderSpelling = null,
+        ExpiryTiming? Expiry = null,
+        long? ForwardedFromMs = null,
+        Baggage? SenderBaggage = null,
+        StrongBox<WorkContext>? Sender = null
+    )
+    {
+        public static readonly Rare None = new();
     }
 }

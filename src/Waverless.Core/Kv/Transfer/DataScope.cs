@@ -12,6 +12,8 @@ internal readonly record struct DataScope(string? App, string? Compartment)
     /// <summary>Time for which the fence of a compartment outlasts the runs that it rejects.</summary>
     private const long FenceLifetimeMs = 30 * TimeSpan.MillisecondsPerDay;
 
+    private const int HashBytes = 16;
+
     public static ReadOnlySpan<byte> AppFenceKey => "closed/"u8;
 
     /// <summary>The scope that is closed for this one. A compartment is closed in all apps.</summary>
@@ -22,7 +24,20 @@ internal readonly record struct DataScope(string? App, string? Compartment)
 
     /// <summary>Identifies a compartment in the records that outlast its erasure.</summary>
     public static byte[] HashOf(string compartment) =>
-        SHA256.HashData(Encoding.UTF8.GetBytes(compartment))[..16];
+        SHA256.HashData(Encoding.UTF8.GetBytes(compartment))[..HashBytes];
+
+    /// <summary>Makes a commit check the <see cref="FenceKey"/> of a compartment.</summary>
+    public static void RequireOpen(Commit commit, string compartment, long version)
+    {
+        Span<byte> text = stackalloc byte[128];
+        Span<byte> key = stackalloc byte[AppFenceKey.Length + SHA256.HashSizeInBytes];
+        text = Encoding.UTF8.TryGetBytes(compartment, text, out var length)
+            ? text[..length]
+            : Encoding.UTF8.GetBytes(compartment);
+        AppFenceKey.CopyTo(key);
+        SHA256.HashData(text, key[AppFenceKey.Length..]);
+        commit.RequireOpen(key[..(AppFenceKey.Length + HashBytes)], version);
+    }
 
     public static (long Version, bool IsClosed) ReadFence(ReadOnlySpan<byte> value) =>
         value.Length > sizeof(long)

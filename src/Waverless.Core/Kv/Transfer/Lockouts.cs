@@ -209,7 +209,7 @@ internal sealed class Lockouts
         {
             if (one is not null)
             {
-                commit.RequireOpen(new DataScope(null, one).FenceKey, version);
+                DataScope.RequireOpen(commit, one, version);
             }
 
             return FindRefusal(null, one, version);

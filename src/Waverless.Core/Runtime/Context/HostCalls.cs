@@ -149,7 +149,7 @@ internal static class HostCalls
             && key.Span.Length + value.Length <= SpareBytesMax
             && context.Host is InvocationHost { Run.IsAtomic: true };
         var batch = isBorrowed
-            ? Interlocked.Exchange(ref t_spare, null) ?? new()
+            ? Interlocked.Exchange(ref t_spare, null) ?? new() { Mapped = new() }
             : reused ??= new();
         try
         {

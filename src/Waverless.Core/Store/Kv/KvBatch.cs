@@ -34,6 +34,9 @@ public sealed partial class KvBatch
     /// <summary>Whether the batch carries the one change of a call such as <c>SetAsync</c>.</summary>
     internal bool IsSingle { get; init; }
 
+    /// <summary>The reused result of <see cref="WithKeys"/>, for a batch with only plain writes.</summary>
+    internal KvBatch? Mapped { get; init; }
+
     /// <summary>Whether the batch also changes the index entries of the entities that it changes.</summary>
     internal bool MaintainsIndexes { get; set; }
 
@@ -337,21 +340,22 @@ public sealed partial class KvBatch
     internal KvBatch Copy() => (KvBatch)MemberwiseClone();
 
     /// <summary>Returns a batch with other data keys and the same messages and records.</summary>
-    internal KvBatch WithKeys(Func<KvKey, KvKey> map)
+    internal KvBatch WithKeys<T>(T state, Func<KvKey, T, KvKey> map)
     {
         foreach (var blob in CollectionsMarshal.AsSpan(_blobs))
         {
-            blob.DemandStoredAs(map(blob.Key));
+            blob.DemandStoredAs(map(blob.Key, state));
         }
 
-        var copy = Copy();
-        copy.Commit = new() { Ownership = Commit.Ownership };
-        copy.NamedKeys = NamedKeys?.ToDictionary(one => map(one.Key), one => one.Value);
+        Mapped?.Clear();
+        var copy = Mapped ?? Copy();
+        copy.Commit = Mapped?.Commit ?? new() { Ownership = Commit.Ownership };
+        copy.NamedKeys = NamedKeys is null ? null : Map(NamedKeys, state, map);
         for (var reader = Commit.Read(); reader.TryRead(out var operation); )
         {
             if (operation.HasDataKey)
             {
-                operation.Key = map(new(operation.Key.ToArray())).Span;
+                operation.Key = map(new(Commit.Buffer.MemoryOf(operation.Key)), state).Span;
                 copy.Commit.AddEncoded(operation);
             }
             else
@@ -361,6 +365,12 @@ public sealed partial class KvBatch
         }
 
         return copy;
+
+        static Dictionary<KvKey, string> Map(
+            Dictionary<KvKey, string> named,
+            T state,
+            Func<KvKey, T, KvKey> map
+        ) => named.ToDictionary(one => map(one.Key, state), one => one.Value);
     }
 
     /// <summary>Returns a copy whose messages need no declarations, like the calls of a workflow.</summary>

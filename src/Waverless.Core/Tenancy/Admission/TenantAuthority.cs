@@ -50,19 +50,22 @@ internal sealed class TenantAuthority : IKeyAuthority
         var lacksTenant =
             (found.Key ?? sender.Baggage.Compartment) is null
             && (NeedsTenant(message.Job?.Then) || NeedsTenant(message.Job?.OnFailure));
-        return message with
-        {
-            PartitionKey = found.Key,
-            KeyError =
-                message.KeyError
-                ?? found.Error
-                ?? (
-                    lacksTenant
-                        ? "is missing, but Then or OnFailure needs one. Use TenantScope.Begin"
-                        : null
-                ),
-            IsBound = true,
-        };
+        var error =
+            message.KeyError
+            ?? found.Error
+            ?? (
+                lacksTenant
+                    ? "is missing, but Then or OnFailure needs one. Use TenantScope.Begin"
+                    : null
+            );
+        return message.IsBound && (message.PartitionKey, message.KeyError) == (found.Key, error)
+            ? message
+            : message with
+            {
+                PartitionKey = found.Key,
+                KeyError = error,
+                IsBound = true,
+            };
 
         bool NeedsTenant(FunctionAddress? next) =>
             next is { } at

@@ -165,7 +165,22 @@ internal sealed class TenantStore(AppKvStore stored, AmbientCompartment? selecte
             );
     }
 
-    public async ValueTask<CommitResult> CommitAsync(KvBatch batch, CancellationToken ct = default)
+    public ValueTask<CommitResult> CommitAsync(KvBatch batch, CancellationToken ct = default)
+    {
+        try
+        {
+            // A single message has no key to translate.
+            return batch is { IsSingle: true, Commit.OperationCount: 0 } && stored.Ready.IsReady
+                ? stored.CommitAsync(batch, ct)
+                : CommitKeysAsync(batch, ct);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            return ValueTask.FromException<CommitResult>(failure);
+        }
+    }
+
+    private async ValueTask<CommitResult> CommitKeysAsync(KvBatch batch, CancellationToken ct)
     {
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(batch);
@@ -178,7 +193,10 @@ internal sealed class TenantStore(AppKvStore stored, AmbientCompartment? selecte
         if (!view.Caller.IsAcross)
         {
             return await stored.CommitAsync(
-                batch.WithKeys(key => view.ToStored(key, isWrite: true, batch.MaintainsIndexes)),
+                batch.WithKeys(
+                    (view, batch.MaintainsIndexes),
+                    static (key, by) => by.view.ToStored(key, isWrite: true, by.MaintainsIndexes)
+                ),
                 ct
             );
         }
@@ -375,6 +393,8 @@ internal sealed class TenantStore(AppKvStore stored, AmbientCompartment? selecte
         public ValueTask<CommitResult> CommitQuietlyAsync(KvBatch batch) =>
             store
                 .Open(view, KeyClass.Private, ct)
-                .CommitQuietlyAsync(batch.WithKeys(key => view.ToStored(key, isWrite: true)));
+                .CommitQuietlyAsync(
+                    batch.WithKeys(view, static (key, by) => by.ToStored(key, isWrite: true))
+                );
     }
 }

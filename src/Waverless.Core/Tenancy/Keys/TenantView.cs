@@ -130,7 +130,8 @@ internal sealed record TenantView(
         : Classes.Of(stored.Span) == KeyClass.Shared || IsOwn(stored.Span) ? stored
         : default(KvKey?);
 
-    public KvKey Prefixed(KvKey key) => new((byte[])[.. Prefix, .. key.Span]);
+    public KvKey Prefixed(KvKey key) =>
+        Caller.Key is { } tenant ? new(CompartmentKeys.Stored(tenant, key.Span)) : key;
 
     /// <summary>Returns whether a stored key belongs to the caller's tenant.</summary>
     public bool IsOwn(ReadOnlySpan<byte> stored) =>

@@ -11,8 +11,19 @@ internal static class CompartmentKeys
 {
     public const string Prefix = "~tenant/";
 
-    public static byte[] PrefixOf(string compartment) =>
-        Encoding.ASCII.GetBytes($"{Prefix}{compartment}/");
+    public static byte[] PrefixOf(string compartment) => Stored(compartment, []);
+
+    /// <summary>Returns a key with the prefix of a compartment.</summary>
+    public static byte[] Stored(string compartment, ReadOnlySpan<byte> key)
+    {
+        var end = Prefix.Length + compartment.Length;
+        var stored = new byte[end + 1 + key.Length];
+        "~tenant/"u8.CopyTo(stored);
+        Encoding.ASCII.GetBytes(compartment, stored.AsSpan(Prefix.Length));
+        stored[end] = (byte)'/';
+        key.CopyTo(stored.AsSpan(end + 1));
+        return stored;
+    }
 
     /// <summary>Returns the length of the prefix with its compartment. 0 if a stored key has none.</summary>
     public static int PrefixLength(ReadOnlySpan<byte> stored) =>

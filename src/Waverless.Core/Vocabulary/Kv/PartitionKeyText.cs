@@ -22,7 +22,7 @@ internal static class PartitionKeyText
     /// </summary>
     public static string Encode(string key)
     {
-        if (IsNormal(key) && !key.StartsWith("--", StringComparison.Ordinal))
+        if (IsPlain(key))
         {
             return key;
         }
@@ -33,12 +33,16 @@ internal static class PartitionKeyText
     }
 
     /// <summary>Returns a key as the user wrote it. A truncated key stays in normal form.</summary>
-    public static string Display(string key) => KeyPart.Read(Encoding.UTF8.GetBytes(key)) ?? key;
+    public static string Display(string key) =>
+        IsPlain(key) ? key : KeyPart.Read(Encoding.UTF8.GetBytes(key)) ?? key;
 
     /// <summary>Returns whether a key in normal form is truncated.</summary>
     public static bool IsTruncated(string? key) =>
         key is ['-', '-', ..] and { Length: > KeyPart.HashDigits }
         && KeyPart.Read(Encoding.UTF8.GetBytes(key)) is null;
+
+    private static bool IsPlain(string key) =>
+        IsNormal(key) && !key.StartsWith("--", StringComparison.Ordinal);
 
     private static bool IsNormal(string key) =>
         key.Length is > 0 and <= KeyPart.BytesMax && !key.AsSpan().ContainsAnyExcept(Plain);

@@ -64,7 +64,10 @@ internal static class RunKeys
         );
 
     private static KvBatch Translate(InvocationRun run, KvBatch batch) =>
-        batch.WithKeys(key => run.ToStored(key, isWrite: true, batch.MaintainsIndexes));
+        batch.WithKeys(
+            (run, batch.MaintainsIndexes),
+            static (key, by) => by.run.ToStored(key, isWrite: true, by.MaintainsIndexes)
+        );
 
     private static IKeyMapping? MappingOf(InvocationRun run) =>
         run.Commits.Catalog.Plugins.Find<IKeyMapping>();

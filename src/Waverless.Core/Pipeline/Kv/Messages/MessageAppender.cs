@@ -23,8 +23,9 @@ internal readonly ref struct MessageAppender(
     public int Append(IReadOnlyList<Message> messages)
     {
         var delayed = 0;
-        foreach (var message in messages)
+        for (var index = 0; index < messages.Count; index++)
         {
+            var message = messages[index];
             delayed += message.Options.IsDeferred ? 1 : 0;
             Append(message);
         }

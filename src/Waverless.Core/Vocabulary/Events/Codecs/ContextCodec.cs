@@ -35,6 +35,7 @@ internal static class ContextCodec
         var context = new WorkContext { PrefersTags = true };
         var fields = new FieldReader(encoded);
         List<(BaggageTag, string)>? values = null;
+        string? compartment = null;
         while (fields.MoveNext())
         {
             switch (fields.Tag)
@@ -51,6 +52,9 @@ internal static class ContextCodec
                     break;
                 case Priority when fields.Value is [var priority]:
                     context = context with { Priority = priority };
+                    break;
+                case (ulong)BaggageTag.Compartment when fields.Value.Length <= ushort.MaxValue:
+                    compartment = fields.Text;
                     break;
                 case >= FirstBaggage
                 and <= ushort.MaxValue
@@ -69,7 +73,10 @@ internal static class ContextCodec
         return fields.IsAtEnd
             ? context with
             {
-                Baggage = values is null ? default : new(values),
+                Baggage = (values is null ? default : new Baggage(values)) with
+                {
+                    Compartment = compartment,
+                },
             }
             : null;
     }
@@ -87,7 +94,13 @@ internal static class ContextCodec
             fields.Write(Priority, [context.Priority]);
         }
 
-        foreach (var (tag, text) in context.Baggage.IsEmpty ? [] : context.Baggage.Values)
+        if (!context.Baggage.HasOthers)
+        {
+            fields.Write((ulong)BaggageTag.Compartment, context.Baggage.Compartment);
+            return;
+        }
+
+        foreach (var (tag, text) in context.Baggage.Values)
         {
             fields.Write((ulong)tag, text);
         }

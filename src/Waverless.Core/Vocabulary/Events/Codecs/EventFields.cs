@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 using Waverless.Binary;
 
 namespace Waverless.Events;
@@ -63,7 +64,10 @@ internal static class EventFields
             switch (fields.Tag)
             {
                 case PartitionKey:
-                    frame.PartitionKey = fields.Text;
+                    frame.PartitionKey =
+                        context.Baggage.Compartment is { } same && Ascii.Equals(value, same)
+                            ? same
+                            : fields.Text;
                     break;
                 case Due when value.Length == sizeof(long):
                     frame.Timing = new DueTiming(BinaryPrimitives.ReadInt64LittleEndian(value));

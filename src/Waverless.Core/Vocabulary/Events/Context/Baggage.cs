@@ -46,33 +46,48 @@ internal readonly record struct Baggage
     /// <summary>An owner that matches no user, for work whose user is ambiguous.</summary>
     public const string UnknownOwner = "\u001f";
 
-    // Sorted values, each after its tag and length as two characters. One string has value equality.
+    // The values without the compartment, sorted, each after its tag and length as two characters. One
+    // string has value equality.
     private readonly string? _packed;
 
     public Baggage(IEnumerable<(BaggageTag Tag, string Text)> values)
     {
-        var parts = values.Select(one =>
-            $"{(char)one.Tag}{checked((char)one.Text.Length)}{one.Text}"
-        );
-        _packed = string.Concat(parts.Order(StringComparer.Ordinal)) is not "" and var packed
-            ? packed
-            : null;
+        List<string> parts = [];
+        foreach (var (tag, text) in values)
+        {
+            if (tag == BaggageTag.Compartment)
+            {
+                Compartment = text;
+            }
+            else
+            {
+                parts.Add($"{(char)tag}{checked((char)text.Length)}{text}");
+            }
+        }
+
+        parts.Sort(StringComparer.Ordinal);
+        _packed = parts.Count == 0 ? null : string.Concat(parts);
     }
 
-    public bool IsEmpty => _packed is null;
+    public bool IsEmpty => _packed is null && Compartment is null;
 
-    public int MemoryBytes => sizeof(char) * (_packed?.Length ?? 0);
+    /// <summary>Whether there is a value other than the compartment.</summary>
+    public bool HasOthers => _packed is not null;
+
+    public int MemoryBytes =>
+        sizeof(char) * ((_packed?.Length ?? 0) + (2 + Compartment?.Length ?? 0));
 
     public string? Scoped => this[BaggageTag.Scoped];
 
     /// <inheritdoc cref="BaggageTag.Compartment"/>
-    public string? Compartment => this[BaggageTag.Compartment];
+    public string? Compartment { get; init; }
 
     public string? Owner => this[BaggageTag.Owner];
 
     /// <summary>Whether there is a required value that only tagged fields can store.</summary>
     public bool NeedsTags =>
-        !IsEmpty && Values.Any(one => (int)one.Tag % 2 == 1 && one.Tag != BaggageTag.Scoped);
+        Compartment is not null
+        || (HasOthers && Values.Any(one => (int)one.Tag % 2 == 1 && one.Tag != BaggageTag.Scoped));
 
     public IReadOnlyDictionary<string, string> Headers =>
         this[BaggageTag.Header] is null
@@ -83,9 +98,21 @@ internal readonly record struct Baggage
     {
         get
         {
+            var compartment = Compartment;
             for (var at = 0; at < _packed?.Length; at += 2 + _packed[at + 1])
             {
+                if (compartment is not null && _packed[at] > (char)BaggageTag.Compartment)
+                {
+                    yield return (BaggageTag.Compartment, compartment);
+                    compartment = null;
+                }
+
                 yield return ((BaggageTag)_packed[at], _packed.Substring(at + 2, _packed[at + 1]));
+            }
+
+            if (compartment is not null)
+            {
+                yield return (BaggageTag.Compartment, compartment);
             }
         }
     }
@@ -102,7 +129,7 @@ internal readonly record struct Baggage
                 }
             }
 
-            return null;
+            return tag == BaggageTag.Compartment ? Compartment : null;
         }
     }
 
@@ -134,7 +161,9 @@ internal readonly record struct Baggage
 
     /// <summary>Replaces a value. Null removes the value.</summary>
     public Baggage With(BaggageTag tag, string? text) =>
-        this[tag] == text ? this : Replace(tag, text is null ? [] : [text]);
+        tag == BaggageTag.Compartment ? this with { Compartment = text }
+        : this[tag] == text ? this
+        : Replace(tag, text is null ? [] : [text]);
 
     /// <summary>Replaces all headers.</summary>
     /// <exception cref="ArgumentException">A header is invalid, or the headers exceed a limit.</exception>

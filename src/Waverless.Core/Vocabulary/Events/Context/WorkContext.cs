@@ -13,6 +13,7 @@ internal readonly record struct WorkContext
     private readonly ulong _traceLow;
     private readonly ulong _span;
     private readonly byte _traceFlags;
+    private readonly TextRole _role;
     private readonly object? _keyOrRare;
 
     public TraceRef Trace
@@ -21,22 +22,28 @@ internal readonly record struct WorkContext
         init
         {
             (_traceHigh, _traceLow, _span, _traceFlags) = value;
-            _keyOrRare = Pack(FairnessKey, value.State, Baggage);
+            (_keyOrRare, _role) = Pack(FairnessKey, value.State, Baggage);
         }
     }
 
     /// <summary>The compartment, the caller, the culture and the headers.</summary>
     public Baggage Baggage
     {
-        get => (_keyOrRare as Rare)?.Baggage ?? default;
-        init => _keyOrRare = Pack(FairnessKey, TraceState, value);
+        get =>
+            _role == TextRole.Key
+                ? (_keyOrRare as Rare)?.Baggage ?? default
+                : new() { Compartment = _keyOrRare as string };
+        init => (_keyOrRare, _role) = Pack(FairnessKey, TraceState, value);
     }
 
     /// <summary>Fairness key that was named or inherited. Null if there is none.</summary>
     public string? FairnessKey
     {
-        get => _keyOrRare as string ?? (_keyOrRare as Rare)?.Key;
-        init => (_keyOrRare, IsKeyImplied) = (Pack(value, TraceState, Baggage), false);
+        get =>
+            _role == TextRole.Compartment
+                ? null
+                : _keyOrRare as string ?? (_keyOrRare as Rare)?.Key;
+        init => ((_keyOrRare, _role), IsKeyImplied) = (Pack(value, TraceState, Baggage), false);
     }
 
     /// <summary>Whether the fairness key comes from a partition key. Setting a key resets this.</summary>
@@ -123,12 +130,22 @@ internal readonly record struct WorkContext
     // Headers and callers do not belong in logs.
     public override string ToString() => $"key '{FairnessKey}', priority {Priority}";
 
-    private object? Pack(string? key, string? state, Baggage baggage) =>
-        state is null && baggage.IsEmpty ? key
+    private (object?, TextRole) Pack(string? key, string? state, Baggage baggage) =>
+        state is null && baggage.IsEmpty ? (key, TextRole.Key)
+        : state is null && !baggage.HasOthers && (key is null || key == baggage.Compartment)
+            ? (baggage.Compartment, key is null ? TextRole.Compartment : TextRole.Both)
         : _keyOrRare is Rare same
         && (same.Key, same.TraceState, same.Baggage) == (key, state, baggage)
-            ? same
-        : new Rare(key, state, baggage);
+            ? (same, TextRole.Key)
+        : (new Rare(key, state, baggage), TextRole.Key);
+
+    /// <summary>The meaning of a string in the shared field.</summary>
+    private enum TextRole : byte
+    {
+        Key,
+        Compartment,
+        Both,
+    }
 
     private sealed record Rare(string? Key, string? TraceState, Baggage Baggage);
 }
