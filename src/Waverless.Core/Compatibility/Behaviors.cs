@@ -304,6 +304,9 @@ internal sealed record Behaviors
     /// <summary>Whether transactions are labelled although the host has an application name.</summary>
     public bool LabelSqlTransactions { get; init; }
 
+    /// <summary>Whether transactions are marked without private members of the driver.</summary>
+    public bool MarkSqlBySavepoint { get; init; }
+
     /// <summary>Whether the context of a cancelled invocation throws like that of an ended one.</summary>
     public bool TreatCancelledAsEnded { get; init; }
 }

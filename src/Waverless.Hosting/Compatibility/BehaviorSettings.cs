@@ -131,6 +131,7 @@ internal static class BehaviorSettings
             StrictTools = from13,
             RefuseStaleMembers = from13,
             StrictBatches = from13,
+            MarkSqlBySavepoint = from13,
             ScopedWorkflows = from13 && set.StrictCancellation != false,
             CompareAllKeyCopies = from13,
         };

@@ -21,6 +21,7 @@ internal sealed class DataSources : IAsyncDisposable
     private const int OwnPoolSizeMin = 4;
 
     private readonly NpgsqlDataSource[] _owned;
+    private NpgsqlDataSourceBuilder? _functionsBuilder;
 
     private DataSources(NpgsqlDataSource node, NpgsqlDataSource functions, bool isShared)
     {
@@ -49,7 +50,7 @@ internal sealed class DataSources : IAsyncDisposable
     public bool IsResetting => _owned.Length > 0 || !Settings.NoResetOnClose;
 
     /// <summary>Pool for the SQL of functions.</summary>
-    public NpgsqlDataSource Functions { get; }
+    public NpgsqlDataSource Functions { get; private set; }
 
     /// <summary>Settings of <see cref="Functions"/>.</summary>
     public NpgsqlConnectionStringBuilder Settings { get; }
@@ -71,13 +72,14 @@ internal sealed class DataSources : IAsyncDisposable
         Action<NpgsqlDataSourceBuilder>? configure = null
     ) =>
         new(
-            Build(settings, deadlines, configure, isOfNode: true),
-            Build(settings, deadlines, configure, isOfNode: false),
+            Build(settings, deadlines, configure, isOfNode: true, out _),
+            Build(settings, deadlines, configure, isOfNode: false, out var builder),
             false
         )
         {
             Deadlines = deadlines,
             HasUserCode = configure is not null,
+            _functionsBuilder = builder,
         };
 
     /// <summary>Uses the application's data source, which the node does not dispose.</summary>
@@ -160,6 +162,20 @@ internal sealed class DataSources : IAsyncDisposable
         return new(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
     }
 
+    /// <summary>Sets the application name of the unused <see cref="Functions"/>, unless shared.</summary>
+    public bool TryLabelFunctions(string label)
+    {
+        if (_functionsBuilder is not { } builder)
+        {
+            return false;
+        }
+
+        builder.ConnectionStringBuilder.ApplicationName = label;
+        _owned[1].Dispose();
+        Functions = PrimaryOf(_owned[1] = builder.Build());
+        return true;
+    }
+
     public bool IsOfFunctions(DbDataSource source) =>
         source is NpgsqlDataSource own && PrimaryOf(own) == Functions;
 
@@ -172,10 +188,11 @@ internal sealed class DataSources : IAsyncDisposable
         NpgsqlConnectionStringBuilder given,
         ClusterDeadlines deadlines,
         Action<NpgsqlDataSourceBuilder>? configure,
-        bool isOfNode
+        bool isOfNode,
+        out NpgsqlDataSourceBuilder builder
     )
     {
-        var builder = new NpgsqlDataSourceBuilder(given.ConnectionString);
+        builder = new NpgsqlDataSourceBuilder(given.ConnectionString);
         configure?.Invoke(builder);
         var settings = builder.ConnectionStringBuilder;
         void Default(string key, object value)

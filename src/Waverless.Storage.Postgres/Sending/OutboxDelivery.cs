@@ -191,17 +191,16 @@ internal sealed class OutboxDelivery(Node node, OutboxTable table, FunctionConne
     private async Task CommitAsync(PartitionId home, OutboxRow[] rows, CancellationToken ct)
     {
         // Functions can wait for a delivery while they hold connections, like callers.
-        var slot = new ConnectionSlot(new("", "outbox", Level: 1));
+        var slot = new ConnectionSlot(new("", "outbox", Level: 1))
+        {
+            Isolation = IsolationLevel.ReadCommitted,
+        };
         var connection = connections.Node.Sources.Functions.CreateConnection();
         await connections.OpenAsync(slot, connection, ct);
         FunctionTransaction? shared = null;
         try
         {
-            var transaction = await connection.BeginTransactionAsync(
-                IsolationLevel.ReadCommitted,
-                ct
-            );
-            connections.Marks.Apply(slot);
+            var transaction = connections.Marks.Begin(slot, IsolationLevel.ReadCommitted);
             shared = new(slot, transaction, connections, new("", "outbox"), home)
             {
                 IsIndependent = !IsStart(rows[0]),

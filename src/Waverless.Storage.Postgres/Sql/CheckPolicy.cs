@@ -13,6 +13,22 @@ internal sealed class CheckPolicy
 
     private int _skipsLeft;
     private long _suspendedUntil;
+    private volatile bool _wasInspected;
+    private volatile bool _needsTopLevel;
+
+    /// <summary>Whether the function has run, and never in a way that a savepoint prevents.</summary>
+    public bool AllowsSavepoint => _wasInspected && !_needsTopLevel;
+
+    /// <summary>Records whether a run could not have followed a savepoint.</summary>
+    public void Observe(bool needsTopLevel)
+    {
+        if (needsTopLevel)
+        {
+            _needsTopLevel = true;
+        }
+
+        _wasInspected = true;
+    }
 
     /// <summary>Returns whether the next transaction may skip its check.</summary>
     public bool TrySkip() =>

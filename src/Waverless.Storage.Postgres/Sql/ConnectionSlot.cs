@@ -3,7 +3,6 @@ using System.Diagnostics;
 using Npgsql;
 using Waverless.Invocations;
 using Waverless.Kv.Logs;
-using Waverless.Storage.Postgres.Connections;
 
 namespace Waverless.Storage.Postgres.Sql;
 
@@ -46,16 +45,24 @@ internal sealed class ConnectionSlot(ShareKey key, InvocationRun? run = null)
     public bool NeedsTest { get; init; } =
         run?.Call is not { CanRunAgain: true, TestsConnections: false };
 
-    /// <summary>The number of responses with which the server begins the transaction.</summary>
-    public (PhysicalConnection On, int Responses)? Beginning { get; set; }
+    /// <summary>Returns whether the server has yet to confirm <c>BEGIN</c>. Null if unknown.</summary>
+    public Func<bool>? IsUnanswered { get; set; }
 
-    /// <summary>Whether an untested connection has broken before the server confirmed <c>BEGIN</c>.</summary>
+    /// <summary>The level of a function's transaction. Null for other uses of the connection.</summary>
+    public IsolationLevel? Isolation { get; init; }
+
+    /// <summary>The transaction, if the round trip that tested the connection has begun it.</summary>
+    public NpgsqlTransaction? Begun { get; set; }
+
+    /// <summary>Whether the mark of the transaction is a savepoint that has not been released.</summary>
+    public bool HasSavepoint { get; set; }
+
+    /// <summary>Whether an untested connection has broken and can have been dead in its pool.</summary>
     public bool WasDead =>
         Connection?.FullState == ConnectionState.Broken
         && !NeedsTest
         && run!.Call.CanRunAgain
-        && Beginning is var (physical, responses)
-        && physical.PendingResponses >= responses;
+        && (IsUnanswered?.Invoke() ?? (HasSavepoint && !IsCommitting));
 
     /// <summary>The server's process. 0 behind a pooler.</summary>
     public int ProcessId { get; set; }
@@ -80,12 +87,13 @@ internal sealed class ConnectionSlot(ShareKey key, InvocationRun? run = null)
         (HasEnded, IsLost) = (true, Connection!.FullState == ConnectionState.Broken);
 
     /// <summary>Returns the failure that repeats the run on a tested connection.</summary>
-    public TransactionFailure DemandTest()
+    public TransactionFailure DemandTest(string? reason = null)
     {
         run!.Call.TestsConnections = true;
         return new(
             InvocationStatus.Conflict,
-            "The connection to the database was lost before the function's transaction began."
+            reason
+                ?? "The connection to the database was lost before the function's transaction began."
         );
     }
 }

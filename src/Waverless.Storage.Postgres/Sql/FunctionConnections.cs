@@ -53,7 +53,15 @@ internal sealed class FunctionConnections : IDisposable
         );
         var name = node.Sources.Settings.ApplicationName ?? DataSources.ApplicationName;
         var hasLabels = name == DataSources.ApplicationName || node.Behaviors.LabelSqlTransactions;
-        Marks = new(hasLabels ? name : null, self.Cluster, self.Node, Shares);
+        Marks = new(hasLabels ? name : null, self.Cluster, self.Node, Shares)
+        {
+            UsesSavepoints = node.Behaviors.MarkSqlBySavepoint,
+        };
+        if (Marks.UsesSavepoints && HasProcesses)
+        {
+            Marks.LabelPool(node.Sources);
+        }
+
         Monitor = new(node, Shares, Marks, health);
     }
 
@@ -70,6 +78,9 @@ internal sealed class FunctionConnections : IDisposable
 
     /// <summary>Whether several functions have a connection.</summary>
     public bool IsBusy => Shares.HeldCount > 1;
+
+    // With multiplexing, a connection has no process before its transaction begins.
+    private bool HasProcesses => !Node.Server.IsPooled && !Node.Sources.Settings.Multiplexing;
 
     public SqlGroups GroupsOf(string app) =>
         _groups.GetOrAdd(app, static (_, owner) => new(owner), this);
@@ -115,12 +126,7 @@ internal sealed class FunctionConnections : IDisposable
             }
 
             (slot.Connection, slot.IsConnecting) = (connection, false);
-
-            // With multiplexing, a connection has no process before its transaction begins.
-            slot.ProcessId =
-                Node.Server.IsPooled || Node.Sources.Settings.Multiplexing
-                    ? 0
-                    : slot.Connection.ProcessID;
+            slot.ProcessId = HasProcesses ? connection.ProcessID : 0;
         }
         catch (Exception e)
         {
@@ -164,6 +170,16 @@ internal sealed class FunctionConnections : IDisposable
     public TransactionFailure? HandleFailure(Exception exception, ConnectionSlot? slot)
     {
         PreparedStatements.ClearPoolIfLost(Node.Sources.Functions, exception);
+        if (
+            slot is { HasSavepoint: true, Run.Call: { } call }
+            && exception.GetBaseException()
+                is PostgresException { SqlState: PostgresErrorCodes.ActiveSqlTransaction } error
+        )
+        {
+            PolicyOf(call.Address).Observe(needsTopLevel: true);
+            return slot.DemandTest($"The transaction was rolled back: {error.MessageText}.");
+        }
+
         return DatabaseFailure.Of(exception, slot);
     }
 
@@ -192,10 +208,15 @@ internal sealed class FunctionConnections : IDisposable
         try
         {
             await DataSources.OpenAsync(connection, ct).ConfigureAwait(false);
-            var physical = slot.NeedsTest ? null : Marks.PhysicalOf(connection);
-            if (physical?.HasInput ?? !Node.Sources.Settings.Multiplexing)
+            for (
+                var isNew = false;
+                NeedsRoundTrip(slot, connection)
+                    && !await TestAsync(slot, connection, isNew, ct).ConfigureAwait(false);
+                isNew = true
+            )
             {
-                await ReplaceIfDeadAsync(connection, ct).ConfigureAwait(false);
+                Node.Sources.Functions.Clear();
+                await DataSources.OpenAsync(connection, ct).ConfigureAwait(false);
             }
 
             return true;
@@ -214,26 +235,59 @@ internal sealed class FunctionConnections : IDisposable
         }
     }
 
-    private async Task ReplaceIfDeadAsync(NpgsqlConnection connection, CancellationToken ct)
+    private bool NeedsRoundTrip(ConnectionSlot slot, NpgsqlConnection connection)
+    {
+        if (!Marks.UsesSavepoints)
+        {
+            return (slot.NeedsTest ? null : Marks.HasInput(connection))
+                ?? !Node.Sources.Settings.Multiplexing;
+        }
+
+        // Another run of a step would use an attempt.
+        return slot.NeedsTest
+            || slot.Step is not null
+            || (
+                slot.Run is { } run
+                && (Marks.NeedsLabel(run) || !PolicyOf(run.Call.Address).AllowsSavepoint)
+            );
+    }
+
+    /// <summary>Returns false if a connection from the pool was dead.</summary>
+    private async Task<bool> TestAsync(
+        ConnectionSlot slot,
+        NpgsqlConnection connection,
+        bool isNew,
+        CancellationToken ct
+    )
     {
         try
         {
             await using var probe = new NpgsqlCommand("SELECT", connection);
+            if (Marks.UsesSavepoints && slot.Isolation is { } isolation)
+            {
+                slot.ProcessId = HasProcesses ? connection.ProcessID : 0;
+                slot.Begun = await connection
+                    .BeginTransactionAsync(isolation, ct)
+                    .ConfigureAwait(false);
+                probe.CommandText = Marks.SqlOf(slot);
+            }
+
             await probe.ExecuteNonQueryAsync(ct).ConfigureAwait(false);
+            return true;
         }
         catch (Exception e)
         {
             var isDead =
                 e is not OperationCanceledException
                 && connection.FullState == ConnectionState.Broken;
+            slot.Begun = null;
             await connection.CloseAsync().ConfigureAwait(false);
-            if (!isDead)
+            if (!isDead || isNew)
             {
                 throw;
             }
 
-            Node.Sources.Functions.Clear();
-            await DataSources.OpenAsync(connection, ct).ConfigureAwait(false);
+            return false;
         }
     }
 

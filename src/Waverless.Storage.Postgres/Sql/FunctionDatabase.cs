@@ -318,8 +318,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
             }
 
             _used = slot;
-            var transaction = slot.Connection!.BeginTransaction(Isolation);
-            Connections.Marks.Apply(slot);
+            var transaction = Connections.Marks.Begin(slot, Isolation);
             _transaction = new(slot, transaction, Connections, context.Address, context.Call.Home);
             _transaction.Checks.Add(FindUnsent);
             _onBegun?.Invoke(transaction);
@@ -333,6 +332,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
         var slot = new ConnectionSlot(ShareKey.Of(Context.Call, host?.Run), host?.Run)
         {
             Step = StepScope.Of(Context)?.Strand,
+            Isolation = Isolation,
             IsCommitting = _hasEnded,
         };
         (_lastRequested, _isOpening) = (slot, true);

@@ -98,6 +98,7 @@ internal sealed class FunctionTransaction(
         try
         {
             await using var batch = new NpgsqlBatch(slot.Connection, transaction);
+            TransactionMarks.Release(slot, batch);
             batch.BatchCommands.Add(new NpgsqlBatchCommand(CheckConstraints));
             batch.BatchCommands.Add(new NpgsqlBatchCommand(Inspect));
             batch.BatchCommands.Add(connections.Node.AfterFunction.ToStatement(isLocal: true));
@@ -115,7 +116,8 @@ internal sealed class FunctionTransaction(
                 hasChanges && !_hasSnapshot && reader.GetString(2) == connections.Node.Server.Role;
             await reader.NextResultAsync().ConfigureAwait(false);
             await reader.DisposeAsync().ConfigureAwait(false);
-            IsChecked = true;
+            (IsChecked, slot.HasSavepoint) = (true, false);
+            _policy.Observe(needsTopLevel: _hasSnapshot);
             BeginWait();
             return hasChanges;
         }
@@ -395,6 +397,7 @@ internal sealed class FunctionTransaction(
     private async Task SendAsync(LogHead head, StagedCommit commit, NpgsqlBatchCommand check)
     {
         await using var batch = new NpgsqlBatch(slot.Connection, transaction) { Timeout = 0 };
+        TransactionMarks.Release(slot, batch);
         batch.BatchCommands.Add(connections.Staging.Insert(head, commit, IsChecked));
         batch.BatchCommands.Add(check);
         batch.BatchCommands.Add(Statement.Of("COMMIT"));
@@ -426,11 +429,14 @@ internal sealed class FunctionTransaction(
 
     private void Fail(Exception e) =>
         Fail(
-            connections.HandleFailure(e, slot)
-                ?? new TransactionFailure(
-                    InvocationStatus.Failed,
-                    $"The function's database transaction could not be committed: {e.Message}"
-                )
+            slot.HasSavepoint
+            && e is PostgresException { SqlState: PostgresErrorCodes.InvalidSavepointSpecification }
+                ? Ended
+                : connections.HandleFailure(e, slot)
+                    ?? new TransactionFailure(
+                        InvocationStatus.Failed,
+                        $"The function's database transaction could not be committed: {e.Message}"
+                    )
         );
 
     private bool HasEnded()

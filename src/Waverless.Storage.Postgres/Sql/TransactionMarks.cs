@@ -1,15 +1,17 @@
+using System.Data;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Npgsql;
 using Waverless.Invocations;
 using Waverless.Locks;
+using Waverless.Storage.Postgres.Compatibility;
 using Waverless.Storage.Postgres.Connections;
 
 namespace Waverless.Storage.Postgres.Sql;
 
 /// <summary>
-/// Gives the transaction of a function two local settings. One ends with the transaction, also if SQL begins
-/// another. The other labels it in <c>pg_stat_activity</c>, also behind a pooler.
+/// Gives the transaction of a function a mark and a label. The mark ends with the transaction, also if SQL
+/// begins another. The label shows in <c>pg_stat_activity</c>, also behind a pooler.
 /// </summary>
 /// <remarks>
 /// Labels repeat, because <c>pg_stat_statements</c> keeps an entry for each. The server's process identifies
@@ -33,13 +35,18 @@ internal sealed partial class TransactionMarks(
     /// <summary>Characters of the name that fit beside the ids in the server's 63.</summary>
     private const int NameLength = 16;
 
+    private const string Savepoint = "waverless_function";
+
     private static readonly Mark Unlabelled = new(null);
 
     private readonly string? _name = name is null
         ? null
         : Special().Replace(name[..Math.Min(name.Length, NameLength)], "_");
 
-    private Mark? _ofProcesses;
+    private bool _hasLabelledPool;
+
+    /// <summary>Whether the mark is a savepoint or costs a round trip, instead of being prepended.</summary>
+    public bool UsesSavepoints { get; init; }
 
     public bool HasLabels => _name is not null;
 
@@ -49,27 +56,54 @@ internal sealed partial class TransactionMarks(
     /// <summary>False in the tests that use only the public members of Npgsql.</summary>
     public bool SavesRoundTrips { get; set; } = true;
 
-    /// <inheritdoc cref="PhysicalConnection.Of"/>
-    public PhysicalConnection? PhysicalOf(NpgsqlConnection connection) =>
-        SavesRoundTrips ? PhysicalConnection.Of(connection) : null;
+    // A process id is unique in the server, so its alias needs no boot id.
+    private Mark OfProcesses => field ??= new($"{_name}{Prefix}{node}.0.p");
 
-    /// <summary>Marks a transaction that has not sent a statement.</summary>
-    public void Apply(ConnectionSlot slot)
+    /// <summary>Adds statements that replace the savepoint by the setting, or fail without it.</summary>
+    public static void Release(ConnectionSlot slot, NpgsqlBatch batch)
     {
-        var mark = _name is not null && slot.Run is { } run ? MarkOf(slot, run) : Unlabelled;
-        slot.Label = mark.Label;
-        if (
-            PhysicalOf(slot.Connection!) is { } physical
-            && physical.TryPrepend(mark.Query, statements: mark.Label is null ? 1 : 2)
-        )
+        if (slot.HasSavepoint)
         {
-            slot.Beginning = (physical, physical.PendingResponses);
+            batch.BatchCommands.Add(new($"RELEASE {Savepoint}"));
+            batch.BatchCommands.Add(new(Unlabelled.Sql));
+        }
+    }
+
+    /// <summary>Labels the connections of the node's own pool, so that transactions need no label.</summary>
+    public void LabelPool(DataSources sources) =>
+        _hasLabelledPool = HasLabels && sources.TryLabelFunctions(OfProcesses.Label!);
+
+    public bool NeedsLabel(InvocationRun run) =>
+        HasLabels && (!_hasLabelledPool || HasEarlierNode(run));
+
+    /// <summary>Returns whether an idle connection has received data. Null if that is unknown.</summary>
+    public bool? HasInput(NpgsqlConnection connection) =>
+        SavesRoundTrips ? PhysicalConnection.Of(connection)?.HasInput : null;
+
+    /// <summary>Returns the statements that mark and label a transaction.</summary>
+    public string SqlOf(ConnectionSlot slot) => Assign(slot).Sql;
+
+    /// <summary>Begins and marks the transaction of a slot, unless it has begun.</summary>
+    public NpgsqlTransaction Begin(ConnectionSlot slot, IsolationLevel isolation)
+    {
+        if (slot.Begun is { } begun)
+        {
+            return begun;
+        }
+
+        var (transaction, mark) = (slot.Connection!.BeginTransaction(isolation), Assign(slot));
+        if (UsesSavepoints)
+        {
+            // Npgsql sends a savepoint with the next statement.
+            transaction.Save(Savepoint);
+            slot.HasSavepoint = true;
         }
         else
         {
-            using var command = new NpgsqlCommand(mark.Sql, slot.Connection);
-            command.ExecuteNonQuery();
+            Prepend(slot, mark);
         }
+
+        return transaction;
     }
 
     /// <summary>Returns the node of a process, and its run or an alias. Null without a label.</summary>
@@ -92,20 +126,48 @@ internal sealed partial class TransactionMarks(
             ? value
             : null;
 
+    // Nodes of release 1.2 resolve no aliases, so they need the id of the run.
+    private static bool HasEarlierNode(InvocationRun run) =>
+        run.Commits.Contexts.Formats.FindBelow(FormatLevel.Mailbox) is not null;
+
+    private void Prepend(ConnectionSlot slot, Mark mark)
+    {
+        if (
+            SavesRoundTrips
+            && PhysicalConnection.Of(slot.Connection!) is { } physical
+            && physical.TryPrepend(mark.Query, statements: mark.Label is null ? 1 : 2)
+        )
+        {
+            var responses = physical.PendingResponses;
+            slot.IsUnanswered = () => physical.PendingResponses >= responses;
+        }
+        else
+        {
+            using var command = new NpgsqlCommand(mark.Sql, slot.Connection);
+            command.ExecuteNonQuery();
+        }
+    }
+
+    private Mark Assign(ConnectionSlot slot)
+    {
+        var mark = HasLabels && slot.Run is { } run ? MarkOf(slot, run) : Unlabelled;
+        slot.Label = mark.Label;
+        return mark;
+    }
+
     private Mark MarkOf(ConnectionSlot slot, InvocationRun run)
     {
         var waits = run.Contention;
         Mark Create(string id) => new($"{_name}{Prefix}{node}.{waits.BootId:x}.{id}");
 
-        // Nodes of release 1.2 resolve no aliases, so they need the id of the run.
-        if (run.Commits.Contexts.Formats.FindBelow(FormatLevel.Mailbox) is not null)
+        if (HasEarlierNode(run))
         {
             return Create($"{slot.Holder?.Id ?? waits.NewWaiterId():x}");
         }
 
         waits.Deadlocks.ReadAliases ??= ReadAliases;
         slot.AliasNumber = ~waits.NewWaiterId();
-        return slot.ProcessId == 0 ? Create($"s{slot.Number:x}") : _ofProcesses ??= Create("p");
+        return slot.ProcessId == 0 ? Create($"s{slot.Number:x}") : OfProcesses;
     }
 
     private IEnumerable<LockWait> ReadAliases()
@@ -114,8 +176,14 @@ internal sealed partial class TransactionMarks(
         {
             if (slot is { AliasNumber: > 0, Holder: { } holder, Run.Contention.BootId: var bootId })
             {
-                var alias = ~(ulong)(slot.ProcessId == 0 ? slot.Number : slot.ProcessId);
-                yield return LockWait.Alias(bootId, slot.AliasNumber, alias, holder.Id);
+                InvocationRef alias =
+                    slot.ProcessId == 0
+                        ? new(bootId, ~(ulong)slot.Number, "")
+                        : new(0, ~(ulong)slot.ProcessId, "");
+                yield return LockWait.Alias(bootId, slot.AliasNumber, alias.Id, holder.Id) with
+                {
+                    Chain = [alias],
+                };
             }
         }
     }

@@ -61,7 +61,8 @@ public sealed class RoundTripTests
             // Each new connection costs round trips.
             $"{relay.ConnectionString};Maximum Pool Size=12",
             w =>
-                w.AddFunction(
+                w.UseDefaults("1.3")
+                    .AddFunction(
                         "shop/read",
                         async (FunctionContext c) => await c.GetTextAsync("k") ?? "",
                         f => f.Rpc().Reads("k")
@@ -86,8 +87,11 @@ public sealed class RoundTripTests
                     )
                     .AddFunction(
                         "shop/shared",
-                        (FunctionContext c, NpgsqlTransaction sql) =>
-                            c.ForEachAsync(async _ => await InsertAsync(sql)),
+                        (
+                            IReadOnlyList<FunctionEvent> events,
+                            FunctionContext c,
+                            NpgsqlTransaction sql
+                        ) => c.ForEachAsync(async _ => await InsertAsync(sql)),
                         f => f.OnMessage().Batch(32, TimeSpan.Zero)
                     )
         );

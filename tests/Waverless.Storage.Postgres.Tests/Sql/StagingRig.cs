@@ -77,8 +77,7 @@ internal sealed class StagingRig : ISharedLog, IStagingLog, IAsyncDisposable
             _connections.Node.Sources.Functions.CreateConnection(),
             Ct
         );
-        var sql = await slot.Connection!.BeginTransactionAsync(Ct);
-        _connections.Marks.Apply(slot);
+        var sql = _connections.Marks.Begin(slot, System.Data.IsolationLevel.ReadCommitted);
         var held = new HeldTransaction(new(slot, sql, _connections, new("shop", "order"), P));
         _transactions.Add(held);
         await SqlDatabase.RunAsync(sql, $"SET TRANSACTION ISOLATION LEVEL {isolation}");

@@ -112,14 +112,21 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
     {
         string[] apps = [.. Enumerable.Range(0, 12).Select(number => $"bank{number}")];
         void AddApps(IWaverlessBuilder waverless) =>
-            Array.ForEach(apps, app => _bank.AddTo(waverless, app));
-        await StartAsync(isPooled, AddApps);
+            Array.ForEach(
+                apps,
+                app =>
+                    _bank.AddTo(waverless.Configure(o => o.Compatibility.DeclareCalls = false), app)
+            );
+        await StartAsync(isPooled, waverless => AddApps(waverless.UseDefaults("1.3")));
         if (hasEarlierNode)
         {
             AssumeEarlierNode();
         }
 
-        await using var second = await PostgresHost.StartAsync(_database, AddApps);
+        await using var second = await PostgresHost.StartAsync(
+            _database,
+            waverless => AddApps(waverless.UseDefaults("1.3"))
+        );
         await Eventually.HoldsAsync(() =>
             second.Shards >= 100 && _host.Shards + second.Shards == 256
         );
@@ -128,6 +135,7 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
                 host.Node.Cluster!.Owners.OwnerOf(new PartitionId(app, 0))
                 == host.Node.Cluster!.Self
             );
+        await Bank.CallAsync(_host, "row:2", app: AppOf(_host));
 
         var result = await Bank.CallAsync(
             _host,

@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Npgsql;
 
-namespace Waverless.Storage.Postgres.Connections;
+namespace Waverless.Storage.Postgres.Compatibility;
 
 /// <summary>
 /// Saves the round trips that would test a pooled connection and mark its transaction. Npgsql has no public
@@ -12,8 +12,7 @@ namespace Waverless.Storage.Postgres.Connections;
 /// </summary>
 /// <remarks>
 /// The members only postpone the test. If they show a fault, the node discards any run that has started,
-/// and the result comes from a run on a tested connection. A savepoint, which Npgsql can prepend, is no
-/// substitute for the mark: <c>SET TRANSACTION</c> cannot follow it.
+/// and the result comes from a run on a tested connection. The defaults of 1.3 do not use this type.
 /// </remarks>
 internal readonly struct PhysicalConnection(object connector)
 {

@@ -1,0 +1,47 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Invocations;
+
+namespace Waverless.Storage.Postgres.Connections;
+
+public sealed class SavepointMarkTests
+{
+    [FullRunFact]
+    public async Task A_function_behind_a_savepoint_has_the_results_of_a_plain_transaction()
+    {
+        Requires.Unix("the socket of the server");
+        using var relay = new CountingRelay(SharedServer.NewSchema());
+        await using var host = await PostgresHost.StartAsync(
+            relay.ConnectionString,
+            w => w.UseDefaults("1.3").AddSqlFunction()
+        );
+
+        // The first run sets its label, and the second has that of its connection.
+        var label = await host.SqlAsync("SHOW application_name");
+        Assert.Contains(" wv:", label);
+        Assert.Equal(label, await host.SqlAsync("SHOW application_name"));
+        await CheckAsync();
+
+        Assert.Equal(
+            "serializable",
+            await host.SqlAsync(
+                "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; SHOW transaction_isolation"
+            )
+        );
+
+        // The function now runs without a savepoint.
+        await CheckAsync();
+
+        async Task CheckAsync()
+        {
+            foreach (var sql in (string[])["ROLLBACK AND CHAIN", "COMMIT; BEGIN"])
+            {
+                var result = await host.CallAsync("shop/sql", new SqlFunction.Input(sql));
+                Assert.Equal(InvocationStatus.Failed, result.Status);
+                Assert.Contains("ended its database transaction", result.Error);
+            }
+
+            relay.Expire();
+            Assert.Equal("1", await host.SqlAsync("SELECT 1"));
+        }
+    }
+}
