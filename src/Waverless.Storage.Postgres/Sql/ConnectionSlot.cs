@@ -33,7 +33,11 @@ internal sealed class ConnectionSlot(ShareKey key, InvocationRun? run = null)
     public bool IsCommitting { get; set; }
 
     /// <summary>Whether the function still runs after its invocation has ended. It cannot commit.</summary>
-    public bool IsAbandoned => Holder is Invocation && run!.HasEnded && !IsCommitting;
+    public bool IsAbandoned =>
+        Termination is not null || (Holder is Invocation && run!.HasEnded && !IsCommitting);
+
+    /// <summary>Completes when the server's process was ended. Null unless a step has timed out.</summary>
+    public TaskCompletionSource? Termination { get; set; }
 
     /// <summary>Null until the connection is open.</summary>
     public NpgsqlConnection? Connection { get; set; }

@@ -148,6 +148,15 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
     public override async ValueTask ConnectAsync(CancellationToken ct) =>
         _spare ??= await OpenAsync(Connections.Node.Sources.Functions.CreateConnection(), ct);
 
+    // Closing a connection while another task reads from it can hang, and keeps its rows locked.
+    public override Task AbandonAsync(Task running) =>
+        _used is { } slot && _transaction is not null
+            ? Task.WhenAny(
+                running,
+                (slot.Termination = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task
+            )
+            : Task.CompletedTask;
+
     public override bool KeepConnectionIfUsed()
     {
         if (Interlocked.Exchange(ref _spare, null) is { } unused)

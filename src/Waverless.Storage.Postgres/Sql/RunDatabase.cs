@@ -100,6 +100,8 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
 
     public abstract ValueTask ConnectAsync(CancellationToken ct);
 
+    public virtual Task AbandonAsync(Task running) => Task.CompletedTask;
+
     public abstract bool KeepConnectionIfUsed();
 
     public abstract TransactionFailure? FailureOf(Exception exception);

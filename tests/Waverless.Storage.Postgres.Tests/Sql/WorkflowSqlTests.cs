@@ -44,6 +44,31 @@ public sealed class WorkflowSqlTests : IAsyncDisposable
         Assert.Equal(2, await SqlDatabase.RunAsync(_database, "SELECT sum(id)::int FROM orders"));
     }
 
+    [FullRunFact]
+    [ExpectsLog(LogId.StepRetried)]
+    public async Task A_step_that_times_out_during_a_statement_releases_its_rows_for_the_retry()
+    {
+        var inserts = 0;
+        var workflow = await RunAsync(async flow =>
+        {
+            await flow.Step(
+                "insert",
+                async () =>
+                {
+                    await InsertAsync(flow, 1);
+                    await SqlDatabase.RunAsync(
+                        flow.Services.GetRequiredService<NpgsqlTransaction>(),
+                        $"SELECT pg_sleep({(++inserts == 1 ? 600 : 0)})"
+                    );
+                },
+                new StepOptions { Timeout = TimeSpan.FromSeconds(1) }
+            );
+            return await flow.Step("count", CountAsync);
+        });
+
+        Assert.Equal("1", workflow.Result?.Text);
+    }
+
     [Theory]
     [InlineData("WRITE")]
     [InlineData("ONLY")]

@@ -35,6 +35,9 @@ internal interface ITransactionScope : IAsyncDisposable
     /// </summary>
     ValueTask ConnectAsync(CancellationToken ct);
 
+    /// <summary>Ends the transaction of code that still runs. Completes when disposal is safe.</summary>
+    Task AbandonAsync(Task running);
+
     /// <summary>Frees an unused connection. Returns whether synchronous code has needed one.</summary>
     bool KeepConnectionIfUsed();
 

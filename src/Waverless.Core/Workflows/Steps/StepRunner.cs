@@ -307,6 +307,7 @@ internal sealed class StepRunner(
         if (!running.IsCompleted)
         {
             attempt.Permit?.Abandoned = running;
+            scope.Abandon(running);
             attempt.Cancel();
             throw new InvocationRefusedException(
                 InvocationStatus.TimedOut,

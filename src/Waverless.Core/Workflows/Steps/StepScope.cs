@@ -29,6 +29,7 @@ internal sealed class StepScope(
     private ITransactionScope? _database;
     private FunctionContext? _own;
     private NestedStrand? _strand;
+    private Task? _abandoned;
     private bool _isClosed;
     private bool _isReleased;
 
@@ -187,6 +188,9 @@ internal sealed class StepScope(
         }
     }
 
+    /// <summary>Called if the attempt ends before its code.</summary>
+    public void Abandon(Task running) => _abandoned = _database?.AbandonAsync(running);
+
     /// <summary>Waits for the running operations of services, and refuses further ones.</summary>
     public ValueTask CloseAsync()
     {
@@ -215,11 +219,11 @@ internal sealed class StepScope(
 
         Store?.Dispose();
         await (_own?.Resources.ReleaseAsync() ?? default);
-        if (Transaction is { WhenIdle.IsCompleted: false } committing)
+        if ((_abandoned ?? Transaction?.WhenIdle) is { IsCompleted: false } idle)
         {
             // Dispose the scope later. Closing the connection now could cancel a commit that is
             // waiting for a standby database server.
-            _ = DisposeAfterAsync(committing.WhenIdle);
+            _ = DisposeAfterAsync(idle);
         }
         else if (_scope is { } scope)
         {

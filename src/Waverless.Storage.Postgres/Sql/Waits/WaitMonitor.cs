@@ -128,6 +128,7 @@ internal sealed class WaitMonitor(
                 slot => slot,
                 slot => _waits.GetValueOrDefault(slot) ?? new BlockedByConnection(slot, shares)
             );
+        var left = held.FindAll(slot => slot.Termination is not null);
         var isDue = held.Exists(slot =>
             (IsOld(slot) && IsExecuting(slot))
             || slot.IsAbandoned
@@ -141,9 +142,10 @@ internal sealed class WaitMonitor(
         {
             // NOWAIT and SKIP LOCKED never wait, so the deadline also ends a transaction.
             if (
-                SlotOf(process, held) is { IsAbandoned: true, Run: { } run }
+                SlotOf(process, held) is { IsAbandoned: true, Run: { } run } slot
                 && (
-                    run.Call.Deadline.Remaining(run.Time) == TimeSpan.Zero
+                    left.Contains(slot)
+                    || run.Call.Deadline.Remaining(run.Time) == TimeSpan.Zero
                     || holders.Exists(holder => holder.Process == process)
                 )
             )
@@ -152,6 +154,7 @@ internal sealed class WaitMonitor(
             }
         }
 
+        left.FindAll(slot => !IsExecuting(slot)).ForEach(slot => slot.Termination!.TrySetResult());
         await EndLostAsync(holders);
         return hasResolved;
     }
