@@ -23,7 +23,11 @@ internal sealed class ScrapedMeters : IDisposable
     {
         _services = services;
         var options = HostTelemetry.OptionsOf(services);
-        _meters = new(NodeMeters.NamesOf(options), services.GetRequiredService<IMeterFactory>());
+        _ = bool.TryParse(Environment.GetEnvironmentVariable("OTEL_SDK_DISABLED"), out var isOff);
+        _meters = new(
+            isOff ? [] : NodeMeters.NamesOf(options),
+            services.GetRequiredService<IMeterFactory>()
+        );
     }
 
     /// <summary>

@@ -52,7 +52,7 @@ internal sealed class ConnectionSlot(ShareKey key, InvocationRun? run = null)
     /// <summary>Returns whether the server has yet to confirm <c>BEGIN</c>. Null if unknown.</summary>
     public Func<bool>? IsUnanswered { get; set; }
 
-    /// <summary>The level of a function's transaction. Null for other uses of the connection.</summary>
+    /// <summary>The level of the transaction that a test of the connection begins. Null for none.</summary>
     public IsolationLevel? Isolation { get; init; }
 
     /// <summary>The transaction, if the round trip that tested the connection has begun it.</summary>

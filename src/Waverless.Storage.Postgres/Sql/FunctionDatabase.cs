@@ -341,7 +341,9 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
         var slot = new ConnectionSlot(ShareKey.Of(Context.Call, host?.Run), host?.Run)
         {
             Step = StepScope.Of(Context)?.Strand,
-            Isolation = Isolation,
+
+            // A step gets its connection in advance, and can do slow work before it requests the transaction.
+            Isolation = _connection is null && StepScope.Of(Context) is not null ? null : Isolation,
             IsCommitting = _hasEnded,
         };
         (_lastRequested, _isOpening) = (slot, true);

@@ -117,7 +117,7 @@ internal sealed class FunctionTransaction(
             await reader.NextResultAsync().ConfigureAwait(false);
             await reader.DisposeAsync().ConfigureAwait(false);
             (IsChecked, slot.HasSavepoint) = (true, false);
-            _policy.Observe(needsTopLevel: _hasSnapshot);
+            _policy.Observe(needsTopLevel: _hasSnapshot || slot.Run?.Call.CanRunAgain == false);
             BeginWait();
             return hasChanges;
         }

@@ -92,7 +92,7 @@ internal sealed partial class TransactionMarks(
         }
 
         var (transaction, mark) = (slot.Connection!.BeginTransaction(isolation), Assign(slot));
-        if (UsesSavepoints)
+        if (UsesSavepoints && slot.Step is null)
         {
             // Npgsql sends a savepoint with the next statement.
             transaction.Save(Savepoint);
@@ -134,6 +134,7 @@ internal sealed partial class TransactionMarks(
     {
         if (
             SavesRoundTrips
+            && !UsesSavepoints
             && PhysicalConnection.Of(slot.Connection!) is { } physical
             && physical.TryPrepend(mark.Query, statements: mark.Label is null ? 1 : 2)
         )

@@ -57,12 +57,14 @@ internal sealed class WaitMonitor(
             && (slot.ProcessId == 0 ? slot.Label == process.Name : slot.ProcessId == process.Id)
         );
 
-    private static bool IsExecuting(ConnectionSlot slot)
+    private static bool IsExecuting(
+        ConnectionSlot slot,
+        ConnectionState states = ConnectionState.Executing | ConnectionState.Fetching
+    )
     {
         try
         {
-            return slot.Connection is { } open
-                && (open.FullState & (ConnectionState.Executing | ConnectionState.Fetching)) != 0;
+            return slot.Connection is { } open && (open.FullState & states) != 0;
         }
         catch (Exception e) when (e is NullReferenceException or InvalidOperationException)
         {
@@ -154,7 +156,9 @@ internal sealed class WaitMonitor(
             }
         }
 
-        left.FindAll(slot => !IsExecuting(slot)).ForEach(slot => slot.Termination!.TrySetResult());
+        // An open reader does not notice the end of its process.
+        left.FindAll(slot => !IsExecuting(slot, ConnectionState.Executing))
+            .ForEach(slot => slot.Termination!.TrySetResult());
         await EndLostAsync(holders);
         return hasResolved;
     }
