@@ -161,7 +161,7 @@ public sealed class ResultSchemaTests
     {
         await using var host = await WebHost.StartAsync(waverless =>
             waverless
-                .AddFunction("a/f", FindLine, f => f.AsTool(new()))
+                .AddFunction("a/f", Line () => new ShortLine { Note = null }, f => f.AsTool(new()))
                 .Services.ConfigureHttpJsonOptions(json =>
                 {
                     json.SerializerOptions.DefaultIgnoreCondition = condition;
@@ -177,8 +177,6 @@ public sealed class ResultSchemaTests
         Assert.Equal(required, JsonNode.Parse(schema)!["required"]?.ToJsonString());
         Assert.DoesNotContain("[]", schema);
     }
-
-    private static Line FindLine() => new ShortLine { Note = null };
 
     private static Bolt Find() => null!;
 

@@ -387,7 +387,7 @@ public sealed class QueuedSqlTests : IAsyncDisposable
 
         var ended = await workflows.WaitAsync(
             "shop/flow",
-            await workflows.StartAsync("shop/flow", "a", ct: Ct),
+            await workflows.OutsideTransaction().StartAsync("shop/flow", "a", ct: Ct),
             Ct
         );
 
@@ -416,7 +416,7 @@ public sealed class QueuedSqlTests : IAsyncDisposable
         await other.OpenAsync(Ct);
         await SqlDatabase.RunAsync(await other.BeginTransactionAsync(Ct), "LOCK orders");
         var workflows = host.Services.GetRequiredService<IWorkflows>();
-        var id = await workflows.StartAsync("shop/flow", "a", ct: Ct);
+        var id = await workflows.OutsideTransaction().StartAsync("shop/flow", "a", ct: Ct);
         var shares = host.Services.GetRequiredService<ApplicationDatabase>().Connections.Shares;
         await Eventually.HoldsAsync(() => shares.Read().Held.Exists(slot => slot.Step is not null));
 
