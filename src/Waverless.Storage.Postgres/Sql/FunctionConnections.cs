@@ -245,6 +245,7 @@ internal sealed class FunctionConnections : IDisposable
 
         // Another run of a step would use an attempt.
         return slot.NeedsTest
+            || slot.IsCommitting
             || slot.Step is not null
             || (
                 slot.Run is { } run

@@ -24,6 +24,9 @@ internal sealed class CountingRelay : IDisposable
 
     public string ConnectionString { get; }
 
+    /// <summary>Delay of the data in each direction.</summary>
+    public TimeSpan Delay { get; set; }
+
     /// <summary>Returns the number of round trips since the last call.</summary>
     public int Take() => Interlocked.Exchange(ref _roundTrips, 0);
 
@@ -32,15 +35,12 @@ internal sealed class CountingRelay : IDisposable
 
     public void Dispose() => _listener.Dispose();
 
-    private static async Task CopyAsync(
-        Socket from,
-        Socket to,
-        Action<ReadOnlyMemory<byte>> observe
-    )
+    private async Task CopyAsync(Socket from, Socket to, Action<ReadOnlyMemory<byte>> observe)
     {
         var buffer = new byte[64 * 1024];
         while (await from.ReceiveAsync(buffer) is > 0 and var count)
         {
+            await Task.Delay(Delay);
             observe(buffer.AsMemory(0, count));
             await to.SendAsync(buffer.AsMemory(0, count));
         }

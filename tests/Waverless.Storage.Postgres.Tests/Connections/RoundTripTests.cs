@@ -35,6 +35,7 @@ public sealed class RoundTripTests
     [InlineData("sql", 3.0)]
     [InlineData("shared", 1.5)]
     [InlineData("queued", 0.7)]
+    [Alone]
     public Task Waiting_messages_share_round_trips(string function, double max) =>
         CheckAsync(
             max,
@@ -48,10 +49,12 @@ public sealed class RoundTripTests
 
                 await host.Store("shop").CommitAsync(batch, TestContext.Current.CancellationToken);
                 await Eventually.HoldsAsync(() => host.Node.Backlog.Of("shop") == 0);
-            }
+            },
+            // A server that is faster than a busy host would leave no messages to share a round trip.
+            delayMs: 10
         );
 
-    private static async Task CheckAsync(double max, Func<PostgresHost, Task> work)
+    private static async Task CheckAsync(double max, Func<PostgresHost, Task> work, int delayMs = 0)
     {
         Requires.Unix("the socket of the server");
         var database = SharedServer.NewSchema();
@@ -97,6 +100,7 @@ public sealed class RoundTripTests
         );
         await work(host);
         relay.Take();
+        relay.Delay = TimeSpan.FromMilliseconds(delayMs);
 
         await work(host);
         var each = (double)relay.Take() / Count;

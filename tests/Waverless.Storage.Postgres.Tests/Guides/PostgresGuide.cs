@@ -2,7 +2,9 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Npgsql;
 using Waverless.Invocations;
+using Waverless.Kv;
 using Waverless.Runtime;
+using Waverless.Sql;
 
 namespace Waverless.Storage.Postgres.Guides;
 
@@ -66,6 +68,29 @@ public sealed class PostgresGuide
         Assert.Equal("tea", await confirmed.Task);
         Assert.Equal(1, await SqlDatabase.CountAsync(connectionString, "orders"));
         await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_queued_statement_stores_text_as_text()
+    {
+        var database = SharedServer.NewSchema();
+        await SqlDatabase.RunAsync(database, SqlDatabase.Tables);
+        await using var host = await PostgresHost.StartAsync(
+            database,
+            waverless =>
+            {
+                waverless.AddFunction(
+                    "shop/record",
+                    (Order order, ISqlQueue sql) =>
+                        sql.Add($"INSERT INTO orders (id, item) VALUES ({order.Id}, {order.Item})"),
+                    f => f.OnMessage()
+                );
+            }
+        );
+
+        await host.Store("shop").EnqueueJsonAsync("record", new Order(1, "a'; {0} $1 é"));
+
+        await SqlDatabase.WaitAsync(database, "SELECT item = 'a''; {0} $1 é' FROM orders");
     }
 
     private static ValueTask<InvocationResult> OrderAsync(IHost host, Order order) =>

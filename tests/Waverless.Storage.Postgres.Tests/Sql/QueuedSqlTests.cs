@@ -22,24 +22,6 @@ public sealed class QueuedSqlTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _host?.DisposeAsync() ?? default;
 
     [Fact]
-    public async Task The_example_of_the_guide_stores_text_as_text()
-    {
-        var host = await StartAsync(waverless =>
-        {
-            waverless.AddFunction(
-                "shop/record",
-                (Order order, ISqlQueue sql) =>
-                    sql.Add($"INSERT INTO orders (id, item) VALUES ({order.Id}, {order.Item})"),
-                f => f.OnMessage()
-            );
-        });
-
-        await host.Store("shop").EnqueueJsonAsync("record", new Order(1, "a'; {0} $1 é"), ct: Ct);
-
-        await SqlDatabase.WaitAsync(_database, "SELECT item = 'a''; {0} $1 é' FROM orders");
-    }
-
-    [Fact]
     public async Task A_statement_has_the_values_with_which_it_was_queued()
     {
         await StartAsync(

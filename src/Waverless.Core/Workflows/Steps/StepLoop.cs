@@ -221,7 +221,7 @@ internal sealed class StepLoop(
         catch (InvocationRefusedException)
             when (end.Writes?.ChangedRows is { IsQueued: true, Failure: not null } queued)
         {
-            new UnsentStep(outcome, queued).KeepFor(turn);
+            new UnsentStep(outcome, queued).KeepFor(turn.Identity);
             return RetryConflicted(outcome.Step, isParallel);
         }
         catch (Exception failure) when (end.Middleware is { } middleware)

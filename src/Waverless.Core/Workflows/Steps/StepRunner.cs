@@ -61,7 +61,7 @@ internal sealed class StepRunner(
             var scope = new StepScope(turn.Function, isOfStep: true, attempt.Token)
             {
                 Permit = permit,
-                Unsent = UnsentStep.Take(turn, step.Number),
+                Unsent = UnsentStep.Take(turn.Identity, step.Number),
                 IsAlone =
                     steps.Count == 1
                     && run.Open is { HasReadySteps: false, NextWait: null }
@@ -260,7 +260,7 @@ internal sealed class StepRunner(
             attempt.Permit?.Begin();
             return TurnScheduler.RunOutside(() =>
                 scope.SaveAfterAsync(
-                    scope.Unsent?.ResumeAsync(scope)
+                    scope.Unsent?.ResumeAsync(scope.Services)
                         ?? attempt.Middleware?.RunAsync()
                         ?? step.Code!(attempt.Token)
                 )

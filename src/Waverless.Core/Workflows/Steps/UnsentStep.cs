@@ -13,20 +13,17 @@ internal sealed class UnsentStep(HistoryItem outcome, ISharedTransaction queued)
     private static readonly ConditionalWeakTable<object, Dictionary<long, UnsentStep>> Turns = [];
 
     /// <summary>Returns null if the step's code must run.</summary>
-    public static UnsentStep? Take(TurnContext turn, long step) =>
-        Turns.TryGetValue(KeyOf(turn), out var steps) && steps.Remove(step, out var found)
+    public static UnsentStep? Take(object message, long step) =>
+        Turns.TryGetValue(message, out var steps) && steps.Remove(step, out var found)
             ? found
             : null;
 
-    public void KeepFor(TurnContext turn) =>
-        Turns.GetOrAdd(KeyOf(turn), static _ => [])[outcome.Step] = this;
+    public void KeepFor(object message) =>
+        Turns.GetOrAdd(message, static _ => [])[outcome.Step] = this;
 
-    public Task<byte[]> ResumeAsync(StepScope scope)
+    public Task<byte[]> ResumeAsync(IServiceProvider scope)
     {
-        queued.QueueAgain(scope.Services);
+        queued.QueueAgain(scope);
         return Task.FromResult(outcome.Data.ToArray());
     }
-
-    // After a timeout, the message gets another invocation.
-    private static object KeyOf(TurnContext turn) => (object?)turn.Host.Source?.Event ?? turn.Call;
 }

@@ -62,6 +62,9 @@ internal sealed class TurnContext
 
     public Invocation Call => Function.Call;
 
+    /// <summary>The same object for all invocations of the turn's message on its owner.</summary>
+    public object Identity => (object?)Host.Source?.Event ?? Call;
+
     public EventRecord Event => Call.Event!;
 
     /// <summary>Name under which the workflow is stored.</summary>
