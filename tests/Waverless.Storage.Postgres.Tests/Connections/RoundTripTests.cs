@@ -17,6 +17,7 @@ public sealed class RoundTripTests
     [InlineData("write", 1.5)]
     [InlineData("sql", 3.5)]
     [InlineData("queued", 2.5)]
+    [Alone]
     public Task A_call_by_itself_needs_few_round_trips(string function, double max) =>
         CheckAsync(
             max,
@@ -95,7 +96,7 @@ public sealed class RoundTripTests
                             FunctionContext c,
                             NpgsqlTransaction sql
                         ) => c.ForEachAsync(async _ => await InsertAsync(sql)),
-                        f => f.OnMessage().Batch(32, TimeSpan.Zero)
+                        f => f.OnMessage().Batch(32, TimeSpan.FromSeconds(1))
                     )
         );
         await work(host);
