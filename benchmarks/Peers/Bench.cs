@@ -219,13 +219,13 @@ public static class Bench
         while (Interlocked.Read(ref _notified) < answered && clock.Elapsed < Limit)
             await Task.Delay(2);
         var time = clock.Elapsed.TotalMilliseconds;
-        long added;
+        var (added, earlier) = (-1L, -1L);
         do
         {
             await Task.Delay(100);
-            added = await p.SumAsync() - _sumBefore;
+            (earlier, added) = (added, await p.SumAsync() - _sumBefore);
         } while (
-            added != Interlocked.Read(ref _notified)
+            (added != earlier || added != Interlocked.Read(ref _notified))
             && clock.Elapsed.TotalMilliseconds < time + 5000
         );
         Check(_notified, added);

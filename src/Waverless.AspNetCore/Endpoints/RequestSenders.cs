@@ -57,13 +57,17 @@ internal sealed class RequestSenders : IStartupFilter
         }
 
         var sender = new AmbientSender(
-            () => http.RequestServices,
+            () => Read(http, rules, static (http, _) => http.RequestServices),
             () => CallerIdentity.UserOf(http),
             isolation
         )
         {
-            Owner = () => rules.Callers.OwnerOfWork(http),
-            Compartment = rules.Tenants is null ? null : () => rules.Tenants.OfRequest(http).Key,
+            Owner = () =>
+                Read(http, rules, static (http, rules) => rules.Callers.OwnerOfWork(http)),
+            Compartment = rules.Tenants is null
+                ? null
+                : () =>
+                    Read(http, rules, static (http, rules) => rules.Tenants!.OfRequest(http).Key),
         };
         AmbientContext.Enter(default, sender);
         try
@@ -77,6 +81,19 @@ internal sealed class RequestSenders : IStartupFilter
             {
                 AmbientContext.End();
             }
+        }
+    }
+
+    // A request can send from several threads, but HttpContext creates its scope and items without a lock.
+    private static T Read<T>(
+        HttpContext http,
+        MappedRules rules,
+        Func<HttpContext, MappedRules, T> read
+    )
+    {
+        lock (http)
+        {
+            return read(http, rules);
         }
     }
 }
