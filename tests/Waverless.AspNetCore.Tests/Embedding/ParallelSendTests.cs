@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Endpoints;
+using Waverless.AspNetCore.Hosts;
 using Waverless.Flow;
 
 namespace Waverless.AspNetCore.Embedding;
