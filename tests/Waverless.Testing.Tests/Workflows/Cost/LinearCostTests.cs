@@ -62,7 +62,10 @@ public sealed class LinearCostTests
             waverless =>
                 waverless
                     .UseDefaults("1.3")
-                    .AddWorkflow("app/child", (WorkflowContext flow, int _) => flow.Sleep(Month))
+                    .AddWorkflow(
+                        "app/child",
+                        (WorkflowContext flow, int round) => SleepAsync(flow, round)
+                    )
                     .Services.AddScoped<Depot>()
                     .Configure<WaverlessTestOptions>(test => test.Timeout = 5 * Minute)
         );
@@ -99,7 +102,7 @@ public sealed class LinearCostTests
         for (var round = 0; round < rounds; round++)
         {
             Interlocked.Increment(ref _passes);
-            all.Add(RoundAsync(flow, shape));
+            all.Add(RoundAsync(flow, shape, round));
             if (shape is not ("parallel races" or "terminated" or "cancelled"))
             {
                 await all[^1];
@@ -110,10 +113,15 @@ public sealed class LinearCostTests
         return shape == "held" ? throw new InvalidOperationException("A bug.") : "";
     }
 
-    private static async Task RoundAsync(WorkflowContext flow, string shape)
+    // The test's clock stands still. If all timers had one due time, the search for each would pass
+    // up to a fixed number of others, depending on the order in which the threads started the children.
+    private static Task SleepAsync(WorkflowContext flow, int round) =>
+        flow.Sleep(Month + round * Minute);
+
+    private static async Task RoundAsync(WorkflowContext flow, string shape, int round)
     {
         Task Call() => flow.Call("upper", "a");
-        Task Child() => flow.Call("child", 0);
+        Task Child() => flow.Call("child", round);
         Task Step() =>
             flow.Step(
                 "log",
