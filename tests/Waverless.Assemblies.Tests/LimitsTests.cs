@@ -12,6 +12,7 @@ public sealed partial class LimitsTests
     private static readonly string[] Pages =
     [
         "docs/reference/limits.md",
+        "docs/reference/upgrade.md",
         "docs/internals/membership.md",
         "docs/internals/schedulers.md",
     ];
@@ -61,7 +62,9 @@ public sealed partial class LimitsTests
     [Fact]
     public void Every_limit_option_of_a_node_is_documented()
     {
-        var text = Repository.Text("docs/reference/limits.md");
+        var text =
+            Repository.Text("docs/reference/limits.md")
+            + Repository.Text("docs/reference/upgrade.md");
         Assert.Empty(
             from type in Assemblies.SelectMany(assembly => assembly.GetTypes())
             where

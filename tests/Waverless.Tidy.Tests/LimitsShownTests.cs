@@ -58,7 +58,10 @@ public sealed partial class LimitsShownTests
     [MemberData(nameof(Rows))]
     public void The_tests_listed_for_a_limit_exist(string bound, string tests)
     {
-        Assert.Contains($"| `{bound}` |", Repository.Text("docs/reference/limits.md"), Ordinal);
+        var text =
+            Repository.Text("docs/reference/limits.md")
+            + Repository.Text("docs/reference/upgrade.md");
+        Assert.Contains($"| `{bound}` |", text, Ordinal);
         TestNames.AssertExist(tests, bound);
     }
 
