@@ -7,6 +7,7 @@ using ModelContextProtocol.Protocol;
 using Waverless.AspNetCore.Users;
 using Waverless.Hosting;
 using Waverless.Jobs;
+using Waverless.Kv;
 using Waverless.Workflows;
 
 namespace Waverless.Mcp;
@@ -46,6 +47,9 @@ internal sealed class ToolTasks(
 
     // The default retries take minutes, but clients usually wait for one minute.
     private const int AwaitedAttemptsMax = 5;
+
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan AnswerPollInterval = TimeSpan.FromMilliseconds(50);
 
     /// <summary>The shortest time for which a task can be read. It starts when the task ends.</summary>
     public TimeSpan Retention =>
@@ -158,9 +162,33 @@ internal sealed class ToolTasks(
             {
                 await Questions.AnswerAsync(Workflows, open[key].Workflow, key, answer, ct);
             }
+
+            await WaitUntilClosedAsync(id, [.. valid.Keys], ct);
         }
 
         return state is not null;
+    }
+
+    /// <summary>Waits for the workflow, so that the client does not get these questions again.</summary>
+    private async Task WaitUntilClosedAsync(string id, string[] keys, CancellationToken ct)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(AnswerTimeout);
+        try
+        {
+            while (
+                await FindAsync(id, timeout.Token) is { Questions: { } open }
+                && keys.Any(open.ContainsKey)
+            )
+            {
+                await Task.Delay(AnswerPollInterval, timeout.Token);
+            }
+        }
+        catch (Exception e) when (e is StorageException or OperationCanceledException)
+        {
+            // The answers are stored, so a pause or an outage must not fail the request.
+            ct.ThrowIfCancellationRequested();
+        }
     }
 
     private TaskState StateOf(FunctionTool tool, Job job)

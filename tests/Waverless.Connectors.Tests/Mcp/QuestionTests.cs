@@ -4,6 +4,7 @@ using ModelContextProtocol;
 using ModelContextProtocol.Extensions.Tasks;
 using ModelContextProtocol.Protocol;
 using Waverless.Connectors.Support;
+using Waverless.Flow;
 using Waverless.Hosting;
 using Waverless.Mcp;
 using Waverless.Tools;
@@ -142,6 +143,48 @@ public sealed class QuestionTests
         await Eventually.HoldsAsync(async () =>
             (await able.WaitAsync<InputRequiredTaskResult>(task)).TimeToLive > first.TimeToLive
         );
+    }
+
+    [Fact]
+    public async Task An_answered_question_is_not_listed_again()
+    {
+        await using var host = await WebHost.StartAsync(waverless =>
+            waverless
+                .AddWorkflow<object?, string[]>(
+                    "a/order",
+                    (flow, _) => Task.WhenAll(OrderAsync(flow, null), OrderAsync(flow, null)),
+                    f => f.AsTool(new())
+                )
+                .Services.AddMcpServer()
+                .WithWaverlessTasks()
+        );
+        await using var ann = await WebHost.ConnectAsync(host.Url, "ann@acme");
+        var task = await ann.StartAsync("a_order");
+        var keys = await Eventually.FindAsync(async () =>
+            await ListAsync() is [_, _] both ? both : null
+        );
+        var (control, target) = (host.Get<IFlowControl>(), FlowTarget.ForApp("a"));
+        await control.PauseAsync(target);
+
+        var listing = AnswerAndListAsync();
+        await Task.WhenAny(listing, Task.Delay(500));
+        await control.ResumeAsync(target);
+
+        Assert.Equal([keys[1]], await listing);
+
+        async Task<string[]> ListAsync() =>
+            [.. (await ann.WaitAsync<InputRequiredTaskResult>(task)).InputRequests!.Keys];
+
+        async Task<string[]> AnswerAndListAsync()
+        {
+            var content = JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(Valid);
+            var answer = InputResponse.FromElicitResult(
+                new() { Action = "accept", Content = content }
+            );
+            var answers = new Dictionary<string, InputResponse> { [keys[0]] = answer };
+            await ann.UpdateTaskAsync(new() { TaskId = task, InputResponses = answers });
+            return await ListAsync();
+        }
     }
 
     private static async Task<string> OrderAsync(WorkflowContext flow, object? _) =>
