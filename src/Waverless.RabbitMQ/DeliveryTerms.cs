@@ -29,7 +29,7 @@ internal static class DeliveryTerms
 
             // The expiration 0 asks only for an immediate delivery, which has happened.
             ExpiresAt =
-                EnvelopeExpiryOf(message)
+                EnvelopeExpiryOf(message, properties)
                 ?? (
                     Parse(properties.Expiration, ExpirationMsMax) is > 0 and var ms
                         ? TimeProvider.System.GetUtcNow().AddMilliseconds(ms)
@@ -46,8 +46,13 @@ internal static class DeliveryTerms
             ?.ToString(CultureInfo.InvariantCulture);
     }
 
-    private static DateTimeOffset? EnvelopeExpiryOf(ConnectorMessage message) =>
-        DateTimeOffset.TryParse(
+    // The broker removes the expiration of a dead letter, but cannot change its envelope.
+    private static DateTimeOffset? EnvelopeExpiryOf(
+        ConnectorMessage message,
+        IReadOnlyBasicProperties properties
+    ) =>
+        (properties.Expiration is not null || properties.Headers?.ContainsKey("x-death") != true)
+        && DateTimeOffset.TryParse(
             message.Headers.GetValueOrDefault("amqp-expiration-time"),
             CultureInfo.InvariantCulture,
             DateTimeStyles.AssumeUniversal,

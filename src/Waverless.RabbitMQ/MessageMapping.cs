@@ -96,7 +96,9 @@ internal sealed record MessageMapping(string TenantHeader, string OrderingHeader
         Add("content-encoding", properties.ContentEncoding);
         Add("type", envelope.Types.FirstOrDefault());
         envelope.Properties.ForEach(one => Add(one.Name, one.Value));
-        parent ??= headers.GetValueOrDefault(MassTransitFormat.TraceHeader);
+        parent ??= format.IsChecked
+            ? headers.GetValueOrDefault(MassTransitFormat.TraceHeader)
+            : null;
         ActivityContext.TryParse(parent, state, isRemote: true, out var trace);
         return new()
         {
@@ -105,13 +107,15 @@ internal sealed record MessageMapping(string TenantHeader, string OrderingHeader
             IsJson = JsonBody.IsJson(envelope.ContentType),
             Error = envelope.Error,
             Tenant = tenant,
+            TenantHeader = TenantHeader,
             OrderingKey = format.Order switch
             {
                 QueueOrder.Header => key is null or "" ? "-" : key,
                 QueueOrder.RoutingKey => delivery.RoutingKey is "" ? "-" : delivery.RoutingKey,
                 _ => null,
             },
-            Headers = ReceivedIdentity.Mark(headers),
+            Headers = headers,
+            TrackedHeaders = [.. headers.Keys.Where(ReceivedIdentity.Includes)],
             Trace = trace,
         };
 
@@ -127,7 +131,7 @@ internal sealed record MessageMapping(string TenantHeader, string OrderingHeader
     public BasicProperties Write(ConnectorMessage message)
     {
         var headers = new Dictionary<string, object?>(StringComparer.OrdinalIgnoreCase);
-        foreach (var (name, value) in ReceivedIdentity.Remove(message.Headers))
+        foreach (var (name, value) in ReceivedIdentity.Remove(message))
         {
             if (!IsOfHop(name) && PublishedHeaders?.Contains(name) != false)
             {

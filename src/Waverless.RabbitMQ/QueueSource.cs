@@ -219,7 +219,11 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
         CancellationToken ct
     )
     {
-        var format = new QueueFormat(options, inbox.FindPayloadType(), broker.Mapping.IsStrict);
+        var format = new QueueFormat(
+            options,
+            body => inbox.FindPayloadType(body.Span),
+            broker.Mapping.IsStrict
+        );
         var consumer = new AsyncEventingBasicConsumer(channel);
         consumer.ReceivedAsync += (_, delivery) =>
         {

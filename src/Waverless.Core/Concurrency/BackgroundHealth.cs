@@ -61,6 +61,15 @@ internal sealed partial class BackgroundHealth(TimeProvider time, ILogger logger
         }
     }
 
+    /// <summary>Returns whether work has a failure that is neither cleared nor expired.</summary>
+    public bool HasFailed(WorkKind kind, object subject)
+    {
+        lock (_gate)
+        {
+            return _streaks.TryGetValue((kind, subject), out var streak) && !HasExpired(streak);
+        }
+    }
+
     /// <summary>Reports a failed attempt of work that will be retried.</summary>
     /// <param name="kind">Kind of the work.</param>
     /// <param name="subject">Partition, app or other subject of the work. Compared by value.</param>

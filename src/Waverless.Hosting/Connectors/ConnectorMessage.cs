@@ -25,6 +25,9 @@ public sealed record ConnectorMessage
     /// <summary>The tenant. Null if there is none, and always in a host without tenants.</summary>
     public string? Tenant { get; init; }
 
+    /// <summary>The header in which a source expects the tenant, for errors. Null for none.</summary>
+    public string? TenantHeader { get; init; }
+
     /// <summary>Messages with the same key are handled in their order. Null for any order.</summary>
     public string? OrderingKey { get; init; }
 
@@ -33,13 +36,19 @@ public sealed record ConnectorMessage
 
     /// <summary>
     /// A source's message is dropped unless its first attempt starts before this time. Null if the message
-    /// does not expire, and always for a sink. A workflow starts regardless of this time.
+    /// does not expire, and always for a sink.
     /// </summary>
     public DateTimeOffset? ExpiresAt { get; init; }
 
     /// <summary>The headers of the work, as in <c>FunctionContext.Headers</c>.</summary>
     public IReadOnlyDictionary<string, string> Headers { get; init; } =
         ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>
+    /// A source names the headers that describe only this message, such as its type. A sink gets the names of
+    /// those that still have the received value, so that it can omit them.
+    /// </summary>
+    public IReadOnlyCollection<string> TrackedHeaders { get; init; } = [];
 
     /// <summary>The trace that the message continues. The default value if there is none.</summary>
     public ActivityContext Trace { get; init; }

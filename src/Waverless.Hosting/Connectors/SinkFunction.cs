@@ -15,6 +15,9 @@ namespace Waverless.Hosting.Connectors;
 /// <summary>The code of the function that passes its messages to a sink. Thread-safe.</summary>
 internal sealed class SinkFunction(Connector connector, IServiceProvider services)
 {
+    // Further messages are recorded when a later attempt finds room.
+    private const int UnsentMax = 10_000;
+
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
 
     // Waiting runs keep their slots, so an outage retries a few messages instead of the whole backlog.
@@ -22,7 +25,8 @@ internal sealed class SinkFunction(Connector connector, IServiceProvider service
 
     private readonly BackgroundHealth _health = services.GetRequiredService<BackgroundHealth>();
     private readonly IConnectorReplacement? _test = services.GetService<IConnectorReplacement>();
-    private volatile Failure? _lastFailure;
+    private readonly Lock _gate = new();
+    private readonly HashSet<string?> _unsent = [];
 
     private IMessageSink Sink =>
         field ??= services.GetRequiredKeyedService<IMessageSink>(connector);
@@ -51,7 +55,7 @@ internal sealed class SinkFunction(Connector connector, IServiceProvider service
         using var identity = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         identity.AppendData(Encoding.UTF8.GetBytes($"{item.Id} {item.Record.CreatedMs} "));
         identity.AppendData(item.Payload.Span);
-        return new()
+        var message = new ConnectorMessage
         {
             Id = new Guid(identity.GetHashAndReset().AsSpan(0, 16)).ToString(),
             Payload = ScriptMarks.IdentityOf(new ReadOnlySequence<byte>(item.Payload)).First,
@@ -61,12 +65,13 @@ internal sealed class SinkFunction(Connector connector, IServiceProvider service
             OrderingKey = item.Record.OrderingKey is { IsEmpty: false } key
                 ? Encoding.UTF8.GetString(key.Span)
                 : null,
-            Headers = ReceivedCredentials.Remove(item.Headers),
+            Headers = item.Headers,
             Trace =
                 context.Call.Batch is null && Activity.Current is { } run
                     ? run.Context
                     : item.Record.Context.Trace.ToContext(),
         };
+        return ReceivedHeaders.Resolve(message, item.Record.Context.Baggage);
     }
 
     private async ValueTask SendAsync(ConnectorMessage message, FunctionContext context)
@@ -93,32 +98,51 @@ internal sealed class SinkFunction(Connector connector, IServiceProvider service
             try
             {
                 await Sink.SendAsync(message, ct);
-
-                // A success must not hide another message that is still being retried.
-                if (
-                    _lastFailure is not { } last
-                    || last.Id == message.Id
-                    || TimeProvider.System.GetElapsedTime(last.Timestamp) > HoldTimeout
-                )
-                {
-                    _health.Clear(ConnectorWork.Sink, connector);
-                }
-
+                ReportEnded(message);
                 return true;
             }
             catch (SinkUnavailableException outage)
             {
-                _lastFailure = new(message.Id, TimeProvider.System.GetTimestamp());
-                _health.Fail(ConnectorWork.Sink, connector, outage.Message);
+                ReportUnsent(message, outage.Message);
                 return false;
             }
             catch (Exception failure) when (failure is not OperationCanceledException)
             {
+                ReportEnded(message);
                 _health.GiveUp(ConnectorWork.SinkMessage, connector, failure.Message);
                 throw;
             }
         }
     }
 
-    private sealed record Failure(string? Id, long Timestamp);
+    private void ReportUnsent(ConnectorMessage message, string reason)
+    {
+        lock (_gate)
+        {
+            if (!_health.HasFailed(ConnectorWork.Sink, connector))
+            {
+                // The remaining messages of an earlier outage were deleted, or have moved to another node.
+                _unsent.Clear();
+            }
+
+            if (_unsent.Count < UnsentMax)
+            {
+                _unsent.Add(message.Id);
+            }
+
+            _health.Fail(ConnectorWork.Sink, connector, reason);
+        }
+    }
+
+    // A success must not hide another message that is still being retried.
+    private void ReportEnded(ConnectorMessage message)
+    {
+        lock (_gate)
+        {
+            if (_unsent.Remove(message.Id) && _unsent.Count == 0)
+            {
+                _health.Clear(ConnectorWork.Sink, connector);
+            }
+        }
+    }
 }

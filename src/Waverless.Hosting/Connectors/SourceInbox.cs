@@ -41,14 +41,15 @@ public sealed class SourceInbox
     public bool HasTenants => _node.Commits.Contexts.Tenants is not null;
 
     /// <summary>Returns the contract of the JSON object that the function's parameter receives.</summary>
+    /// <param name="payload">A body, whose naming policy applies. Empty for the declared policy.</param>
     /// <returns>Null for other parameters, such as text or bytes, and for other runtimes than .NET.</returns>
-    public JsonTypeInfo? FindPayloadType() =>
+    public JsonTypeInfo? FindPayloadType(ReadOnlySpan<byte> payload = default) =>
         _services.GetRequiredService<AppSources>().FindBound(_source.Function, _services)
             is { } function
         && function.Endpoint.Parameters.FirstOrDefault(one => one.IsJson) is { } body
         && SensitiveContract.Find(function.Json?.Invoke(), body.Type)
             is { Kind: JsonTypeInfoKind.Object } type
-            ? JsonCodec.Of(type).Contract
+            ? JsonCodec.Of(type).ContractFor(payload)
             : null;
 
     /// <summary>Limits the time in which a cancelled source can store what it has already received.</summary>

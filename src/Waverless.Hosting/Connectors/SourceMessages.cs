@@ -15,7 +15,6 @@ internal sealed class SourceMessages(Connector source, CommitPipeline commits)
     /// <summary>Returns a bound message. An unreadable one has an error, and becomes a dead letter.</summary>
     public Message Convert(ConnectorMessage received)
     {
-        received = ReceivedCredentials.Mark(received);
         var (catalog, app) = (commits.Catalog, source.Function.App);
         var tenantError = received.Tenant is { } text ? FindTenantError(text) : null;
         var (context, hookError) = ContextOf(tenantError is null ? received.Tenant : null);
@@ -41,6 +40,10 @@ internal sealed class SourceMessages(Connector source, CommitPipeline commits)
                     ? received.Headers
                     : ValidOf(received.Headers, context.Baggage),
             };
+            options = options with
+            {
+                Baggage = ReceivedHeaders.Mark(options.Baggage, received.TrackedHeaders),
+            };
         }
 
         context = context with { Trace = TraceRef.From(received.Trace) };
@@ -64,9 +67,24 @@ internal sealed class SourceMessages(Connector source, CommitPipeline commits)
                     ? MessageRejection.Of(catalog, app, sender: null, message)?.Reason
                     : null
             );
-        return error is null
-            ? message
-            : Refuse(message, $"The message from '{source.Name}' cannot be read. {error}", error);
+        if (error is null)
+        {
+            return message;
+        }
+
+        var lacksTenant =
+            received.Tenant is null
+            && catalog.TryFind(app, source.Function.Function, out var target)
+            && target.NeedsTenant();
+        var fix =
+            (lacksTenant || tenantError is not null) && received.TenantHeader is { } header
+                ? $" The sender must name the tenant in the header '{header}'."
+                : "";
+        return Refuse(
+            message,
+            $"The message from '{source.Name}' cannot be read. {error}{fix}",
+            error
+        );
     }
 
     /// <summary>Returns a message that becomes a dead letter, once for each cause.</summary>

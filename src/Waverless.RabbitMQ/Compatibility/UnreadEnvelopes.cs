@@ -1,33 +1,57 @@
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Waverless.RabbitMQ;
 
-/// <summary>Finds the envelopes that would run with empty values below level 1.3.</summary>
-/// <remarks>Other functions keep the whole body at these levels, because they can open it.</remarks>
-internal sealed class UnreadEnvelopes(JsonTypeInfo? parameter)
+/// <summary>Finds the envelopes that would run with empty values below level 1.3, to refuse them.</summary>
+/// <param name="contractOf">Returns the contract with which the function reads a body.</param>
+internal sealed class UnreadEnvelopes(Func<ReadOnlyMemory<byte>, JsonTypeInfo?> contractOf)
 {
-    private readonly HashSet<string> _members =
-        parameter is { PolymorphismOptions: null }
-        && !parameter.Properties.Any(one => one.IsExtensionData)
-            ? [.. parameter.Properties.Select(one => Normalize(one.Name))]
-            : [];
-
-    /// <summary>Returns whether the parameter would lose values in the envelope.</summary>
-    public bool NeedsContent(Envelope raw, Envelope opened)
+    /// <summary>Returns whether the serializer sets no member, or misses one that the content has.</summary>
+    public bool LosesValues(Envelope raw, Envelope opened)
     {
-        var outer = NamesIn(raw);
-        return _members.Count > 0
-            && !_members.Overlaps(opened.IsCloudEvent ? ["DATA", "DATABASE64"] : ["MESSAGE"])
-            && (!_members.Overlaps(outer) || _members.Overlaps(NamesIn(opened).Except(outer)));
+        // A parameter with a place for the content can open the envelope itself.
+        string[] content = opened.IsCloudEvent ? ["data", "data_base64"] : ["message"];
+        if (
+            contractOf(raw.Payload)
+                is not { PolymorphismOptions: null, Properties.Count: > 0 } outer
+            || outer.Properties.Any(one =>
+                one.IsExtensionData || content.Contains(one.Name, StringComparer.OrdinalIgnoreCase)
+            )
+        )
+        {
+            return false;
+        }
+
+        var bound = BoundMembersOf(outer, raw);
+        return bound.Count == 0
+            || !bound.IsSupersetOf(BoundMembersOf(contractOf(opened.Payload) ?? outer, opened));
     }
 
-    public bool ReadsAnyMemberOf(Envelope opened) =>
-        _members.Count == 0 || _members.Overlaps(NamesIn(opened));
+    // Positions are the same for all naming policies.
+    private static HashSet<int> BoundMembersOf(JsonTypeInfo contract, Envelope body)
+    {
+        var comparer = contract.Options.PropertyNameCaseInsensitive
+            ? StringComparer.OrdinalIgnoreCase
+            : StringComparer.Ordinal;
+        var sent = JsonBody
+            .MembersOf(JsonBody.Parse(body.Payload))
+            .Select(one => one.Name)
+            .ToHashSet(comparer);
+        return
+        [
+            .. from member in contract.Properties.Index()
+            where sent.Contains(member.Item.Name) && CanBind(member.Item)
+            select member.Index,
+        ];
 
-    // Functions read all built-in naming policies.
-    private static string Normalize(string name) =>
-        name.Replace("_", "").Replace("-", "").ToUpperInvariant();
-
-    private static string[] NamesIn(Envelope body) =>
-        [.. JsonBody.MembersOf(JsonBody.Parse(body.Payload)).Select(one => Normalize(one.Name))];
+        bool CanBind(JsonPropertyInfo member) =>
+            member.Set is not null
+            || member.AssociatedParameter is not null
+            || (
+                member.ObjectCreationHandling
+                ?? contract.PreferredPropertyObjectCreationHandling
+                ?? contract.Options.PreferredObjectCreationHandling
+            ) == JsonObjectCreationHandling.Populate;
+    }
 }

@@ -4,9 +4,13 @@ namespace Waverless.RabbitMQ;
 
 /// <summary>Selects the format of each message of a queue, and checks the message's type.</summary>
 /// <param name="options">The declarations of the queue.</param>
-/// <param name="parameter">The type that the function reads. Null if it has no fixed members.</param>
+/// <param name="contractOf">Returns the contract with which the function reads a body, or null.</param>
 /// <param name="isStrict">Whether the host has level 1.3 or later.</param>
-internal sealed class QueueFormat(QueueOptions options, JsonTypeInfo? parameter, bool isStrict)
+internal sealed class QueueFormat(
+    QueueOptions options,
+    Func<ReadOnlyMemory<byte>, JsonTypeInfo?> contractOf,
+    bool isStrict
+)
 {
     // The inbox refuses a larger body, which is then set aside with its envelope.
     private const int BodyBytesMax = 1024 * 1024;
@@ -14,17 +18,18 @@ internal sealed class QueueFormat(QueueOptions options, JsonTypeInfo? parameter,
     private const string RawHint =
         "To receive bodies unchanged, set IsRaw in the options of the queue.";
 
-    private readonly string? _urn = parameter is null
-        ? null
-        : MassTransitNames.UrnOf(parameter.Type);
-
-    private readonly UnreadEnvelopes _unread = new(parameter);
+    private readonly Type? _parameter = contractOf(default)?.Type;
+    private readonly UnreadEnvelopes _unread = new(contractOf);
 
     public QueueOrder Order => options.Order;
 
+    /// <summary>Whether the level or a declaration selects the rules of level 1.3.</summary>
+    public bool IsChecked => isStrict || options.HasTypes;
+
+    private string? Urn => field ??= _parameter is null ? null : MassTransitNames.UrnOf(_parameter);
+
     public Envelope Read(Envelope raw, string? encoding, Dictionary<string, string> headers)
     {
-        var isChecked = isStrict || options.HasTypes;
         var isWrapped =
             JsonBody.MediaTypeOf(raw.ContentType)
             is MassTransitFormat.MediaType
@@ -32,7 +37,7 @@ internal sealed class QueueFormat(QueueOptions options, JsonTypeInfo? parameter,
         if (
             options.IsRaw
             || raw.Payload.Length > BodyBytesMax
-            || !(isChecked || (isWrapped && parameter is not null))
+            || !(IsChecked || (isWrapped && _parameter is not null))
         )
         {
             return raw;
@@ -45,7 +50,7 @@ internal sealed class QueueFormat(QueueOptions options, JsonTypeInfo? parameter,
             var opened = Open(raw, headers);
             RequireKnownContent(opened);
 
-            if (!isChecked && !opened.Types.Contains(_urn) && !_unread.NeedsContent(raw, opened))
+            if (!IsChecked && !opened.Types.Contains(Urn) && !_unread.LosesValues(raw, opened))
             {
                 return raw;
             }
@@ -59,7 +64,7 @@ internal sealed class QueueFormat(QueueOptions options, JsonTypeInfo? parameter,
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             // An exception would return the message to the queue, and block the later ones.
-            return isChecked ? raw with { Error = $"{e.Message.TrimEnd('.')}. {RawHint}" } : raw;
+            return IsChecked ? raw with { Error = $"{e.Message.TrimEnd('.')}. {RawHint}" } : raw;
         }
     }
 
@@ -140,8 +145,8 @@ internal sealed class QueueFormat(QueueOptions options, JsonTypeInfo? parameter,
         var isAccepted =
             options.HasTypes
                 ? (opened.IsCloudEvent ? options.EventTypes : options.Urns).Overlaps(opened.Types)
-            : opened.IsCloudEvent ? isStrict || _unread.ReadsAnyMemberOf(opened)
-            : _urn is null || opened.Types.Contains(_urn);
+            : opened.IsCloudEvent ? isStrict
+            : Urn is null || opened.Types.Contains(Urn);
         if (isAccepted)
         {
             return null;
@@ -149,7 +154,7 @@ internal sealed class QueueFormat(QueueOptions options, JsonTypeInfo? parameter,
 
         var expected = options.HasTypes
             ? string.Join("' or '", options.Urns.Concat(options.EventTypes))
-            : $"{parameter!.Type}";
+            : $"{_parameter}";
         var method = opened.IsCloudEvent
             ? nameof(options.FromCloudEvents)
             : nameof(options.FromMassTransit);

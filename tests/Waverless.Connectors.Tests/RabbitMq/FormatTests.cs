@@ -37,14 +37,14 @@ public sealed class FormatTests
 
     [Theory]
     [InlineData(Wrapped, Transit, typeof(Bill), true)]
-    [InlineData(Event, Cloud, typeof(Bill), true)]
+    [InlineData(Event, Cloud, typeof(Computed), false)]
     [InlineData(Wrapped, Transit, typeof(OwnEnvelope), false)]
     [InlineData(Event, Cloud, typeof(OwnEnvelope), false)]
     [InlineData(Wrapped, Transit, typeof(Audit), false)]
     [InlineData(Event, Cloud, typeof(Audit), false)]
     [InlineData(Wrapped, Transit, null, false)]
     [InlineData("<a/>", "text/xml", typeof(Bill), false)]
-    public void Below_the_level_only_an_envelope_that_the_function_cannot_read_is_opened(
+    public void Below_the_level_only_an_envelope_that_names_the_parameters_type_is_opened(
         string body,
         string type,
         Type? parameter,
@@ -67,6 +67,7 @@ public sealed class FormatTests
         Assert.All(
             [
                 FormatOf(new(), typeof(Parcel), isStrict: false),
+                FormatOf(new(), typeof(Refund), isStrict: false),
                 FormatOf(new QueueOptions().FromCloudEvents("paid"), null),
                 FormatOf(
                     new QueueOptions().FromMassTransit<Audit>(),
@@ -176,12 +177,52 @@ public sealed class FormatTests
         var changed = received with
         {
             Headers = new Dictionary<string, string>(received.Headers) { [name] = "new" },
+            TrackedHeaders = [],
         };
         var declared = _mapping with { PublishedHeaders = [name] };
 
         Assert.Equal(["color"], _mapping.Write(received).Headers!.Keys);
         Assert.Empty(declared.Write(received).Headers!);
         Assert.Equal([name], declared.Write(changed).Headers!.Keys);
+    }
+
+    [Fact]
+    public void Below_the_level_the_headers_of_MassTransit_add_no_header_and_no_trace()
+    {
+        var headers = new Dictionary<string, object?>
+        {
+            ["MessageId"] = "m1",
+            ["MT-Activity-Id"] = Trace,
+        };
+
+        var message = Receive(
+            Content,
+            new() { Headers = headers },
+            FormatOf(new(), typeof(Bill), isStrict: false)
+        );
+
+        Assert.Equal(headers.Keys, message.Headers.Keys);
+        Assert.Equal((default, "tenant-id"), (message.Trace, message.TenantHeader));
+    }
+
+    [Theory]
+    [InlineData("x-death", false)]
+    [InlineData("color", true)]
+    public void An_envelope_expires_unless_the_broker_has_made_it_a_dead_letter(
+        string header,
+        bool expires
+    )
+    {
+        var properties = new BasicProperties
+        {
+            ContentType = Transit,
+            Headers = new Dictionary<string, object?> { [header] = "" },
+        };
+        var body = Wrapped.Insert(1, "\"expirationTime\":\"2020-01-01T00:00:00Z\",");
+
+        var message = DeliveryTerms.Read(Receive(body, properties), properties, new());
+
+        Assert.Equal(expires, message.ExpiresAt is not null);
     }
 
     private static QueueFormat FormatOf(
@@ -191,7 +232,7 @@ public sealed class FormatTests
     ) =>
         new(
             options,
-            parameter is null ? null : JsonSerializerOptions.Web.GetTypeInfo(parameter),
+            _ => parameter is null ? null : JsonSerializerOptions.Web.GetTypeInfo(parameter),
             isStrict
         );
 
@@ -217,6 +258,13 @@ public sealed class FormatTests
     public sealed record OwnEnvelope(Bill? Message, Bill? Data);
 
     public sealed record Parcel(int Weight);
+
+    public sealed record Refund(string Id, decimal Amount);
+
+    public sealed record Computed(string Source)
+    {
+        public int Amount => Source.Length;
+    }
 
     public sealed record Audit(string? MessageId, string? Source);
 }

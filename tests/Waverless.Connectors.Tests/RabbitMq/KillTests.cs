@@ -12,7 +12,8 @@ public sealed class KillTests
     [Alone]
     [ExpectsLog(
         Faults.Functions | Faults.Store | Faults.Peers | Faults.Database,
-        LogId.SourceFailed
+        LogId.SourceFailed,
+        LogId.CheckpointFailed
     )]
     public async Task Kills_of_host_broker_and_database_neither_lose_nor_repeat_nor_reorder_effects()
     {

@@ -47,7 +47,8 @@ public sealed class SourceTests
 
     [Theory]
     [InlineData(null, "x", "is missing")]
-    [InlineData("", "x", "tenant")]
+    [InlineData(null, "x", "header 'org'")]
+    [InlineData("", "x", "header 'org'")]
     [InlineData("acme", "two words", "invalid name")]
     [ExpectsLog(LogId.DeadLetter)]
     public async Task An_unreadable_message_is_a_dead_letter_with_its_bytes_and_blocks_nothing(
@@ -63,6 +64,7 @@ public sealed class SourceTests
             Id = "1",
             OrderingKey = "k",
             Tenant = tenant,
+            TenantHeader = "org",
             Headers = new Dictionary<string, string> { [header] = "v" },
         };
 
@@ -277,8 +279,14 @@ public sealed class SourceTests
                     "shop/relay",
                     async (FunctionContext context) =>
                     {
-                        _runs.Enqueue(context.Headers["Authorization"]);
-                        var own = new Dictionary<string, string> { ["Cookie"] = "ours" };
+                        _runs.Enqueue(
+                            $"{context.Headers["Authorization"]} of {context.Headers.Count}"
+                        );
+                        var own = new Dictionary<string, string>
+                        {
+                            ["Cookie"] = "ours",
+                            ["id"] = "2",
+                        };
                         await context.EnqueueTextAsync("shop/out", "a", new() { Headers = own });
                     },
                     f => f.OnMessage().Sends("shop/out")
@@ -288,18 +296,25 @@ public sealed class SourceTests
         {
             ["authorization"] = "theirs",
             ["Cookie"] = "theirs",
-            ["Waverless-Received"] = "",
+            ["kind"] = "order",
+            ["id"] = "1",
             ["region"] = "north",
         };
 
-        await host.DeliverAsync("relay", Text("tea") with { Headers = headers });
+        await host.DeliverAsync(
+            "relay",
+            Text("tea") with
+            {
+                Headers = headers,
+                TrackedHeaders = ["Kind", "id"],
+            }
+        );
         await host.RunUntilIdleAsync();
 
-        Assert.Equal(["theirs"], _runs);
-        Assert.Equal(
-            ["north", "ours"],
-            Assert.Single(host.GetPublished("shop/out")).Headers.Values.Order()
-        );
+        var sent = Assert.Single(host.GetPublished("shop/out"));
+        Assert.Equal(["theirs of 5"], _runs);
+        Assert.Equal(["2", "north", "order", "ours"], sent.Headers.Values.Order());
+        Assert.Equal(["kind"], sent.TrackedHeaders);
     }
 
     [Theory]

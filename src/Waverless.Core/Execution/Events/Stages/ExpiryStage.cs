@@ -11,10 +11,6 @@ internal sealed partial class ExpiryStage(EventParts parts) : CommonStage
         new(InvocationResult.Completed(), CompletionCommitted: false)
     );
 
-    // An interrupted receiver can need its event to continue.
-    public override bool AppliesTo(DeployedFunction function) =>
-        !function.Manifest.Traits.HasReceivers;
-
     public override bool AppliesTo(in EventWork work)
     {
         for (var index = 0; index < (work.Batch?.Pending.Count ?? 1); index++)

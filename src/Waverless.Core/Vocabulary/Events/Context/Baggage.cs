@@ -31,6 +31,9 @@ internal enum BaggageTag : ushort
 
     /// <summary>The number of scripts in the chain of events that has led to the work.</summary>
     Hops = 44,
+
+    /// <summary>The hash of a header that another system has sent. The tag can repeat.</summary>
+    Received = 46,
 }
 
 /// <summary>The values of a <see cref="WorkContext"/> that the node passes on without using them.</summary>
@@ -196,9 +199,9 @@ internal readonly record struct Baggage
                 one =>
                     (
                         one.Tag,
-                        one.Tag == BaggageTag.Header
-                            ? one.Text.Split(' ', 2)[0].ToUpperInvariant()
-                            : ""
+                        one.Tag == BaggageTag.Header ? one.Text.Split(' ', 2)[0].ToUpperInvariant()
+                        : one.Tag == BaggageTag.Received ? one.Text
+                        : ""
                     )
             )
         );
