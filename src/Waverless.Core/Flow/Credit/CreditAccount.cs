@@ -192,7 +192,13 @@ internal sealed class CreditAccount
         long Read() => reader.Read7BitEncodedInt64();
     }
 
-    /// <summary>Whether a short window has more starts than the free credit can take along.</summary>
+    /// <summary>Whether the account's unexpired starts cost more than its unassigned rate credit.</summary>
+    /// <remarks>
+    /// With a short period, a node receives used credit together with the starts that have used it, and can
+    /// use the credit again when these starts expire. With 10 unassigned units and 7 starts, a grant of 5
+    /// passes on 2 starts. With 12 starts, the credit does not cover all starts, so the account grants no
+    /// rate until 2 starts have expired or a node returns credit.
+    /// </remarks>
     private bool IsOverdrawn => !IsLong && _rate.Max > 0 && _starts.Cost > _rate.Free;
 
     private void TakeBack(CreditClaim claim, CreditReport report, long now)

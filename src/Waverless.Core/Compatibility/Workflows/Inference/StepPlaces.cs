@@ -148,7 +148,11 @@ internal sealed class StepPlaces(InferredRun run)
             .TakeWhile(one => one.Frames is not null)
             .Any(one => PlaceOf(one) == place);
 
-    /// <summary>Returns the places that need no exception, with any number of their callers.</summary>
+    /// <summary>Returns the places of the steps that an uncancelled run requests before it throws.</summary>
+    /// <remarks>
+    /// The set has each prefix of a step's frames, so that a place matches however many callers it lists.
+    /// For example, the frames A, B and C add A, AB and ABC.
+    /// </remarks>
     private HashSet<string> FindNormalPlaces() =>
         [
             .. Uncancelled
