@@ -47,7 +47,8 @@ spread() {
 }
 
 readme_host() {
-  sed -n '/^var builder = WebApplication/,/^app.Run();/{p;/^app.Run();/q}' "$root/README.md"
+  sed -n '/^var builder = WebApplication/,/^app.Run();/{p;/^app.Run();/q}' \
+    "$root/src/Waverless.AspNetCore/README.md"
 }
 
 # Replaces app.Run(). HttpClient would add its own methods and memory.

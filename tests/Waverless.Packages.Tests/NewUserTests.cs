@@ -110,10 +110,10 @@ public sealed class NewUserTests : IClassFixture<FirstProject>
     {
         var program = Path.Combine(_first.Folder, "Program.cs");
         var code = await File.ReadAllTextAsync(program);
-        const string WithApps = """.AddApps("apps").AddApps("missing").AddFunction(""";
+        const string WithApps = """.AddApps("apps").AddApps("missing").UseDefaults(""";
         await File.WriteAllTextAsync(
             program,
-            code.Replace(".AddFunction(", WithApps, StringComparison.Ordinal)
+            code.Replace(".UseDefaults(", WithApps, StringComparison.Ordinal)
         );
         CopyApp("fn2");
         AddSources("words");

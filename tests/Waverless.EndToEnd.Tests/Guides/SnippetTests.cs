@@ -54,7 +54,9 @@ public sealed partial class SnippetTests
         string snippet
     ) =>
         Assert.True(
-            Code.Value.Contains(Squeeze(snippet), StringComparison.Ordinal),
+            Directive()
+                .Split(snippet)
+                .All(part => Code.Value.Contains(Squeeze(part), StringComparison.Ordinal)),
             $"{guide}({line}) contains code that does not exist in the folders 'Guides' of the tests."
         );
 
@@ -148,6 +150,10 @@ public sealed partial class SnippetTests
 
     [GeneratedRegex("^```(\\w+)\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
     private static partial Regex Fence();
+
+    /// <summary>A using directive, which is apart from the other code in a test's file.</summary>
+    [GeneratedRegex(@"^(using [\w.]+;)$", RegexOptions.Multiline)]
+    private static partial Regex Directive();
 
     [GeneratedRegex(@"\s+")]
     private static partial Regex Blank();

@@ -9,6 +9,7 @@ using Microsoft.Extensions.Logging;
 using Waverless.AspNetCore;
 using Waverless.EndToEnd.Delegates;
 using Waverless.EndToEnd.Hosts;
+using Waverless.Runtime;
 
 namespace Waverless.EndToEnd.Guides;
 
@@ -25,9 +26,27 @@ public sealed class WebGuide : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
-    public Task The_readme_program_returns_a_greeting() =>
+    public Task A_write_of_the_readme_program_starts_a_function() =>
         RunAsync(
             Readme,
+            async client =>
+            {
+                using var answer = await client.PostAsync("/hello/greet?name=Ada", null);
+                Assert.Equal("hello Ada", await answer.Content.ReadAsStringAsync());
+                Assert.Equal(
+                    "Ada has arrived",
+                    await Console.Line.Task.WaitAsync(
+                        TimeSpan.FromMinutes(2),
+                        TestContext.Current.CancellationToken
+                    )
+                );
+            }
+        );
+
+    [Fact]
+    public Task The_program_of_the_package_readme_returns_a_greeting() =>
+        RunAsync(
+            PackageReadme,
             async client =>
             {
                 using var answer = await client.GetAsync("/hello/greet?name=tea");
@@ -151,6 +170,28 @@ public sealed class WebGuide : IDisposable
         builder.Services.AddWaverless(waverless =>
             waverless
                 .UseDefaults("1.3")
+                .AddFunction("hello/greet", GreetAsync, f => f.Post().Writes("guest_{*}"))
+                .AddFunction("hello/welcome", Welcome, f => f.OnSet("guest_{*name}"))
+        );
+        var app = builder.Build();
+        app.MapWaverless();
+        app.Run();
+
+        static async Task<string> GreetAsync(string name, FunctionContext context)
+        {
+            await context.SetTextAsync($"guest_{name}", "arrived");
+            return $"hello {name}";
+        }
+
+        static void Welcome(string name) => Console.WriteLine($"{name} has arrived");
+    }
+
+    private void PackageReadme(string[] args)
+    {
+        var builder = WebApplication.CreateBuilder(args);
+        builder.Services.AddWaverless(waverless =>
+            waverless
+                .UseDefaults("1.3")
                 .AddFunction("hello/greet", (string name) => $"hello {name}")
         );
         var app = builder.Build();
@@ -254,6 +295,15 @@ public sealed class WebGuide : IDisposable
         await check(client);
         _started.Services!.GetRequiredService<IHostApplicationLifetime>().StopApplication();
         await running;
+    }
+
+    /// <summary>Replaces the class of .NET, so that the test can read the output.</summary>
+    private static class Console
+    {
+        public static TaskCompletionSource<string> Line { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public static void WriteLine(string text) => Line.TrySetResult(text);
     }
 
     private sealed class Started : IHostedLifecycleService
