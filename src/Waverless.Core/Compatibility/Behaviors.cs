@@ -307,6 +307,9 @@ internal sealed record Behaviors
     /// <summary>Whether transactions are marked without private members of the driver.</summary>
     public bool MarkSqlBySavepoint { get; init; }
 
+    /// <summary>Whether a data folder in the content root is a finding of the node's checks.</summary>
+    public bool CheckContentRoot { get; init; }
+
     /// <summary>Whether the context of a cancelled invocation throws like that of an ended one.</summary>
     public bool TreatCancelledAsEnded { get; init; }
 }

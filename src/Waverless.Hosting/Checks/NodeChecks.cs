@@ -61,7 +61,7 @@ internal sealed class NodeChecks(
         }
 
         yield return CheckConfiguration();
-        if (CheckContentRoot() is { } watched)
+        if (node.Parts.Settings.Behaviors.CheckContentRoot && CheckContentRoot() is { } watched)
         {
             yield return watched;
         }

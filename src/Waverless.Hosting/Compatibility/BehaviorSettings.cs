@@ -132,6 +132,7 @@ internal static class BehaviorSettings
             RefuseStaleMembers = from13,
             StrictBatches = from13,
             MarkSqlBySavepoint = from13,
+            CheckContentRoot = from13,
             ScopedWorkflows = from13 && set.StrictCancellation != false,
             CompareAllKeyCopies = from13,
         };
