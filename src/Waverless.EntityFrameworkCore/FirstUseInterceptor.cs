@@ -66,6 +66,15 @@ internal sealed class FirstUseInterceptor : IDbConnectionInterceptor, ISaveChang
         return result;
     }
 
+    private static NpgsqlException RefuseReopening(FunctionDatabase database)
+    {
+        database.FailIfClosed();
+        return new(
+            "The function's connection was lost, or the function has ended. Its transaction cannot "
+                + "continue."
+        );
+    }
+
     // The function's transaction cannot have the scope's isolation level, timeout or other participants.
     private static InvalidOperationException RefuseScope(RunDatabase database)
     {
@@ -108,9 +117,8 @@ internal sealed class FirstUseInterceptor : IDbConnectionInterceptor, ISaveChang
                 "The function's connection was lost or closed, or the function has ended. Do not dispose "
                     + "the result of GetDbConnection()."
             ),
-            { Database: not null, IsWaiting: false } => throw new NpgsqlException(
-                "The function's connection was lost, or the function has ended. Its transaction cannot "
-                    + "continue."
+            { Database: FunctionDatabase database, IsWaiting: false } => throw RefuseReopening(
+                database
             ),
             { Database: { } database, CurrentAmbientTransaction: not null } => throw RefuseScope(
                 database

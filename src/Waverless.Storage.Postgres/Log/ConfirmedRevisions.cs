@@ -16,6 +16,10 @@ internal sealed class ConfirmedRevisions
     public (long Epoch, long Revision) Of(PartitionId partition) =>
         _last.GetValueOrDefault(partition);
 
+    /// <summary>Returns 0 if this node has appended nothing in the epoch of the head.</summary>
+    public long RevisionOf(LogHead head) =>
+        Of(head.Partition) is var last && last.Epoch == head.Epoch ? last.Revision : 0;
+
     /// <summary>Waits for an append, and records the entry if it is stored.</summary>
     public async ValueTask<LogOutcome> TrackAsync(LogEntry entry, ValueTask<LogOutcome> appending)
     {

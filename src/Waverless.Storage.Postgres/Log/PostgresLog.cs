@@ -191,12 +191,11 @@ internal sealed class PostgresLog(
     )
     {
         _flushed.TryRemove(head.Id, out var flushed);
-        var (epoch, appended) = connections.Confirmed.Of(head.Partition);
         var writer = await CheckpointWriter.BeginAsync(
             connections.Checkpoints,
             head,
             flushed.History == head.History ? flushed.Revision : 0,
-            epoch == head.Epoch ? appended : 0
+            connections.Confirmed.RevisionOf(head)
         );
         if (writer is null)
         {

@@ -38,9 +38,8 @@ internal static class RemoteWrites
     {
         // The function may have read commits that a promoted standby lacks. Its own statement cannot check
         // this, because the last entry can be newer than the transaction's snapshot.
-        var (epoch, revision) = confirmed.Of(head.Partition);
         var refusal = await resolver
-            .ResolveRefusalAsync(head, epoch == head.Epoch ? revision : 0)
+            .ResolveRefusalAsync(head, confirmed.RevisionOf(head))
             .ConfigureAwait(false);
         if (refusal is LogOutcome.NotOwner or LogOutcome.HistoryLost or LogOutcome.Unknown)
         {

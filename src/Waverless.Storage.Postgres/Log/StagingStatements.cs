@@ -97,11 +97,6 @@ internal sealed class StagingStatements
         [
             .. staged.Select(one => one.Head).DistinctBy(head => (head.Id, head.Epoch)),
         ];
-        long RevisionOf(LogHead head) =>
-            confirmed.Of(head.Partition) is var last && last.Epoch == head.Epoch
-                ? last.Revision
-                : 0;
-
         return
         [
             Statement.Of(LiftLimits),
@@ -114,7 +109,7 @@ internal sealed class StagingStatements
                 .Of(_checkAll)
                 .With(Array.ConvertAll(heads, head => head.Id))
                 .With(Array.ConvertAll(heads, head => head.Epoch))
-                .With(Array.ConvertAll(heads, RevisionOf)),
+                .With(Array.ConvertAll(heads, confirmed.RevisionOf)),
         ];
     }
 

@@ -181,10 +181,7 @@ internal sealed partial class TransactionMarks(
                     slot.ProcessId == 0
                         ? new(bootId, ~(ulong)slot.Number, "")
                         : new(0, ~(ulong)slot.ProcessId, "");
-                yield return LockWait.Alias(bootId, slot.AliasNumber, alias.Id, holder.Id) with
-                {
-                    Chain = [alias],
-                };
+                yield return LockWait.Alias(bootId, slot.AliasNumber, alias, holder.Id);
             }
         }
     }

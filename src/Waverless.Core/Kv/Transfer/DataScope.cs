@@ -14,29 +14,36 @@ internal readonly record struct DataScope(string? App, string? Compartment)
 
     private const int HashBytes = 16;
 
+    private static int BufferBytes => AppFenceKey.Length + SHA256.HashSizeInBytes;
+
     public static ReadOnlySpan<byte> AppFenceKey => "closed/"u8;
 
     /// <summary>The scope that is closed for this one. A compartment is closed in all apps.</summary>
     public DataScope Closed => Compartment is null ? this : new(null, Compartment);
 
     /// <summary>Key of the record with the version of the last lockout, and whether it lasts.</summary>
-    public byte[] FenceKey => [.. AppFenceKey, .. Compartment is null ? [] : HashOf(Compartment)];
+    public byte[] FenceKey =>
+        Compartment is null
+            ? AppFenceKey.ToArray()
+            : WriteFenceKey(Compartment, stackalloc byte[BufferBytes]).ToArray();
 
     /// <summary>Identifies a compartment in the records that outlast its erasure.</summary>
     public static byte[] HashOf(string compartment) =>
-        SHA256.HashData(Encoding.UTF8.GetBytes(compartment))[..HashBytes];
+        WriteFenceKey(compartment, stackalloc byte[BufferBytes])[^HashBytes..].ToArray();
 
     /// <summary>Makes a commit check the <see cref="FenceKey"/> of a compartment.</summary>
-    public static void RequireOpen(Commit commit, string compartment, long version)
+    public static void RequireOpen(Commit commit, string compartment, long version) =>
+        commit.RequireOpen(WriteFenceKey(compartment, stackalloc byte[BufferBytes]), version);
+
+    private static Span<byte> WriteFenceKey(string compartment, Span<byte> key)
     {
         Span<byte> text = stackalloc byte[128];
-        Span<byte> key = stackalloc byte[AppFenceKey.Length + SHA256.HashSizeInBytes];
         text = Encoding.UTF8.TryGetBytes(compartment, text, out var length)
             ? text[..length]
             : Encoding.UTF8.GetBytes(compartment);
         AppFenceKey.CopyTo(key);
         SHA256.HashData(text, key[AppFenceKey.Length..]);
-        commit.RequireOpen(key[..(AppFenceKey.Length + HashBytes)], version);
+        return key[..(AppFenceKey.Length + HashBytes)];
     }
 
     public static (long Version, bool IsClosed) ReadFence(ReadOnlySpan<byte> value) =>

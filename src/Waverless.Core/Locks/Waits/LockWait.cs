@@ -27,8 +27,8 @@ internal sealed record LockWait(
     private bool IsAlias => this is { Key: "", Chain: [{ Function: "" }], Blockers.Count: 1 };
 
     /// <summary>Returns an entry that names the strand behind an id that other nodes can observe.</summary>
-    public static LockWait Alias(ulong bootId, ulong number, ulong alias, ulong strand) =>
-        new(bootId, number, "", [new(bootId, alias, "")], [new(bootId, strand, "")]);
+    public static LockWait Alias(ulong bootId, ulong number, InvocationRef alias, ulong strand) =>
+        new(bootId, number, "", [alias], [new(bootId, strand, "")]);
 
     /// <summary>Returns the waits, with each <see cref="Alias"/> replaced by its strand.</summary>
     public static List<LockWait> ResolveAliases(List<LockWait> entries)

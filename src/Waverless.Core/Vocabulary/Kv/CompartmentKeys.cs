@@ -18,7 +18,7 @@ internal static class CompartmentKeys
     {
         var end = Prefix.Length + compartment.Length;
         var stored = new byte[end + 1 + key.Length];
-        "~tenant/"u8.CopyTo(stored);
+        Encoding.ASCII.GetBytes(Prefix, stored);
         Encoding.ASCII.GetBytes(compartment, stored.AsSpan(Prefix.Length));
         stored[end] = (byte)'/';
         key.CopyTo(stored.AsSpan(end + 1));
