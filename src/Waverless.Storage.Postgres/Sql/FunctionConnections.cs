@@ -33,6 +33,7 @@ internal sealed class FunctionConnections : IDisposable
 
     private readonly ConcurrentDictionary<FunctionAddress, CheckPolicy> _policies = new();
     private readonly ConcurrentDictionary<string, SqlGroups> _groups = new();
+    private readonly BackgroundHealth _health;
     private readonly ILogger _logger;
     private long _nextReport;
     private long _shortUntil;
@@ -44,7 +45,7 @@ internal sealed class FunctionConnections : IDisposable
         ILogger logger
     )
     {
-        (Node, _logger) = (node, logger);
+        (Node, _health, _logger) = (node, health, logger);
         var isAutomatic = node.Sources.FunctionsMax is null;
         Shares = new(
             SizeFor(hosts: 1),
@@ -79,11 +80,16 @@ internal sealed class FunctionConnections : IDisposable
     /// <summary>Whether several functions have a connection.</summary>
     public bool IsBusy => Shares.HeldCount > 1;
 
+    /// <summary>False if a reset could remove lasting settings of an initializer or a pooler.</summary>
+    public bool CanResetSettings =>
+        Node.Sources.Settings is { NoResetOnClose: false, Pooling: true, Multiplexing: false }
+        || !(Node.Sources.HasUserCode || Node.Server.IsPooled);
+
     // With multiplexing, a connection has no process before its transaction begins.
     private bool HasProcesses => !Node.Server.IsPooled && !Node.Sources.Settings.Multiplexing;
 
     public SqlGroups GroupsOf(string app) =>
-        _groups.GetOrAdd(app, static (_, owner) => new(owner), this);
+        _groups.GetOrAdd(app, static (_, owner) => new(owner, owner._health), this);
 
     public CheckPolicy PolicyOf(FunctionAddress function) =>
         _policies.GetOrAdd(function, static _ => new());
@@ -172,8 +178,16 @@ internal sealed class FunctionConnections : IDisposable
         PreparedStatements.ClearPoolIfLost(Node.Sources.Functions, exception);
         if (
             slot is { HasSavepoint: true, Run.Call: { } call }
-            && exception.GetBaseException()
-                is PostgresException { SqlState: PostgresErrorCodes.ActiveSqlTransaction } error
+            && exception.GetBaseException() is PostgresException error
+            && error.SqlState switch
+            {
+                PostgresErrorCodes.ActiveSqlTransaction => true,
+
+                // The function has caught an error, which the savepoint can have caused.
+                PostgresErrorCodes.InFailedSqlTransaction => call.CanRunAgain
+                    && slot.Cancellation is null,
+                _ => false,
+            }
         )
         {
             PolicyOf(call.Address).Observe(needsTopLevel: true);

@@ -74,6 +74,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
         _beginning is null
         && _queued!.CanShare
         && !database.IsOfTest
+        && Connections.CanResetSettings
         && Isolation == IsolationLevel.ReadCommitted
         && Context.Host is InvocationHost
         && Context.Call.Replay?.Preview is null
@@ -211,6 +212,15 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
         _isRequested = true;
         ObserveAmbient();
         return BeginAsync(ct);
+    }
+
+    /// <summary>Fails the run if its code has closed the connection, which is no outage.</summary>
+    public void FailIfClosed()
+    {
+        if (_used is { HasEnded: false, Connection.FullState: ConnectionState.Closed })
+        {
+            _transaction?.Fail(FunctionTransaction.Ended);
+        }
     }
 
     public override TransactionFailure? FailureOf(Exception exception)

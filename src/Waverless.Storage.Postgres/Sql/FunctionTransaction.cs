@@ -34,11 +34,12 @@ internal sealed class FunctionTransaction(
             {TransactionMarks.IsIntact}
         """;
 
-    private static readonly TransactionFailure Ended = new(
+    public static readonly TransactionFailure Ended = new(
         InvocationStatus.Failed,
         "The function has ended its database transaction itself. Do not commit, roll back or dispose "
             + "it, and do not run RESET ALL. The node commits the transaction when the function "
-            + "returns, and rolls it back when the function throws."
+            + "returns, and rolls it back when the function throws. Do not close or dispose its "
+            + "connection, such as the result of GetDbConnection()."
     );
 
     private readonly CheckPolicy _policy = connections.PolicyOf(function);
@@ -345,7 +346,7 @@ internal sealed class FunctionTransaction(
     /// Returns whether an error guarantees that the transaction was rolled back. A fatal error does
     /// not: a server that is shutting down may already have committed.
     /// </summary>
-    private static bool IsRolledBack(PostgresException e) => e.InvariantSeverity == "ERROR";
+    public static bool IsRolledBack(PostgresException e) => e.InvariantSeverity == "ERROR";
 
     private static bool IsFailure(Exception e) =>
         ConnectionQuota.IsFailure(e) || e is InvalidOperationException;

@@ -1,10 +1,37 @@
 using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
 using Waverless.Invocations;
 
 namespace Waverless.Storage.Postgres.Connections;
 
 public sealed class SavepointMarkTests
 {
+    [Fact]
+    public async Task A_function_that_catches_an_error_of_the_savepoint_runs_again_without_it()
+    {
+        var statement = "SELECT";
+        await using var host = await PostgresHost.StartAsync(
+            SharedServer.NewSchema(),
+            w =>
+                w.UseDefaults("1.3")
+                    .AddFunction(
+                        "shop/run",
+                        async (NpgsqlTransaction sql) =>
+                            (
+                                await Record.ExceptionAsync(() =>
+                                    SqlDatabase.RunAsync(sql, statement)
+                                )
+                            )?.Message
+                            ?? "done"
+                    )
+        );
+        await host.TextOfAsync("shop/run");
+
+        statement = "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE";
+
+        Assert.Equal("done", await host.TextOfAsync("shop/run"));
+    }
+
     [FullRunFact]
     public async Task A_function_behind_a_savepoint_has_the_results_of_a_plain_transaction()
     {

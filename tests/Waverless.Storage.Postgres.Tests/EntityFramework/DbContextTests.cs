@@ -407,6 +407,25 @@ public class DbContextTests : IAsyncDisposable
         Assert.Equal("", await IdsAsync());
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Disposing_the_connection_is_a_failure_of_the_function(bool continues)
+    {
+        await StartAsync(AddShop);
+
+        var result = await RunAsync<ShopDb>(async db =>
+        {
+            await AddAsync(db, 1);
+            await db.Database.GetDbConnection().DisposeAsync();
+            if (continues)
+            {
+                await AddAsync(db, 2);
+            }
+        });
+
+        Assert.Equal((InvocationStatus.Failed, ""), (result.Status, await IdsAsync()));
+        Assert.Contains("GetDbConnection()", result.Error);
+    }
+
     /// <summary>Other tests have a type with the same name in their schemas.</summary>
     private string Schema => new NpgsqlConnectionStringBuilder(_database).SearchPath!;
 

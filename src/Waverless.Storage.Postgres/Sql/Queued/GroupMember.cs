@@ -44,5 +44,5 @@ internal sealed class GroupMember(
         return outcome.Task;
     }
 
-    public void Complete(LogOutcome outcome) => _outcome!.TrySetResult(outcome);
+    public void Complete(LogOutcome outcome) => _outcome?.TrySetResult(outcome);
 }

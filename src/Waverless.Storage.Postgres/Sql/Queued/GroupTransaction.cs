@@ -10,15 +10,28 @@ namespace Waverless.Storage.Postgres.Sql;
 /// One transaction for several runs. The first round trip runs their statements, and the second stages their
 /// commits and commits. A failure of the first therefore leaves no doubt about the outcome.
 /// </summary>
+/// <remarks>
+/// A trigger can change any setting, and the server cannot list custom ones. A reset follows each run.
+/// </remarks>
 internal sealed class GroupTransaction(FunctionConnections connections, List<GroupMember> members)
 {
-    private const string Limit = """
-        SELECT set_config('lock_timeout', '50ms', true),
-            set_config('idle_in_transaction_session_timeout', $1, true)
+    private const string LimitWaits = "SELECT set_config('lock_timeout', '50ms', true)";
+
+    /// <summary>Follows <c>RESET ALL</c>, which keeps the user and the role, and lifts the limits.</summary>
+    private const string Restore = """
+        SELECT set_config('session_authorization', NULL, true), set_config('role', $1, true),
+            set_config('lock_timeout', '50ms', true)
+        """;
+
+    /// <summary>Returns a row if a trigger could run after the settings of its run were reset.</summary>
+    private const string FindDeferredTrigger = """
+        SELECT FROM pg_trigger WHERE CASE WHEN tgdeferrable AND NOT tgisinternal THEN tgrelid IN (
+            SELECT relation FROM pg_locks WHERE pid = pg_backend_pid() AND mode = 'RowExclusiveLock'
+        ) END
         """;
 
     /// <summary>Time for the statements, after which the slow runs use their own transactions.</summary>
-    private static readonly TimeSpan StatementsTimeout = TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan StatementsTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly ConnectionSlot _slot = new(new("(queued SQL)", "", Level: 1))
     {
@@ -27,7 +40,7 @@ internal sealed class GroupTransaction(FunctionConnections connections, List<Gro
 
     private PostgresConnections Node => connections.Node;
 
-    /// <summary>Completes the members and returns null, or rolls back. Never fails.</summary>
+    /// <summary>Completes the members and returns null, or rolls back.</summary>
     public async Task<GroupFault?> CommitAsync()
     {
         if (connections.Shares.HeldCount >= connections.Shares.Size)
@@ -57,7 +70,7 @@ internal sealed class GroupTransaction(FunctionConnections connections, List<Gro
             var bytes = staged.Sum(static member => member.Commit.Encoded.Length);
             await committing.WaitAsync(Node.Deadlines.CommitTimeout + LogEntry.TimeToSend(bytes));
         }
-        catch (PostgresException e) when (e.InvariantSeverity == "ERROR")
+        catch (PostgresException e) when (FunctionTransaction.IsRolledBack(e))
         {
             PreparedStatements.ClearPoolIfLost(Node.Sources.Functions, e);
             outcome = LogOutcome.TransactionFailed;
@@ -90,9 +103,8 @@ internal sealed class GroupTransaction(FunctionConnections connections, List<Gro
     private async Task<GroupFault?> RunStatementsAsync()
     {
         using var limit = new CancellationTokenSource(StatementsTimeout);
-        var settings = Statement
-            .Of(Limit)
-            .With($"{(long)Node.Deadlines.IdleLockTimeout.TotalMilliseconds}");
+        var settings = Statement.Of(LimitWaits);
+        var deferred = Statement.Of(FindDeferredTrigger);
         var lastOfEach = new List<NpgsqlBatchCommand>(members.Count);
         try
         {
@@ -116,27 +128,27 @@ internal sealed class GroupTransaction(FunctionConnections connections, List<Gro
                     batch.BatchCommands.Add(statement.ToCommand());
                 }
 
+                batch.BatchCommands.Add(Statement.Of("RESET ALL"));
+                batch.BatchCommands.Add(Statement.Of(Restore).With(Node.Server.Role));
                 lastOfEach.Add(batch.BatchCommands[^1]);
             }
 
+            batch.BatchCommands.Add(deferred);
+            batch.BatchCommands.Add(Statement.Of(Node.LimitLocks));
             batch.BatchCommands.Add(Statement.Of("SET CONSTRAINTS ALL IMMEDIATE"));
             await batch.ExecuteNonQueryAsync(limit.Token);
-            return null;
+            return deferred.Rows == 0 ? null : new(null, IsDelay: members.Count == 1);
         }
         catch (Exception e)
         {
             PreparedStatements.ClearPoolIfLost(Node.Sources.Functions, e);
 
-            // Npgsql sets the type of a statement when the server has completed it.
-            var next =
-                1
-                + lastOfEach.FindLastIndex(static last =>
-                    last.StatementType
-                        is not (Npgsql.StatementType.Unknown or Npgsql.StatementType.Select)
-                );
+            // Npgsql sets the rows of a statement when the server has completed it.
+            var next = 1 + lastOfEach.FindLastIndex(static last => last.Rows > 0);
             return new(
                 settings.Rows > 0 && next < members.Count ? next : null,
                 IsDelay: limit.IsCancellationRequested
+                    || (deferred.Rows > 0 && members.Count == 1)
                     || e is PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable },
                 HasNoConnection: _slot.Connection?.State != ConnectionState.Open
             );
@@ -182,6 +194,6 @@ internal sealed class GroupTransaction(FunctionConnections connections, List<Gro
 
 /// <summary>Why a group was rolled back.</summary>
 /// <param name="Member">Index of the first run whose statements did not end. Null if it is unknown.</param>
-/// <param name="IsDelay">Whether another attempt could wait again.</param>
+/// <param name="IsDelay">Whether further runs of the function could delay a group again.</param>
 /// <param name="HasNoConnection">Whether the group got no connection, or has lost it.</param>
 internal readonly record struct GroupFault(int? Member, bool IsDelay, bool HasNoConnection = false);

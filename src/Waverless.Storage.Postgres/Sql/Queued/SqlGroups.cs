@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Kv.Logs;
 
 namespace Waverless.Storage.Postgres.Sql;
@@ -7,7 +8,7 @@ namespace Waverless.Storage.Postgres.Sql;
 /// A group never fails a run. If the third of five runs meets an error, the group is rolled back, that run
 /// continues alone, and the runs before and after it commit as two groups.
 /// </remarks>
-internal sealed class SqlGroups(FunctionConnections connections)
+internal sealed class SqlGroups(FunctionConnections connections, BackgroundHealth health)
 {
     /// <summary>Number of statements at which a group takes no further run.</summary>
     public const int StatementsMax = 512;
@@ -15,7 +16,8 @@ internal sealed class SqlGroups(FunctionConnections connections)
     /// <summary>Runs of a function that use their own transactions after one has delayed a group.</summary>
     public const int SeparateRuns = 256;
 
-    private const int BytesMax = 4 * 1024 * 1024;
+    /// <summary>Size of the commits at which a group takes no further run.</summary>
+    public const int BytesMax = 4 * 1024 * 1024;
 
     private readonly Lock _gate = new();
     private readonly Queue<GroupMember> _waiting = new();
@@ -67,20 +69,35 @@ internal sealed class SqlGroups(FunctionConnections connections)
 
     private async Task RunAsync()
     {
-        while (Take() is [_, ..] members)
+        while (true)
         {
-            await CommitAsync(members);
+            List<GroupMember> members = [];
+            try
+            {
+                if (!TryTake(members))
+                {
+                    return;
+                }
+
+                await CommitAsync(members);
+            }
+            catch (Exception e)
+            {
+                // The transaction can have committed, so the statements must not run again.
+                members.ForEach(static member => member.Complete(LogOutcome.Unknown));
+                health.Crash("queued SQL", e);
+            }
 
             // Work that is already queued for the thread pool can add its statements to the next group.
             await Task.Yield();
         }
     }
 
-    private List<GroupMember> Take()
+    private bool TryTake(List<GroupMember> members)
     {
         lock (_gate)
         {
-            var (members, statements, bytes) = (new List<GroupMember>(), 0, 0);
+            var (statements, bytes) = (0, 0);
             while (
                 statements < StatementsMax && bytes < BytesMax && _waiting.TryDequeue(out var next)
             )
@@ -91,11 +108,11 @@ internal sealed class SqlGroups(FunctionConnections connections)
             }
 
             _isRunning = members.Count > 0;
-            return members;
+            return _isRunning;
         }
     }
 
-    /// <summary>Gives each member its outcome. Never fails.</summary>
+    /// <summary>Gives each member its outcome.</summary>
     private async Task CommitAsync(List<GroupMember> members)
     {
         lock (_gate)

@@ -17,8 +17,8 @@ internal sealed partial class StatementText(string sql)
     /// <summary>Whether the names of parameters have no meaning.</summary>
     public bool IsInterpolated { get; private init; }
 
-    /// <summary>Whether the statement only changes rows, and no state of its transaction.</summary>
-    public bool CanShare { get; } = ChangesRows().IsMatch(sql) && !UsesTransaction().IsMatch(sql);
+    /// <summary>Whether this is one statement for rows, which cannot end its transaction.</summary>
+    public bool CanShare { get; } = ChangesRows().IsMatch(sql);
 
     /// <summary>Replaces the interpolated values with positional parameters.</summary>
     public static StatementText Of(FormattableString sql) =>
@@ -41,18 +41,11 @@ internal sealed partial class StatementText(string sql)
     }
 
     [GeneratedRegex(
-        @"\A(\s|--[^\r\n]*[\r\n])*(insert|update|delete|merge|with)\b",
-        RegexOptions.IgnoreCase,
+        @"\A(\s|--[^\r\n]*[\r\n])*(insert|update|delete|merge|with)\b(?!.*?(pg_notify|_advisory_|;\s*\S))",
+        RegexOptions.IgnoreCase | RegexOptions.Singleline,
         ""
     )]
     private static partial Regex ChangesRows();
-
-    [GeneratedRegex(
-        @"set_config|pg_settings|pg_notify|_advisory_|;\s*\S",
-        RegexOptions.IgnoreCase,
-        ""
-    )]
-    private static partial Regex UsesTransaction();
 
     [GeneratedRegex(
         """
