@@ -56,6 +56,8 @@ internal sealed class CommitApplier
 
     public FenceKeeper Fence { get; }
 
+    public Func<IRecordIndex[]>? Indexes { get; init; }
+
     /// <summary>Clears the batch and starts a new group of commits.</summary>
     public void StartGroup()
     {
@@ -142,6 +144,12 @@ internal sealed class CommitApplier
             return ApplyDecision.FromResult(
                 CommitResult.Committed(_identity.At(state.LastRevision))
             );
+        }
+
+        foreach (var index in Indexes?.Invoke() ?? [])
+        {
+            var writer = new IndexWriter(_keyspace, _keys, _old, _batch);
+            writer.Write(index, commit, state.LastRevision, revision);
         }
 
         _usage.Apply(state, _batch);
@@ -331,22 +339,12 @@ internal sealed class CommitApplier
 
     private bool AddEvent(PartitionState state, in CommitOperation o, ulong revision, int ordinal)
     {
-        if (o.When is not (EventCondition.Always or EventCondition.RecordWasAbsent))
+        if (
+            o.When is not (EventCondition.Always or EventCondition.RecordWasAbsent)
+            && !_check.AllowsEvent(o)
+        )
         {
-            var stored = _old.TryGet(KeyArea.Data, o.Key, out var found);
-            var expired = stored && found.HasExpired(_old.StoreTimeMs);
-            var present = stored && !expired;
-            var holds = o.When switch
-            {
-                EventCondition.KeyWasAbsent => !present,
-                EventCondition.KeyWasPresent => present,
-                EventCondition.KeyHadRevision => present && found.Revision == o.Number,
-                _ => expired && found.Revision == o.Number,
-            };
-            if (!holds)
-            {
-                return false;
-            }
+            return false;
         }
 
         if (IsLocal(o) && !IsFirst(o, revision, ordinal))

@@ -241,6 +241,21 @@ internal sealed class CommitCheck(
             _ => RangeUnchanged(state, o.Key, o.Value, o.Number, ref ranges),
         };
 
+    /// <summary>Decides the condition that an event has for its key.</summary>
+    public bool AllowsEvent(in CommitOperation o)
+    {
+        var stored = old.TryGet(KeyArea.Data, o.Key, out var found);
+        var expired = stored && found.HasExpired(old.StoreTimeMs);
+        var present = stored && !expired;
+        return o.When switch
+        {
+            EventCondition.KeyWasAbsent => !present,
+            EventCondition.KeyWasPresent => present,
+            EventCondition.KeyHadRevision => present && found.Revision == o.Number,
+            _ => expired && found.Revision == o.Number,
+        };
+    }
+
     private bool IsOvertaken(in CommitOperation o) =>
         old.TryGetRevision(KeyArea.System, o.Key, out _)
         && DataScope.ReadFence(old.Read(KeyArea.System, o.Key, byte.MaxValue)).Version

@@ -15,6 +15,9 @@ internal sealed class OldValues(IKeyspace keyspace, PartitionKeys keys, GroupInd
     /// <summary>Store time of the current commit, in Unix milliseconds.</summary>
     public long StoreTimeMs { get; set; }
 
+    /// <summary>Offset of the current commit's records in the batch.</summary>
+    public int CommitOffset => group.Boundary;
+
     /// <summary>Cache of value headers. Null if every header must be read from the store.</summary>
     public ValueHeaderCache? HeaderCache { get; set; }
 

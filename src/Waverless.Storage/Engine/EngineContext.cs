@@ -21,6 +21,9 @@ internal sealed class EngineContext
     /// <summary>Writes the groups of commits of all partitions.</summary>
     public SharedSync SharedSync { get; }
 
+    /// <summary>Set after the store has opened, and before the node commits.</summary>
+    public Kv.IRecordIndex[] Indexes { get; set; } = [];
+
     /// <summary>Whether a thread is writing commits, or syncing them to disk.</summary>
     public bool IsWriting => Volatile.Read(ref _writes) > 0;
 

@@ -41,7 +41,11 @@ internal sealed class EngineCore
     }
 
     /// <summary>The plugins that declare the system records. Empty without a node.</summary>
-    public Plugins Kinds { get; set; } = new();
+    public Plugins Kinds
+    {
+        get;
+        set => (field, _context.Indexes) = (value, value.Of<IRecordIndex>());
+    } = new();
 
     public EngineReader Reader { get; }
 

@@ -45,7 +45,10 @@ internal sealed partial class Partition
 
         Identity = new PartitionIdentity(id, unchecked(context.Incarnation + offset));
         MessageKeys = new(context.Keyspace, Keys, Id, context.Node, () => Progress!.Last);
-        _applier = new(context.Keyspace, Keys, Identity, context.Limits.Kv, _batch, MessageKeys);
+        _applier = new(context.Keyspace, Keys, Identity, context.Limits.Kv, _batch, MessageKeys)
+        {
+            Indexes = () => context.Indexes,
+        };
         Reservations = head is null ? null : new Reservations(context, this, _applier, _batch);
         Sequencer = new PartitionSequencer(this, context);
         _write = new GroupWrite(_batch, Sequencer);

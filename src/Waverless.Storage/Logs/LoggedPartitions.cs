@@ -145,7 +145,10 @@ internal sealed class LoggedPartitions(
             context.Limits.Kv,
             batch,
             once
-        );
+        )
+        {
+            Indexes = () => context.Indexes,
+        };
         var state = PartitionState.Load(context.Keyspace, keys);
         applier.Fence.Load(context.Keyspace);
         var left = new Queue<StagedCommit>(head.Staged);
