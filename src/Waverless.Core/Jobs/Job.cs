@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Kv.Messages;
@@ -73,6 +74,15 @@ public sealed record Job
 
     /// <summary>Time at which the job ended. Null if it has not ended.</summary>
     public DateTimeOffset? EndedAt { get; init; }
+
+    /// <summary>Tags from the start of the job and from its code.</summary>
+    public IReadOnlyList<string> Tags
+    {
+        get => OwnTags.Items;
+        init => OwnTags = WorkTags.Of(value);
+    }
+
+    internal WorkTags OwnTags { get; init; }
 
     /// <summary>
     /// Identifies the user whose HTTP request created the job. Only this user can read the job over

@@ -30,6 +30,7 @@ internal static class JobJson
             Write(json, "next", job.ContinuedBy);
             Write(json, "user", job.User);
             Write(json, "tenant", job.Tenant);
+            Write(json, "tags", job.OwnTags.Text);
             if (job.Progress is { } progress)
             {
                 json.WriteNumber("progress", progress);
@@ -75,6 +76,7 @@ internal static class JobJson
                 ContinuedBy = Text(json, "next"),
                 User = Text(json, "user"),
                 Tenant = Text(json, "tenant"),
+                OwnTags = new(Text(json, "tags")),
                 Progress = json.TryGetProperty("progress", out var part) ? part.GetDouble() : null,
                 IsCancelling = json.TryGetProperty("cancelling", out _),
                 Result = json.TryGetProperty("result", out var body)

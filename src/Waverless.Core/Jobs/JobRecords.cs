@@ -95,7 +95,7 @@ internal sealed class JobRecords(
             commit,
             lane.Partition.Id,
             lane.Function,
-            pending.Record,
+            pending.JobRun?.Tags.Over(pending.Record) ?? pending.Record,
             pending.Job!,
             elapsed,
             pending.JobRun?.Progress,
@@ -446,6 +446,7 @@ internal sealed class JobRecords(
             Error = record.LastError is { } error ? JobLimits.Truncate(error) : null,
             StackTrace = record.StackTrace,
             User = tag.User,
+            OwnTags = WorkTags.In(record.Context.Baggage),
             Tenant = catalog.Current.CompartmentOf(home.App, record),
         };
 

@@ -71,6 +71,16 @@ public sealed record Workflow
     /// <summary>Result of the workflow. Null unless the workflow succeeded.</summary>
     public InvocationResult? Result { get; init; }
 
+    /// <summary>Tags from the start of the workflow and from its code.</summary>
+    public IReadOnlyList<string> Tags =>
+        WorkTags.In(Context.Baggage).FillFrom(Published?.Tags ?? default).Items;
+
+    /// <summary>The JSON that the code has set with <c>SetCustomStatus</c>. Null if there is none.</summary>
+    public string? CustomStatus => Published?.Status;
+
+    /// <summary>Null if the code has published nothing.</summary>
+    internal PublishedValues? Published { get; init; }
+
     /// <summary>
     /// Number of events that the workflow's code has not read, by name. After the end, this includes the
     /// events that arrived too late. Names after the first 20 are counted as <c>/others</c>.

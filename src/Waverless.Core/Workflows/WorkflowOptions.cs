@@ -1,3 +1,4 @@
+using Waverless.Events;
 using Waverless.Kv;
 
 namespace Waverless.Workflows;
@@ -32,4 +33,13 @@ public sealed record WorkflowOptions
     /// </summary>
     /// <value>Default: false.</value>
     public bool RestartIfEnded { get; init; }
+
+    /// <inheritdoc cref="Jobs.JobOptions.Tags"/>
+    public IReadOnlyList<string> Tags
+    {
+        get => OwnTags.Items;
+        init => OwnTags = WorkTags.Of(value);
+    }
+
+    internal WorkTags OwnTags { get; init; }
 }

@@ -116,6 +116,7 @@ internal sealed partial class FormatGate
         : baggage.Compartment is not null ? "tenants (UseTenants)"
         : baggage.Owner is not null && baggage[BaggageTag.Header] is null
             ? "the owners of jobs (AuthorizeUsers)"
+        : baggage[BaggageTag.Tags] is not null ? "tags"
         : baggage.NeedsTags ? "headers"
         : baggage.Scoped is not null && level < FormatLevel.Carried ? "CarryScoped()"
         : null;

@@ -284,6 +284,9 @@ internal sealed class NodeJobs(
                         .Message.Bind(commits.Catalog, entry.App, null)
                         .ContextWith(commits.Catalog, entry.App, default)
                         .Baggage.Compartment,
+                    OwnTags = WorkTags.In(
+                        entry.Message.BaggageWith(entry.Message.Sender?.Value.Baggage ?? default)
+                    ),
                     State = JobState.Waiting,
                     CreatedAt = DateTimeOffset.FromUnixTimeMilliseconds(id.CreatedMs),
                 };

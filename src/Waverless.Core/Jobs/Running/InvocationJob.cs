@@ -1,5 +1,6 @@
 using System.Text;
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
 
@@ -10,6 +11,7 @@ internal sealed class InvocationJob(InvocationRun run, JobRuns jobs, JobRecords 
     : ICommitParticipant
 {
     private JobProgress? _progress;
+    private WorkTags _tags;
 
     /// <summary>The job that the run ends. Null until the function returns, or if its event fails.</summary>
     public JobTag? Ended { get; set; }
@@ -31,6 +33,22 @@ internal sealed class InvocationJob(InvocationRun run, JobRuns jobs, JobRecords 
         );
     }
 
+    /// <summary>Returns false if the invocation does not run a job.</summary>
+    public async ValueTask<bool> AddTagsAsync(WorkTags added)
+    {
+        if (
+            run.Call.Replay is not null
+            || JobTag.Of(run.Call.Event) is not { Caller: null } tag
+            || await jobs.AddTagsAsync(new(tag.Key, run.Call.Home), added) is not { } all
+        )
+        {
+            return false;
+        }
+
+        _tags = all;
+        return true;
+    }
+
     public void Append(Commit commit, PartitionId home, in InvocationResult result)
     {
         if (Ended is not { } tag)
@@ -47,7 +65,7 @@ internal sealed class InvocationJob(InvocationRun run, JobRuns jobs, JobRecords 
             commit,
             home,
             run.Call.Address.Function,
-            run.Call.Event!,
+            _tags.Over(run.Call.Event!),
             tag,
             TimeSpan.FromMicroseconds(run.MicrosSinceBegin),
             _progress?.Last,

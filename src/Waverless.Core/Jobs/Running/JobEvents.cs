@@ -12,5 +12,17 @@ internal static class JobEvents
 
         /// <summary>The latest attempt. Null if there is none.</summary>
         public JobRun? JobRun => pending.Run as JobRun;
+
+        /// <summary>Copies the tags that code has added to the event, which later statuses describe.</summary>
+        public void KeepTagsOf(Job? job)
+        {
+            if (
+                job?.OwnTags is { Text: not null } tags
+                && tags != WorkTags.In(pending.Record.Context.Baggage)
+            )
+            {
+                pending.Record = tags.Over(pending.Record);
+            }
+        }
     }
 }

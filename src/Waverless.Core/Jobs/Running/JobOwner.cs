@@ -28,6 +28,7 @@ internal sealed class JobOwner(JobRuns runs, JobRecords records) : IOutcomeOwner
     {
         var id = new JobId(pending.Job!.Key, lane.Partition.Id);
         var (job, _) = await runs.ReadAsync(id, CancellationToken.None);
+        pending.KeepTagsOf(job);
         if (job is not ({ State: JobState.Cancelled } or { IsCancelling: true }))
         {
             return null;

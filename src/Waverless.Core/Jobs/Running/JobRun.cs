@@ -54,6 +54,9 @@ internal sealed class JobRun(DateTimeOffset startedAt, bool isAwaited, Cancellat
     /// <summary>The last progress that the function reported. Null if there is none.</summary>
     public (double Value, string? Text)? Progress { get; set; }
 
+    /// <summary>All tags of the job, if the attempt has added some.</summary>
+    public WorkTags Tags { get; set; }
+
     /// <summary>Removes the attempt from the lists in which a cancellation finds it.</summary>
     public required Action<JobRun> Unregister { private get; init; }
 

@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Events;
+using Waverless.Invocations;
 using Waverless.Kv;
 
 namespace Waverless.Jobs;
@@ -72,6 +73,7 @@ internal sealed class JobRuns(
                 );
             }
 
+            pending.KeepTagsOf(job);
             records.Started(commit, lane.Partition.Id, lane.Function, pending, tag);
             var result = await system.CommitAsync(id.Home, commit, CancellationToken.None);
             if (result.Status != CommitStatus.ConditionFailed || result.FailedCondition > 0)
@@ -253,6 +255,39 @@ internal sealed class JobRuns(
         }
 
         return await system.CommitAsync(id.Home, commit, ct);
+    }
+
+    /// <summary>Adds tags to a status, and returns all its tags. Null if the job has ended.</summary>
+    public async ValueTask<WorkTags?> AddTagsAsync(JobId id, WorkTags added)
+    {
+        while (await ReadAsync(id, CancellationToken.None) is ({ HasEnded: false } job, var number))
+        {
+            var all = job.OwnTags.Add(added.Items);
+            if (all == job.OwnTags)
+            {
+                _runs.GetValueOrDefault(id)?.Tags = all;
+                return all;
+            }
+
+            var result = await ChangeAsync(
+                id,
+                number,
+                job with
+                {
+                    OwnTags = all,
+                },
+                CancellationToken.None
+            );
+            if (result.Status is not (CommitStatus.Committed or CommitStatus.ConditionFailed))
+            {
+                throw CommitFailures.ToException(
+                    result,
+                    $"The job '{id}' was not tagged: {result.Reason}"
+                );
+            }
+        }
+
+        return null;
     }
 
     private JobRun NewRun(JobId id, bool isAwaited, CancellationToken ends) =>

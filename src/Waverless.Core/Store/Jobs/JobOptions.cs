@@ -78,6 +78,15 @@ public sealed record JobOptions
         init => Baggage = Baggage.WithHeaders(value);
     }
 
+    /// <summary>Tags by which a search finds the work, such as <c>invoice:55</c>.</summary>
+    /// <value>At most 8, of 1 to 200 printable characters. If there are none, the sender's apply.</value>
+    /// <exception cref="ArgumentException">A tag is invalid, or there are too many.</exception>
+    public IReadOnlyList<string> Tags
+    {
+        get => WorkTags.In(Baggage).Items;
+        init => Baggage = Baggage.With(BaggageTag.Tags, WorkTags.Of(value).Text);
+    }
+
     /// <summary>The values that replace those of the sender.</summary>
     internal Baggage Baggage { get; init; }
 

@@ -215,7 +215,8 @@ internal sealed class WorkflowStarter(
     {
         var home = run.HomeIn(location.Layout);
         start = start with { Home = home };
-        run = run with { Context = sender.Lasting.Named(start.Options.FairnessKey).For(run.Key) };
+        var tagged = WorkTags.In(start.Options.Baggage).Over(sender);
+        run = run with { Context = tagged.Lasting.Named(start.Options.FairnessKey).For(run.Key) };
         List<Message> messages = [start];
         var isDelayed = start.Options.Delay > TimeSpan.Zero;
         if (isDelayed || run.WaitsFor is [WorkflowRecords.Restarting])

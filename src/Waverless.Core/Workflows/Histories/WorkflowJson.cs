@@ -79,6 +79,15 @@ internal static class WorkflowJson
             Write(json, "parent", workflow.Parent?.ToString());
             WriteList(json, "waits", workflow.WaitsFor);
             WriteList(json, "refused", workflow.RefusedSteps);
+            if (workflow.Published is { } published)
+            {
+                json.WriteStartObject("published");
+                Write(json, "tags", published.Tags.Text);
+                Write(json, "status", published.Status);
+                WriteList(json, "sensitive", published.Sensitive);
+                json.WriteEndObject();
+            }
+
             if (workflow.Revoked is { } revoked)
             {
                 json.WriteStartArray("revoked");
@@ -178,6 +187,9 @@ internal static class WorkflowJson
                 StackTrace = Text(json, "stack"),
                 Parent = Text(json, "parent") is { } parent
                     ? ReplyAddress.Decode(Encoding.UTF8.GetBytes(parent))
+                    : null,
+                Published = json.TryGetProperty("published", out var own)
+                    ? new(new(Text(own, "tags")), Text(own, "status"), Texts(own, "sensitive"))
                     : null,
                 WaitsFor = Texts(json, "waits"),
                 RefusedSteps = Texts(json, "refused"),

@@ -257,7 +257,16 @@ internal sealed class WorkflowLocation(
         IsStored && Home != Directory && Home != run.HomeIn(layout);
 
     public static byte[] PointerTo(Workflow run, uint? claimEpoch = null) =>
-        WorkflowJson.Write(run with { Result = null, Error = null, StackTrace = null }, claimEpoch);
+        WorkflowJson.Write(
+            run with
+            {
+                Result = null,
+                Published = null,
+                Error = null,
+                StackTrace = null,
+            },
+            claimEpoch
+        );
 
     private void Remove(Commit commit, bool withHistory)
     {

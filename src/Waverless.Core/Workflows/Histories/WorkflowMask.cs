@@ -1,3 +1,4 @@
+using System.Text;
 using Waverless.Apps;
 using Waverless.History;
 using Waverless.Invocations;
@@ -23,6 +24,14 @@ internal static class WorkflowMask
             .Select(step => MaskPayloads(catalog.Current, own, step, values))
             .ToList();
         var body = MaskResult(workflow.Result?.Body ?? default, own, values);
+        var published = workflow.Published;
+        var status = published?.Status is { } json
+            ? MaskResult(
+                Encoding.UTF8.GetBytes(json),
+                SensitiveFields.Union(own, [.. published.Sensitive]),
+                values
+            )
+            : default;
         var secrets = new InvocationSecrets(values);
         var result = workflow.Result is { } ended
             ? InvocationResult.Completed(secrets.Mask(body), ended.ContentType)
@@ -33,6 +42,12 @@ internal static class WorkflowMask
                 Error = MaskText(workflow.Error),
                 StackTrace = MaskText(workflow.StackTrace),
                 Result = result,
+                Published = published?.Status is null
+                    ? published
+                    : published with
+                    {
+                        Status = Encoding.UTF8.GetString(secrets.Mask(status).Span),
+                    },
             },
             masked.ConvertAll(step =>
                 step with

@@ -35,6 +35,9 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
 
     public OpenSteps Open { get; } = new();
 
+    /// <summary>Null if the code has published nothing so far.</summary>
+    public PublishedValues? Published { get; set; }
+
     /// <summary>Lower bound for the timestamps of new steps, in Unix milliseconds.</summary>
     /// <remarks>
     /// A new step normally gets the time of the workflow's last input. When a failed workflow is

@@ -97,7 +97,7 @@ internal sealed class WorkflowJournal(
             : null;
 
     public void CountUnread(WorkflowRun run) =>
-        Status = Status with { UnreadEvents = UnreadOf(run) };
+        Status = Status with { Published = PublishedBy(run), UnreadEvents = UnreadOf(run) };
 
     public void PutUnfinished(WorkflowRun run) =>
         Put(
@@ -107,6 +107,7 @@ internal sealed class WorkflowJournal(
                     ? WorkflowState.Running
                     : WorkflowState.NeedsAttention,
                 Error = run.BlockedReason,
+                Published = PublishedBy(run),
                 UnreadEvents = UnreadOf(run),
                 StackTrace = run.Bug is { } bug ? ToStored(StackTraces.Of(bug)) : null,
                 WaitsFor = run.BlockedReason is null
@@ -114,6 +115,12 @@ internal sealed class WorkflowJournal(
                     : [],
             }
         );
+
+    // Code that has stopped before the end of its history has outdated values.
+    public PublishedValues? PublishedBy(WorkflowRun run) =>
+        run.Published is { } own && run.DivergedAt == run.HeldFrom
+            ? own.Over(Status.Published)
+            : Status.Published;
 
     public void Put(Workflow status)
     {

@@ -35,6 +35,7 @@ internal sealed class WorkflowLifecycle(
         journal.Status = journal.Status with
         {
             Steps = run.Cursor.Steps,
+            Published = journal.PublishedBy(run),
             Undone = run.Compensations.Undone,
             RefusedSteps = WorkflowRuns.ReportNotes(turn, journal, run.Notes),
         };
@@ -233,6 +234,8 @@ internal sealed class WorkflowLifecycle(
     public void Announce()
     {
         var (input, createdAt) = (turn.Input, journal.Status.CreatedAt);
+        var tagged = WorkTags.In(turn.Call.Context.Baggage).Over(journal.Status.Context);
+        journal.Status = journal.Status with { Context = tagged };
         journal.Put(journal.Status with { WaitsFor = ["start"], IsReserved = input.Step != 0 });
 
         // The new run must be younger than the ended run, which makes the sender's start look outdated.

@@ -89,6 +89,12 @@ internal static class WorkflowMessage
                 };
         }
 
+        if (options?.OwnTags is { Text: not null } tags)
+        {
+            var baggage = tags.Over(start.Options.Baggage);
+            start = start with { Options = start.Options with { Baggage = baggage } };
+        }
+
         start = start
             .WithDefaultKey(FairnessKeys.Checked(options?.FairnessKey))
             .Bind(catalog, app, sender?.PartitionKey, context);

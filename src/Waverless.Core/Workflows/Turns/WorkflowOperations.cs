@@ -38,6 +38,17 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
     public WorkflowOperations For(WorkflowRun other) =>
         new(turn, journal, other) { IsReplaying = true };
 
+    /// <summary>Changes the published values. A step that follows begins after they are stored.</summary>
+    public void Publish(Func<PublishedValues, PublishedValues> change)
+    {
+        run.EnsureCurrent();
+        run.Published = change(run.Published ?? new(default, null, []));
+        if (!IsReplaying)
+        {
+            journal.MustSave = journal.IsStatusOutdated = true;
+        }
+    }
+
     /// <inheritdoc cref="TurnContext.ScopeOf"/>
     public IServiceProvider ScopeOf(Type? type) =>
         turn.ScopeOf(type, _scope ??= turn.OpenScope(run));

@@ -34,6 +34,9 @@ internal enum BaggageTag : ushort
 
     /// <summary>The hash of a header that another system has sent. The tag can repeat.</summary>
     Received = 46,
+
+    /// <summary>The text of <see cref="WorkTags"/>.</summary>
+    Tags = 48,
 }
 
 /// <summary>The values of a <see cref="WorkContext"/> that the node passes on without using them.</summary>
@@ -90,6 +93,7 @@ internal readonly record struct Baggage
     /// <summary>Whether there is a required value that only tagged fields can store.</summary>
     public bool NeedsTags =>
         Compartment is not null
+        || this[BaggageTag.Tags] is not null
         || (HasOthers && Values.Any(one => (int)one.Tag % 2 == 1 && one.Tag != BaggageTag.Scoped));
 
     public IReadOnlyDictionary<string, string> Headers =>
