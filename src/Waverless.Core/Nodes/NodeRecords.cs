@@ -6,6 +6,7 @@ using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Repartitioning;
+using Waverless.Search;
 using Waverless.Tenancy;
 using Waverless.Timers;
 using Waverless.Workflows;
@@ -29,6 +30,7 @@ internal static class NodeRecords
             new JobKind(),
             new JobTransfer(events.Jobs),
             new JobAdoption(),
+            new SearchKind(),
             .. IdempotencyKinds.Create(),
             new IndexSummary(),
             new TenantVersionCheck(),

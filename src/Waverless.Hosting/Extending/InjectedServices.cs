@@ -6,6 +6,7 @@ using Waverless.Compatibility;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
+using Waverless.Search;
 using Waverless.Sql;
 using Waverless.Timers;
 using Waverless.Workflows;
@@ -41,6 +42,9 @@ internal sealed class InjectedServices(
             return context!;
         });
         services.AddTransient<IWaverlessUnitOfWork>(scope => Of(scope).Unit(scope));
+        services.AddSingleton<IWorkSearch>(provider => new NodeSearch(
+            provider.GetRequiredService<NodeSource>()
+        ));
         services.AddSingleton<IJobs>(provider => Of(provider).Jobs());
         services.AddSingleton<IWorkflows>(provider => Of(provider).Workflows());
         services.AddKeyedSingleton<IKvStore>(

@@ -1,0 +1,216 @@
+using System.Buffers.Text;
+using System.Text;
+using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Flow;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Runtime;
+using Waverless.Tenancy;
+using Waverless.Workflows;
+
+namespace Waverless.Search;
+
+/// <summary>Merges the matches of all partitions into pages.</summary>
+internal sealed class NodeSearch(INodeSource node) : IWorkSearch
+{
+    /// <summary>No position is longer, and the store could reject the range.</summary>
+    private const int TokenBytes = 1_000;
+
+    public NodeSearch(CommitPipeline commits, NodeReadiness ready)
+        : this(new KnownNode(commits, ready)) { }
+
+    private CommitPipeline Commits => node.Commits;
+
+    private AmbientCompartment Caller => AmbientCompartment.As(Commits.Contexts.Tenants?.IdType);
+
+    public async ValueTask<JobPage> ListJobsAsync(JobSearch search, CancellationToken ct = default)
+    {
+        CallerContext.Leave();
+        var page = await ListJobsAsync(search, Caller, ct);
+        return page with { Jobs = [.. page.Jobs.Select(Typed)] };
+
+        Job Typed(Job job) =>
+            job.Result is { } result
+                ? job with
+                {
+                    Result = ITypedApp.ForReadJson(Commits.Catalog, job.Function, result),
+                }
+                : job;
+    }
+
+    public ValueTask<WorkflowPage> ListWorkflowsAsync(
+        WorkflowSearch search,
+        CancellationToken ct = default
+    ) => ListWorkflowsAsync(search, Caller, ct);
+
+    public async ValueTask<JobPage> ListJobsAsync(
+        JobSearch search,
+        AmbientCompartment caller,
+        CancellationToken ct
+    )
+    {
+        CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(search);
+        var (found, next) = await ListAsync<Job>(search, (int?)search.State, caller, ct);
+        return new(found, next);
+    }
+
+    public async ValueTask<WorkflowPage> ListWorkflowsAsync(
+        WorkflowSearch search,
+        AmbientCompartment caller,
+        CancellationToken ct
+    )
+    {
+        CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(search);
+        var (found, next) = await ListAsync<Workflow>(search, (int?)search.State, caller, ct);
+        return new(found, next);
+    }
+
+    private static string Decode(string token, bool isJob) =>
+        Base64Url.IsValid(token, out var bytes)
+        && bytes is > FoundWork.TimeChars and <= TokenBytes
+        && Encoding.Latin1.GetString(Base64Url.DecodeFromChars(token)) is var order
+        && order.Take(FoundWork.TimeChars).All(char.IsAsciiHexDigitLower)
+        && FoundWork.StatusKeyOf(order).AsSpan().StartsWith(JobRecords.Prefix) == isJob
+            ? order
+            : throw InvalidCursor.ToException(
+                $"'{token}' is not a valid page token; expected the 'next' value of an earlier page."
+            );
+
+    private static IEnumerable<PartitionId> PartitionsOf(DeployedApp app, SearchFilter filter) =>
+        filter.IsJob
+            ? Enumerable
+                .Range(0, JobScan.PartitionsOf(app.Partitions))
+                .Select(number => new PartitionId(app.Manifest.Name, number))
+        : filter is { HasTenantKeys: true, Tenant: { } tenant } && app.Partitions.IsKeyed
+            ? [app.Partitions.IdOfValue(tenant)]
+        : Enumerable.Range(0, app.Partitions.Count).Select(number => app.Partitions.IdOf(number));
+
+    private static string?[] NamesOf(DeployedApp app, string? function) =>
+        function is not null && app.TryFind(function, out var found)
+            ? [found.Manifest.Name, .. found.Manifest.FormerNames]
+            : [function];
+
+    private async ValueTask<(List<T>, string?)> ListAsync<T>(
+        WorkSearch search,
+        int? state,
+        AmbientCompartment caller,
+        CancellationToken ct
+    )
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(search.Limit, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(search.Limit, JobQuery.PageMax);
+        if (FunctionAddress.TryParse(search.Function, out var address))
+        {
+            throw new ArgumentException(
+                $"Function is '{address}'; expected '{address.Function}', with '{address.App}' as App."
+            );
+        }
+
+        var to = FoundWork.TimeOf(search.To ?? DateTimeOffset.MaxValue);
+        var after = search.After is null ? to : Decode(search.After, search is JobSearch);
+        var filter = new SearchFilter(
+            search is JobSearch,
+            state,
+            TenantOf(search, caller),
+            search.Tags
+        )
+        {
+            From = FoundWork.TimeOf(search.From ?? default),
+            To = string.CompareOrdinal(after, to) < 0 ? after : to,
+        };
+        await Commits.OpenAsync(node.Readiness, search.App, ct);
+        return string.CompareOrdinal(filter.From, filter.To) >= 0
+            ? ([], null)
+            : await Commits.Lockouts.ReadWholeAsync(
+                search.App,
+                filter.Tenant,
+                () => MergeAsync<T>(search, filter, ct)
+            );
+    }
+
+    private string? TenantOf(WorkSearch search, AmbientCompartment caller)
+    {
+        if (Commits.Contexts.Tenants is not { } tenants)
+        {
+            return search.Tenant is null
+                ? null
+                : throw new ArgumentException(
+                    "The host does not call UseTenants. Omit the tenant."
+                );
+        }
+
+        var given = search.Tenant is null
+            ? null
+            : TenantSettings.Parse(search.Tenant, tenants.IdType).Key
+                ?? throw new ArgumentException($"'{search.Tenant}' is not a valid id of a tenant.");
+        return caller.Demand(nameof(IWorkSearch), given);
+    }
+
+    private async ValueTask<(List<T>, string?)> MergeAsync<T>(
+        WorkSearch search,
+        SearchFilter filter,
+        CancellationToken ct
+    )
+    {
+        // A partition can also return the last match of the previous page, and the first of the next.
+        List<PartitionMatches> sources =
+        [
+            .. from app in Commits.Catalog.Apps.Values
+            where search.App is null || search.App == app.Manifest.Name
+            from name in NamesOf(app, search.Function)
+            let own = filter with
+            {
+                Function = name,
+                HasTenantKeys = app.Manifest.Tenancy is not null,
+            }
+            from partition in PartitionsOf(app, own)
+            select new PartitionMatches(new(Commits.Engine, partition), own, search.Limit + 2, ct),
+        ];
+        var hasIndex = Commits.Catalog.Plugins.Find<SearchIndex>() is not null;
+        var heads = new PriorityQueue<PartitionMatches, string>(
+            Comparer<string>.Create((one, other) => string.CompareOrdinal(other, one))
+        );
+        foreach (var source in sources)
+        {
+            await source.OpenAsync(hasIndex);
+            Enqueue(source);
+        }
+
+        var (found, last, bytes) = (new List<T>(), filter.To, 0L);
+        while (heads.TryDequeue(out var source, out var order))
+        {
+            ct.ThrowIfCancellationRequested();
+
+            // A job that moves is in two partitions for a moment.
+            if (string.CompareOrdinal(order, last) < 0 && await source.ReadAsync() is { } work)
+            {
+                if (found.Count == search.Limit || bytes >= JobLimits.PageBytesMax)
+                {
+                    return (found, Base64Url.EncodeToString(Encoding.Latin1.GetBytes(last)));
+                }
+
+                found.Add((T)work.Status);
+                (last, bytes) = (order, bytes + work.ResultBytes);
+            }
+
+            await source.MoveNextAsync();
+            Enqueue(source);
+        }
+
+        return (found, null);
+
+        void Enqueue(PartitionMatches source)
+        {
+            if (source.Position is not null)
+            {
+                heads.Enqueue(source, source.Order);
+            }
+        }
+    }
+
+    private sealed record KnownNode(CommitPipeline Commits, NodeReadiness Readiness) : INodeSource;
+}

@@ -1,0 +1,163 @@
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Workflows;
+
+namespace Waverless.Search;
+
+/// <summary>The conditions of a search in one app.</summary>
+internal sealed record SearchFilter(
+    bool IsJob,
+    int? State,
+    string? Tenant,
+    IReadOnlyList<string> Tags
+)
+{
+    public string? Function { get; init; }
+
+    public bool HasTenantKeys { get; init; }
+
+    /// <summary>The lowest position.</summary>
+    public required string From { get; init; }
+
+    /// <summary>The first position that is too high.</summary>
+    public required string To { get; init; }
+
+    public bool Matches(FoundWork work) =>
+        (State ?? work.State) == work.State
+        && (Function ?? work.Function) == work.Function
+        && (Tenant is null || Tenant == ((HasTenantKeys ? work.Key : null) ?? work.Tenant))
+        && Tags.All(work.Tags.Contains);
+}
+
+/// <summary>Returns the positions in one partition that can match a filter, newest first.</summary>
+internal sealed class PartitionMatches(
+    RecordReader store,
+    SearchFilter filter,
+    int pageSize,
+    CancellationToken ct
+)
+{
+    private Cursor[] _cursors = [];
+
+    /// <summary>The current position. Null after the last one.</summary>
+    public string? Position { get; private set; } = filter.To;
+
+    /// <summary>The current position among those of all apps.</summary>
+    public string Order => Position + store.Home.App;
+
+    public async Task OpenAsync(bool hasIndex)
+    {
+        _cursors =
+            hasIndex && await SearchIndex.ReadMarkAsync(store, ct) == IndexMark.Complete
+                ?
+                [
+                    .. from subject in SearchIndex
+                        .SubjectsOf(filter.Function, filter.Tags)
+                        .DefaultIfEmpty("")
+                    let term = SearchIndex.TermOf(
+                        filter.IsJob,
+                        filter.Tenant,
+                        filter.State,
+                        subject
+                    )
+                    select new Cursor(below => ReadIndexAsync(term, below)),
+                ]
+                : [new(ScanAsync)];
+        await MoveNextAsync();
+    }
+
+    /// <summary>Moves to the next position that all terms have. Each term skips the others' gaps.</summary>
+    public async ValueTask MoveNextAsync()
+    {
+        Position = await _cursors[0].FindAsync(Position!);
+        for (int at = 1, agreeing = 1; Position is not null && agreeing < _cursors.Length; at++)
+        {
+            var found = await _cursors[at % _cursors.Length].FindAsync(Position + '\0');
+            (agreeing, Position) = (found == Position ? agreeing + 1 : 1, found);
+        }
+    }
+
+    /// <summary>Reads the current status. Null if it has expired, has moved or no longer matches.</summary>
+    public async ValueTask<FoundWork?> ReadAsync() =>
+        await store.ReadEntryAsync(FoundWork.StatusKeyOf(Position!), ct) is { } status
+        && FoundWork.Read(store.Home, status) is { } work
+        && work.Position == Position
+        && filter.Matches(work)
+            ? work
+            : null;
+
+    private async Task<(Queue<string>, bool)> ReadIndexAsync(string term, string below)
+    {
+        var range = new KvRange(
+            SearchIndex.KeyOf(term, filter.From),
+            SearchIndex.KeyOf(term, below),
+            pageSize
+        )
+        {
+            Reverse = true,
+        };
+        var page = await store.Engine.ScanAsync(store.Home, range, ReadOptions.System, ct);
+        return (new(page.Entries.Select(SearchIndex.PositionOf)), page.Next is not null);
+    }
+
+    private async Task<(Queue<string>, bool)> ScanAsync(string below)
+    {
+        var newest = new SortedSet<string>(StringComparer.Ordinal);
+        var range = KvRange.Prefix(
+            filter.IsJob ? new KvKey(JobRecords.Prefix.ToArray()) : WorkflowKeys.StatusPrefix,
+            JobLimits.ScannedMax
+        );
+        var hasMore = false;
+        for (KvKey? next = range.From; next is { } from; )
+        {
+            ct.ThrowIfCancellationRequested();
+            var page = await store.Engine.ScanAsync(
+                store.Home,
+                range.ContinueAt(from),
+                ReadOptions.System,
+                ct
+            );
+            foreach (var status in page.Entries)
+            {
+                if (
+                    FoundWork.Read(store.Home, status) is { } work
+                    && filter.Matches(work)
+                    && string.CompareOrdinal(work.Position, filter.From) >= 0
+                    && string.CompareOrdinal(work.Position, below) < 0
+                    && newest.Add(work.Position)
+                    && newest.Count > pageSize
+                )
+                {
+                    hasMore = newest.Remove(newest.Min!);
+                }
+            }
+
+            next = page.Next;
+        }
+
+        return (new(newest.Reverse()), hasMore);
+    }
+
+    /// <param name="read">Reads a page below a position, and whether another page follows.</param>
+    private sealed class Cursor(Func<string, Task<(Queue<string>, bool)>> read)
+    {
+        private Queue<string> _page = [];
+        private bool _hasMore = true;
+
+        /// <summary>Returns the highest position below a bound, or null. Bounds must not rise.</summary>
+        public async ValueTask<string?> FindAsync(string below)
+        {
+            while (_page.TryPeek(out var passed) && string.CompareOrdinal(passed, below) >= 0)
+            {
+                _page.Dequeue();
+            }
+
+            if (_page.Count == 0 && _hasMore)
+            {
+                (_page, _hasMore) = await read(below);
+            }
+
+            return _page.TryPeek(out var found) ? found : null;
+        }
+    }
+}
