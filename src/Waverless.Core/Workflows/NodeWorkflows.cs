@@ -354,54 +354,17 @@ internal sealed class NodeWorkflows(
 
         var payload = input?.ToArray() ?? default(ReadOnlyMemory<byte>);
         var message = Control(function, id, WorkflowInputKind.Rewind, number, payload);
-        return await RestartAsync(
-            message.WithId(workflow.StoredId) with
-            {
-                Target = workflow.Function,
-            },
-            ct
-        );
-    }
-
-    /// <summary>
-    /// Sends a message that runs a workflow again. The status changes in the same commit, so that callers do
-    /// not see the outcome of the previous run.
-    /// </summary>
-    private async ValueTask<bool> RestartAsync(Message message, CancellationToken ct)
-    {
-        var id = message.Options.OrderingKey!;
-        while (true)
+        var location = LocationOf(workflow.Function, workflow.StoredId);
+        while (await location.ReadAsync(ct) is { IsStored: true })
         {
-            var location = await LocationOf(message.Target, id).ReadAsync(ct);
-            if (location is not { IsStored: true, Status: { } workflow })
-            {
-                return false;
-            }
-
-            if (await location.IsTerminatingAsync(workflow, ct))
-            {
-                var revived = new Commit();
-                revived.Delete(
-                    StartMarkers.TerminationOf(message.Target.Function, id),
-                    KeyArea.System
-                );
-                await TryCommitAsync(location.Directory, revived, [], ct);
-            }
-
-            var running = workflow with
-            {
-                State = WorkflowState.Running,
-                WaitsFor = ["retry"],
-                Error = null,
-                Result = null,
-                ChangedAt = commits.Now,
-                EndedAt = null,
-            };
             if (
-                await TryCommitAsync(
-                    location.Home,
-                    location.Replace(running),
-                    [WorkflowMessage.InFlowOf(workflow, message) with { Home = location.Home }],
+                await TryRestartAsync(
+                    location,
+                    message with
+                    {
+                        Target = workflow.Function,
+                    },
+                    new(),
                     ct
                 )
             )
@@ -409,6 +372,44 @@ internal sealed class NodeWorkflows(
                 return true;
             }
         }
+
+        return false;
+    }
+
+    /// <summary>
+    /// Sends a message that runs a stored workflow again. The status changes in the same commit, so that
+    /// callers do not see the outcome of the previous run. Returns false if a condition failed.
+    /// </summary>
+    public async ValueTask<bool> TryRestartAsync(
+        WorkflowLocation location,
+        Message message,
+        Commit commit,
+        CancellationToken ct
+    )
+    {
+        var workflow = location.Status!;
+        if (await location.IsTerminatingAsync(workflow, ct))
+        {
+            var revived = new Commit();
+            revived.Delete(
+                StartMarkers.TerminationOf(message.Target.Function, workflow.StoredId),
+                KeyArea.System
+            );
+            await TryCommitAsync(location.Directory, revived, [], ct);
+        }
+
+        var running = workflow with
+        {
+            State = WorkflowState.Running,
+            WaitsFor = ["retry"],
+            Error = null,
+            Result = null,
+            ChangedAt = commits.Now,
+            EndedAt = null,
+        };
+        commit.Append(location.Replace(running));
+        message = InFlowOf(workflow, message) with { Home = location.Home };
+        return await TryCommitAsync(location.Home, commit, [message], ct);
     }
 
     public async ValueTask<IReadOnlyList<WorkflowStep>> ReadStepsAsync(
@@ -428,20 +429,22 @@ internal sealed class NodeWorkflows(
     {
         var id = message.Options.OrderingKey!;
         var workflow = await FindAsync(message.Target.ToString(), id, ct);
-        if (workflow is null or { HasEnded: true })
-        {
-            return false;
-        }
+        return workflow is { HasEnded: false } && await TrySendAsync(workflow, message, new(), ct);
+    }
 
-        return await TryCommitAsync(
-            LocationOf(message.Target, workflow.StoredId).Directory,
-            new Commit(),
-            [
-                InFlowOf(
-                    workflow,
-                    commits.Catalog.Plugins.Find<IStopRules>()!.Address(workflow, message)
-                ),
-            ],
+    /// <summary>Commits a message in the directory of a run. Returns false if a condition failed.</summary>
+    public ValueTask<bool> TrySendAsync(
+        Workflow run,
+        Message message,
+        Commit commit,
+        CancellationToken ct
+    )
+    {
+        var sent = InFlowOf(run, commits.Catalog.Plugins.Find<IStopRules>()!.Address(run, message));
+        return TryCommitAsync(
+            LocationOf(message.Target, run.StoredId).Directory,
+            commit,
+            [sent],
             ct
         );
     }
