@@ -14,6 +14,7 @@ using Waverless.Cli.History;
 using Waverless.Cli.Live;
 using Waverless.Cli.Maintenance;
 using Waverless.Cli.New;
+using Waverless.Cli.Search;
 using Waverless.Cli.Shells;
 using Waverless.Cli.Workflows;
 
@@ -47,6 +48,8 @@ internal static class CommandTree
             ReplayCommand.Create().WithTenant(),
             JobsCommand.Create().WithTenant(),
             WorkflowsCommand.Create().WithTenant(),
+            SearchCommand.Create().WithTenant(),
+            BulkCommand.Create().WithTenant(),
             DeadLettersCommand.Create().WithTenant(),
             TimersCommand.Create().WithTenant(),
             TriggersCommand.Create(),

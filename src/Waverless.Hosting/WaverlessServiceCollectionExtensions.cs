@@ -184,6 +184,7 @@ public static class WaverlessServiceCollectionExtensions
                 )
         );
         InjectedServices.Add(services);
+        BulkRegistration.Add(services);
         services.AddSingleton(provider => new SingletonTypes(
             ContextServices.EffectiveOf(services, provider)
         ));

@@ -52,6 +52,7 @@ internal static class ManagementRoutes
         new DeadLetterRoutes(node).Map(routes, guard);
         new JobRoutes(node).Map(routes, guard);
         new WorkflowRoutes(node).Map(routes, guard);
+        new Search.SearchRoutes(routes.ServiceProvider).Map(routes, guard);
         new ReplayRoutes(node, time).Map(routes, guard);
         new TimerRoutes(node).Map(routes, guard);
         new TriggerRoutes(node).Map(routes, guard);

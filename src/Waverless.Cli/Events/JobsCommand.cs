@@ -65,6 +65,7 @@ internal static class JobsCommand
                     ("function", job.Function),
                     ("tenant", job.Tenant),
                     ("state", job.State),
+                    ("tags", job.Tags),
                     ("waits for", job.WaitsFor?.Text),
                     ("cancelling", job.Cancelling),
                     ("attempts", job.Attempts),

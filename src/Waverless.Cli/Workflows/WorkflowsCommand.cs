@@ -93,6 +93,8 @@ internal static class WorkflowsCommand
                     ("tenant", workflow.Tenant),
                     ("partition key", workflow.PartitionKey),
                     ("state", workflow.State),
+                    ("tags", workflow.Tags),
+                    ("status", workflow.CustomStatus),
                     ("waits for", workflow.WaitsFor),
                     (
                         "unread events",

@@ -31,6 +31,7 @@ internal static class NodeRecords
             new JobTransfer(events.Jobs),
             new JobAdoption(),
             new SearchKind(),
+            new BulkKind(),
             .. IdempotencyKinds.Create(),
             new IndexSummary(),
             new TenantVersionCheck(),

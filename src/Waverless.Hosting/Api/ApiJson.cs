@@ -115,6 +115,8 @@ internal static class ApiJsonWarmup
 [JsonSerializable(typeof(AppsReport))]
 [JsonSerializable(typeof(AuditList))]
 [JsonSerializable(typeof(BackupInfo))]
+[JsonSerializable(typeof(BulkFailureList))]
+[JsonSerializable(typeof(BulkList))]
 [JsonSerializable(typeof(CancelResult))]
 [JsonSerializable(typeof(CheckList))]
 [JsonSerializable(typeof(ChecksReport))]

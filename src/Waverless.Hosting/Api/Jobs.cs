@@ -23,6 +23,9 @@ internal abstract record JobFields
     public string? ProgressText { get; init; }
     public string? Error { get; init; }
     public string? ContinuedBy { get; init; }
+
+    /// <summary>Only the management API returns the tags.</summary>
+    public string[]? Tags { get; init; }
 }
 
 /// <summary>The status of a job.</summary>

@@ -23,6 +23,10 @@ internal abstract record WorkflowFields
     public DateTimeOffset ChangedAt { get; init; }
     public DateTimeOffset? EndedAt { get; init; }
     public string? Error { get; init; }
+    public string[]? Tags { get; init; }
+
+    /// <summary>The status that the code has published.</summary>
+    public UserData? CustomStatus { get; init; }
 }
 
 /// <summary>The status of a workflow.</summary>

@@ -15,6 +15,8 @@ public sealed class Site : IAsyncLifetime
 
     internal HttpClient Client { get; private set; } = null!;
 
+    internal IServiceProvider Services => _cluster!.Services;
+
     /// <inheritdoc />
     public async ValueTask InitializeAsync()
     {

@@ -54,7 +54,7 @@ internal static class TenantParameter
 
     private static bool Supports(string route) =>
         route.Split('/')
-            is ["invocations" or "traces" or "logs" or "audit" or "locks", ..]
+            is ["invocations" or "traces" or "logs" or "audit" or "locks" or "search" or "bulk", ..]
                 or ["jobs" or "workflows" or "counts" or "timers" or "dead-letters", ..]
                 or ["kv" or "functions", _, ..]
                 or ["entities", _, _]

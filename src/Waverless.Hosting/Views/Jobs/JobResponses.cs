@@ -21,9 +21,15 @@ internal sealed class JobResponses(IJobs jobs, Node node, NodeViews views)
             return ViewResponse.Error(ViewResponse.BadRequest, problem);
         }
 
-        var page = await jobs.ListAsync(wanted, ct);
-        var shown = page.Jobs.Select(job => JobDescriptions.Describe(job, new JobInfo()));
-        return ApiJson.ResponseOf(new JobList([.. shown], page.Next));
+        return ApiJson.ResponseOf(Describe(await jobs.ListAsync(wanted, ct)));
+    }
+
+    public static JobList Describe(JobPage page)
+    {
+        var shown = page.Jobs.Select(job =>
+            JobDescriptions.Describe(job, new JobInfo { Tags = TagsOf(job) })
+        );
+        return new([.. shown], page.Next);
     }
 
     /// <summary>Returns a response with a job's status, errors and result.</summary>
@@ -32,6 +38,7 @@ internal sealed class JobResponses(IJobs jobs, Node node, NodeViews views)
             ? ApiJson.ResponseOf(
                 JobDescriptions.DetailOf(JobMask.Apply(node.Catalog.Current, job)) with
                 {
+                    Tags = TagsOf(job),
                     WaitsFor = await FindWaitAsync(job, ct),
                 }
             )
@@ -76,6 +83,8 @@ internal sealed class JobResponses(IJobs jobs, Node node, NodeViews views)
             ? found.WaitsFor
             : null;
     }
+
+    private static string[]? TagsOf(Job job) => job.Tags.Count > 0 ? [.. job.Tags] : null;
 
     private static JobQuery? With(JobQuery query, string name, string value) =>
         name switch

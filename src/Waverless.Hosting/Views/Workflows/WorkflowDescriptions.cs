@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Waverless.Hosting.Api;
 using Waverless.Workflows;
@@ -40,6 +41,10 @@ internal static class WorkflowDescriptions
             ChangedAt = workflow.ChangedAt,
             EndedAt = workflow.EndedAt,
             Error = workflow.Error,
+            Tags = workflow.Tags.Count > 0 ? [.. workflow.Tags] : null,
+            CustomStatus = workflow.CustomStatus is { } json
+                ? UserData.Of(Encoding.UTF8.GetBytes(json))
+                : null,
         };
 
     private static WorkflowStepInfo Describe(WorkflowStep step) =>

@@ -43,10 +43,15 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
             wanted = wanted with { After = page.Next };
         } while (page is { Workflows: [], Next: not null });
 
+        return ApiJson.ResponseOf(await DescribeAsync(page, ct));
+    }
+
+    public async ValueTask<WorkflowList> DescribeAsync(WorkflowPage page, CancellationToken ct)
+    {
         var shown = new List<WorkflowInfo>();
         foreach (var workflow in page.Workflows)
         {
-            var masked = await MaskErrorAsync(workflow, ct);
+            var masked = await MaskAsync(workflow, ct);
             shown.Add(
                 WorkflowDescriptions.Describe(
                     masked,
@@ -55,7 +60,7 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
             );
         }
 
-        return ApiJson.ResponseOf(new WorkflowList([.. shown], page.Next));
+        return new([.. shown], page.Next);
     }
 
     /// <summary>Returns a workflow with its history and result.</summary>
@@ -192,14 +197,17 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
     }
 
     /// <summary>
-    /// Masks sensitive values in a workflow's error message. Reads the workflow's history to find
+    /// Masks sensitive values in a workflow's error and status. Reads the workflow's history to find
     /// these values.
     /// </summary>
-    private async ValueTask<Workflow> MaskErrorAsync(Workflow workflow, CancellationToken ct)
+    private async ValueTask<Workflow> MaskAsync(Workflow workflow, CancellationToken ct)
     {
         if (
-            workflow.Error is null
-            || SensitiveFields.Of(node.Catalog.Current, workflow.Function) is null
+            workflow.CustomStatus is null
+            && (
+                workflow.Error is null
+                || SensitiveFields.Of(node.Catalog.Current, workflow.Function) is null
+            )
         )
         {
             return workflow;
@@ -210,10 +218,7 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
             steps is []
             && await node.Workflows.FindStoredAsync(workflow.Function, workflow.StoredId, ct)
                 is null
-            ? workflow with
-            {
-                Error = null,
-            }
+            ? WorkflowMask.Apply(node.Catalog, workflow with { Error = null }, []).Workflow
             : WorkflowMask.Apply(node.Catalog, workflow, steps).Workflow;
     }
 

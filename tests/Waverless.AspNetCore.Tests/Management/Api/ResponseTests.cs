@@ -43,6 +43,7 @@ public sealed class ResponseTests
             await LookAsync(node.Client, entry, letter);
             await JobsAsync(node);
             await WorkflowsAsync(node.Client);
+            await SearchAsync(node.Client);
             await ChangeAsync(node.Client, entry.GetProperty("id").GetString()!, letter);
         }
 
@@ -173,6 +174,24 @@ public sealed class ResponseTests
         bytes.Headers.ContentType = new("application/octet-stream");
         var binary = await CallAsync(client, "POST", $"{Path}/two/events/scan", bytes);
         Assert.True(binary.GetProperty("accepted").GetBoolean());
+    }
+
+    private async Task SearchAsync(HttpClient client)
+    {
+        foreach (var kind in (string[])["jobs", "workflows"])
+        {
+            await GetAsync(client, $"search/{kind}");
+            var counted = await CallAsync(
+                client,
+                "POST",
+                $"{Root}search/{kind}/bulk?action=cancel"
+            );
+            var path = $"bulk/{counted.GetProperty("id")}";
+            await CallAsync(client, "POST", $"{Root}{path}/run");
+            await GetAsync(client, path);
+            await GetAsync(client, $"{path}/failures");
+            await GetAsync(client, "bulk");
+        }
     }
 
     private async Task ChangeAsync(HttpClient client, string invocation, string letter)

@@ -87,6 +87,15 @@ export const views: View[] = [
     load: () => import('./views/queues'),
   },
   {
+    path: 'search',
+    name: 'Search',
+    icon: 'search',
+    key: 's',
+    group: 'Run',
+    hasTenants: true,
+    load: () => import('./views/search'),
+  },
+  {
     path: 'jobs',
     name: 'Jobs',
     icon: 'jobs',

@@ -791,6 +791,8 @@ export interface Job {
   progressText?: string;
   error?: string;
   continuedBy?: string;
+  /** Only the management API returns the tags. */
+  tags?: string[];
 }
 
 /** A job with its result. */
@@ -809,6 +811,8 @@ export interface JobDetail {
   progressText?: string;
   error?: string;
   continuedBy?: string;
+  /** Only the management API returns the tags. */
+  tags?: string[];
   contentType?: string;
   result?: unknown;
   resultBase64?: string;
@@ -854,6 +858,9 @@ export interface Workflow {
   changedAt: string;
   endedAt?: string;
   error?: string;
+  tags?: string[];
+  /** The status that the code has published. */
+  customStatus?: unknown;
 }
 
 export interface WorkflowStartResult { id: string }
@@ -874,6 +881,9 @@ export interface WorkflowDetail {
   changedAt: string;
   endedAt?: string;
   error?: string;
+  tags?: string[];
+  /** The status that the code has published. */
+  customStatus?: unknown;
   stackTrace?: string;
   history: WorkflowStep[];
   result?: unknown;
@@ -905,6 +915,37 @@ export interface WorkflowReplyResult {
   failure?: 'refused' | 'invalid' | 'unanswered';
   error?: string;
 }
+
+/** The progress of an action on the counted matches of a search. */
+export interface Bulk {
+  id: string;
+  kind: 'jobs' | 'workflows';
+  action: 'retry' | 'cancel' | 'terminate';
+  tenant?: string;
+  createdAt: string;
+  total: number;
+  changed: number;
+  /** Number of items that no longer needed the action. */
+  skipped: number;
+  failed: number;
+  /** Whether all items were changed or skipped, or have failed. */
+  complete: boolean;
+}
+
+export interface BulkList {
+  operations: Bulk[];
+  /** Value of the parameter `after` for the next page. Absent on the last page. */
+  next?: string;
+}
+
+export interface BulkFailureList {
+  failures: BulkFailure[];
+  /** Value of the parameter `after` for the next page. Absent on the last page. */
+  next?: string;
+}
+
+/** A job or workflow that a bulk operation could not change. */
+export interface BulkFailure { function: string; id: string; tenant?: string; error: string }
 
 export interface DeadLetterList {
   deadLetters: DeadLetter[];

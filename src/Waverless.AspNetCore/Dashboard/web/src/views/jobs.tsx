@@ -31,7 +31,7 @@ import { filtersOf, withTenant } from '../ui/tenant';
 
 const names = ['app', 'function', 'state'] as const;
 
-const tones: Record<Job['state'], Tone> = {
+export const tones: Record<Job['state'], Tone> = {
   waiting: 'quiet',
   running: 'accent',
   retrying: 'warning',
@@ -43,7 +43,7 @@ const tones: Record<Job['state'], Tone> = {
 const hasEnded = ({ state }: Job): boolean =>
   state === 'succeeded' || state === 'failed' || state === 'cancelled';
 
-const State = ({ job }: { job: Job }) => (
+export const State = ({ job }: { job: Job }) => (
   <Badge tone={tones[job.state]}>{job.cancelling ? 'cancelling' : job.state}</Badge>
 );
 
@@ -126,12 +126,12 @@ export default function JobsView() {
           )
         )}
       </Panel>
-      {id && <JobDetail id={id} key={id} onDone={pages.reload} />}
+      {id && <JobPanel id={id} key={id} onDone={pages.reload} />}
     </div>
   );
 }
 
-function JobDetail({ id, onDone }: { id: string; onDone: () => void }) {
+export function JobPanel({ id, onDone }: { id: string; onDone: () => void }) {
   const path = `jobs/${part(id)}`;
   const { data, error, reload } = useLoad((signal) => get<JobDetail>(path, {}, signal), [id]);
   const cancel = async () => {
@@ -161,6 +161,7 @@ function JobDetail({ id, onDone }: { id: string; onDone: () => void }) {
               ['Function', <a href={functionHref(data.function)}>{data.function}</a>],
               ['Tenant', data.tenant],
               ['State', <State job={data} />],
+              ['Tags', data.tags?.join(', ')],
               ['Waits for', data.waitsFor?.text],
               ['Progress', data.progressText],
               ['Tries', data.attempts],

@@ -83,6 +83,8 @@ export function WorkflowDetail(props: {
               ['Id', <Code>{data.id}</Code>],
               [data.tenant ? 'Tenant' : 'Partition key', data.partitionKey],
               ['State', <State workflow={data} />],
+              ['Tags', data.tags?.join(', ')],
+              ['Status', JSON.stringify(data.customStatus)],
               ['Waits for', data.waitsFor?.join(', ')],
               [
                 'Unread events',

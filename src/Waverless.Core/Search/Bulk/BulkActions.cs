@@ -1,0 +1,324 @@
+using Waverless.Concurrency;
+using Waverless.Flow;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Tenancy;
+using Waverless.Workflows;
+
+namespace Waverless.Search;
+
+/// <summary>Stores the matches of a search, and changes them in batches.</summary>
+/// <remarks>Each change is conditional on the counted item, so a batch can be repeated.</remarks>
+internal sealed class BulkActions(Func<BulkServices> create) : IBulkActions
+{
+    public const int ItemsMax = 100_000;
+    public const int BatchItemsMax = 200;
+
+    /// <summary>Only tests lower the limit.</summary>
+    public int MatchesMax { get; set; } = ItemsMax;
+
+    private BulkServices Services => field ??= create();
+
+    private CommitPipeline Commits => Services.Commits;
+
+    private BulkRecords Records => new(Commits);
+
+    /// <summary>Tenant of the calling code in normal form. Null for all tenants.</summary>
+    private string? Caller =>
+        Commits.Contexts.Tenants is { } tenants
+            ? AmbientCompartment.As(tenants.IdType).Demand(nameof(IBulkActions))
+            : null;
+
+    private IEnumerable<string> Apps => Commits.Catalog.Apps.Keys.Order(StringComparer.Ordinal);
+
+    public static KeyNotFoundException Missing(string id) =>
+        new(
+            $"There is no bulk operation '{id}', or it is no longer kept. Count the matches again."
+        );
+
+    public async ValueTask<BulkOperation> PrepareAsync(
+        WorkSearch search,
+        BulkAction action,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(search);
+        if (!Enum.IsDefined(action) || (search is JobSearch && action == BulkAction.Terminate))
+        {
+            throw new ArgumentException(
+                $"The action '{action}' does not apply to this search. Retry or cancel the matches.",
+                nameof(action)
+            );
+        }
+
+        var caller = Caller;
+        var tenant = search.Tenant ?? FairnessKeys.Of(caller);
+        var found = await SelectAsync(
+            search with
+            {
+                Tenant = tenant,
+                Limit = JobQuery.PageMax,
+            },
+            action,
+            ct
+        );
+
+        // The oldest item of each app comes first, so that retried work keeps its order.
+        found.Reverse();
+        var byApp = found
+            .OrderBy(item => item.App, StringComparer.Ordinal)
+            .Select((item, number) => item with { Number = number })
+            .GroupBy(item => item.App)
+            .ToList();
+        var home =
+            byApp.FirstOrDefault()?.Key
+            ?? Apps.FirstOrDefault()
+            ?? throw new ArgumentException(
+                "No app is deployed, so nothing can match.",
+                nameof(search)
+            );
+        var operation = new BulkOperation
+        {
+            Id = new JobId(Services.Jobs.NewKey(), new(home, 0)).ToString(),
+            Action = action,
+            IsForWorkflows = search is WorkflowSearch,
+            Tenant = tenant,
+            CreatedAt = Commits.Now,
+            Total = found.Count,
+        };
+        var plan = new BulkPlan(
+            operation,
+            [.. byApp.Select(items => new BulkPart(items.Key, items.Last().Number + 1))],
+            (search as WorkflowSearch)?.State
+        )
+        {
+            Owner = tenant is null
+                ? null
+                : TenantSettings.Parse(tenant, Commits.Contexts.Tenants?.IdType).Key,
+        };
+        foreach (var batch in byApp.SelectMany(items => items.Chunk(BatchItemsMax)))
+        {
+            ct.ThrowIfCancellationRequested();
+            await Records.PutAsync(plan, batch, null);
+        }
+
+        await Records.PutAsync(home, plan, null);
+        return operation;
+    }
+
+    public async ValueTask<BulkOperation> RunAsync(
+        string id,
+        IProgress<BulkOperation>? progress = null,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        BulkOperation operation;
+        do
+        {
+            ct.ThrowIfCancellationRequested();
+            operation = await RunBatchAsync(id, ct);
+            progress?.Report(operation);
+        } while (!operation.IsComplete);
+
+        return operation;
+    }
+
+    public async ValueTask<BulkOperation> RunBatchAsync(string id, CancellationToken ct)
+    {
+        var (home, plan, stored) = await ReadAsync(id, ct) ?? throw Missing(id);
+        var done = plan.Operation;
+        if (done.IsComplete)
+        {
+            return done;
+        }
+
+        if (!plan.HasStarted)
+        {
+            await Records.PutAsync(home, plan with { HasStarted = true }, stored);
+            return await RunBatchAsync(id, ct);
+        }
+
+        var (first, part) = (done.Processed, plan.Parts.First(one => one.End > done.Processed));
+        var end = Math.Min(part.End, first + BatchItemsMax);
+        await Commits.OpenAsync(Services.Ready, part.App, ct);
+        var entries = await Records.ReadItemsAsync(plan, part.App, first, end, ct);
+        var outcomes = new BulkOutcome[entries.Count];
+        await Concurrently.ForEachAsync(
+            entries.Index(),
+            async one => outcomes[one.Index] = await ProcessAsync(plan, one.Item)
+        );
+
+        // Erased items are missing, and count as skipped.
+        var changed = outcomes.Count(outcome => outcome.IsChanged);
+        var failed = outcomes.Count(outcome => outcome.Error is not null);
+        done = done with
+        {
+            Changed = done.Changed + changed,
+            Failed = done.Failed + failed,
+            Skipped = done.Skipped + end - first - changed - failed,
+        };
+        await Records.PutAsync(home, plan with { Operation = done }, stored);
+        return await FindAsync(id, ct) ?? throw Missing(id);
+    }
+
+    public async ValueTask<BulkOperation?> FindAsync(string id, CancellationToken ct = default)
+    {
+        CallerContext.Leave();
+        return (await ReadAsync(id, ct))?.Plan.Operation;
+    }
+
+    public async ValueTask<IReadOnlyList<BulkOperation>> ListAsync(CancellationToken ct = default)
+    {
+        CallerContext.Leave();
+        var (caller, found) = (Caller, new List<BulkOperation>());
+        await Commits.OpenAsync(Services.Ready, null, ct);
+        foreach (var app in Apps)
+        {
+            var entries = await Records.ReaderOf(app).ReadRecordsAsync(BulkRecords.PlanKey(""), ct);
+            found.AddRange(
+                from plan in entries.Select(BulkRecords.PlanOf)
+                where plan.HasStarted && (caller ?? plan.Owner) == plan.Owner
+                select plan.Operation
+            );
+        }
+
+        return [.. found.OrderByDescending(operation => operation.Id, StringComparer.Ordinal)];
+    }
+
+    public async ValueTask<IReadOnlyList<BulkFailure>> ListFailuresAsync(
+        string id,
+        CancellationToken ct = default
+    )
+    {
+        CallerContext.Leave();
+        var (_, plan, _) = await ReadAsync(id, ct) ?? throw Missing(id);
+        var found = new List<BulkFailure>();
+        foreach (var part in plan.Parts.TakeWhile(_ => found.Count < plan.Operation.Failed))
+        {
+            var entries = await Records.ReadItemsAsync(
+                plan,
+                part.App,
+                0,
+                plan.Operation.Processed,
+                ct
+            );
+            found.AddRange(
+                from item in entries.Select(BulkRecords.ItemOf)
+                where item.Outcome?.Error is not null
+                select new BulkFailure
+                {
+                    Function = item.Address.ToString(),
+                    Id = WorkflowIds.Local(item.Id),
+                    Tenant = FairnessKeys.Of(item.Owner),
+                    Error = item.Outcome!.Error!,
+                }
+            );
+        }
+
+        return found;
+    }
+
+    /// <summary>Returns whether an error concerns one item. Other errors interrupt the operation.</summary>
+    private static bool IsPermanent(Exception failure) =>
+        failure
+            is ArgumentException
+                or StorageException { Error: StorageError.Unsupported or StorageError.NewerFormat }
+                or KvWriteException
+                {
+                    Result.Rejection: CommitRejection.UnknownFunction
+                        or CommitRejection.NotDeliverable
+                        or CommitRejection.TooLarge
+                };
+
+    private async ValueTask<List<BulkItem>> SelectAsync(
+        WorkSearch search,
+        BulkAction action,
+        CancellationToken ct
+    )
+    {
+        var (source, items) = (new NodeSearch(Commits, Services.Ready), new List<BulkItem>());
+        do
+        {
+            if (search is JobSearch ofJobs)
+            {
+                var page = await source.ListJobsAsync(ofJobs, ct);
+                items.AddRange(BulkJobs.Select(page, action));
+                search = search with { After = page.Next };
+            }
+            else
+            {
+                var page = await source.ListWorkflowsAsync((WorkflowSearch)search, ct);
+                items.AddRange(await Services.Workflows.SelectAsync(page, action, ct));
+                search = search with { After = page.Next };
+            }
+
+            if (items.Count > MatchesMax)
+            {
+                throw new ArgumentException(
+                    $"The search has more than {MatchesMax} matches. Divide it by time.",
+                    nameof(search)
+                );
+            }
+        } while (search.After is not null);
+
+        return search is JobSearch && action == BulkAction.Retry
+            ? await Services.Jobs.WithLettersAsync(items, ct)
+            : items;
+    }
+
+    private async ValueTask<BulkOutcome> ProcessAsync(BulkPlan plan, KvEntry stored)
+    {
+        var item = BulkRecords.ItemOf(stored);
+        if (item.Outcome is { } outcome)
+        {
+            return outcome;
+        }
+
+        try
+        {
+            outcome = plan.Operation.IsForWorkflows
+                ? await Services.Workflows.ChangeAsync(plan, item)
+                : await Services.Jobs.ChangeAsync(plan.Operation.Action, item);
+        }
+        catch (Exception failure) when (IsPermanent(failure))
+        {
+            outcome = new(Error: failure.Message);
+        }
+
+        await Records.PutAsync(plan, [item with { Outcome = outcome }], stored);
+        return outcome;
+    }
+
+    private async ValueTask<(string Home, BulkPlan Plan, KvEntry Stored)?> ReadAsync(
+        string id,
+        CancellationToken ct
+    )
+    {
+        var caller = Caller;
+        if (!JobId.TryParse(id, out var parsed))
+        {
+            return null;
+        }
+
+        var home = parsed.Home.App;
+        await Commits.OpenAsync(Services.Ready, home, ct);
+        return
+            Commits.Catalog.Apps.ContainsKey(home)
+            && await Records.ReaderOf(home).ReadEntryAsync(BulkRecords.PlanKey(parsed.Key), ct)
+                is { } stored
+            && BulkRecords.PlanOf(stored) is var plan
+            && (caller ?? plan.Owner) == plan.Owner
+            ? (home, plan, stored)
+            : null;
+    }
+}
+
+/// <summary>The parts of a node, which may be created only at its first use.</summary>
+internal sealed record BulkServices(
+    CommitPipeline Commits,
+    NodeReadiness Ready,
+    BulkJobs Jobs,
+    BulkWorkflows Workflows
+);

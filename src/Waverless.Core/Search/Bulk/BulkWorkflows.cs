@@ -1,0 +1,190 @@
+using System.Text;
+using Waverless.Kv;
+using Waverless.Tenancy;
+using Waverless.Workflows;
+
+namespace Waverless.Search;
+
+/// <summary>Selects and changes the workflows of a bulk operation.</summary>
+internal sealed class BulkWorkflows(CommitPipeline commits, NodeWorkflows workflows)
+{
+    /// <summary>A retry from this step keeps the whole history.</summary>
+    private const long AfterLastStep = long.MaxValue;
+
+    public async ValueTask<List<BulkItem>> SelectAsync(
+        WorkflowPage page,
+        BulkAction action,
+        CancellationToken ct
+    )
+    {
+        var items = new List<BulkItem>();
+        foreach (var run in page.Workflows.Where(run => AppliesTo(run, action)))
+        {
+            var hasTenants = commits.Contexts.Tenants?.Excluded.Contains(run.Function.App) == false;
+            items.Add(
+                new(run.Function.App, run.Function.Function, run.StoredId)
+                {
+                    Owner = (hasTenants ? run.Key : null) ?? run.Context.Baggage.Compartment,
+                    CreatedMs = run.CreatedAt.ToUnixTimeMilliseconds(),
+                    Version = run.HasEnded
+                        ? VersionOf(
+                            await workflows.LocationOf(run.Function, run.StoredId).ReadAsync(ct)
+                        )
+                        : null,
+                }
+            );
+        }
+
+        return items;
+    }
+
+    public async ValueTask<BulkOutcome> ChangeAsync(BulkPlan plan, BulkItem item)
+    {
+        var receipt = BulkRecords.ReceiptKey(plan, item.Number);
+        while (true)
+        {
+            var location = await workflows.LocationOf(item.Address, item.Id).ReadAsync(default);
+            var run = await location.OrQueuedAsync(default);
+            var hadFailed = item.Version is not null;
+            if (await ExistsAsync(hadFailed ? location.Home : location.Directory, receipt))
+            {
+                return BulkOutcome.Changed;
+            }
+
+            if (
+                run is null
+                || run.CreatedAt.ToUnixTimeMilliseconds() != item.CreatedMs
+                || !AppliesTo(run, plan.Operation.Action)
+                || (plan.State ?? run.State) != run.State
+                || item.Version != (run.HasEnded ? VersionOf(location) : null)
+            )
+            {
+                return BulkOutcome.Skipped;
+            }
+
+            var commit = new Commit();
+            commit.RequireAbsent(receipt, KeyArea.System);
+            commit.PutUntil(receipt, [], plan.DeadlineMs, KeyArea.System);
+            var outcome = hadFailed
+                ? await TryRetryAsync(location, run, commit)
+                : await TrySendAsync(location, run, commit, plan.Operation);
+            if (outcome is not null)
+            {
+                return outcome;
+            }
+        }
+    }
+
+    private static bool AppliesTo(Workflow run, BulkAction action) =>
+        action == BulkAction.Retry
+            ? run.State is WorkflowState.Failed or WorkflowState.NeedsAttention
+            : !run.HasEnded;
+
+    private static string VersionOf(WorkflowLocation location) =>
+        $"{location.Home.Number}:{location.StatusRevision}";
+
+    /// <summary>Returns the first step to repeat. Null if the history does not decide it.</summary>
+    private static long? FindRetryStep(Workflow run, List<HistoryItem> history)
+    {
+        static bool IsFailure(HistoryItem item) =>
+            item.IsRejected || item is { Kind: HistoryKind.Failed, Name: not HistoryItem.Stopped };
+
+        if (run.Undone is { } undone)
+        {
+            return history.Exists(item => IsFailure(item) && item.Step > undone.Last)
+                ? null
+                : history.Find(item => item.IsStep && item.Step >= Math.Max(1, undone.First))?.Step;
+        }
+
+        // The code may have handled an earlier failure, and the steps after it must then not be repeated.
+        return history.Exists(IsFailure)
+            ? history
+                .Skip(history.FindLastIndex(item => item.IsStep))
+                .Where(IsFailure)
+                .Min(item => (long?)item.Step)
+            : AfterLastStep;
+    }
+
+    /// <summary>Returns null if the workflow has changed since it was read.</summary>
+    private async ValueTask<BulkOutcome?> TryRetryAsync(
+        WorkflowLocation location,
+        Workflow run,
+        Commit commit
+    )
+    {
+        if (run.Parent is { } parent)
+        {
+            return new(
+                Error: $"The parent '{parent.Workflow}' has received this failure. Retry the parent."
+            );
+        }
+
+        var records = new WorkflowRecords(run.Function.Function, run.StoredId);
+        var history = await records.LoadAsync(new(commits.Engine, location.Home), default);
+        if (history.Count == 0)
+        {
+            return new(Error: "The workflow has no history. Start it again.");
+        }
+
+        if (FindRetryStep(run, history) is not { } step)
+        {
+            return new(
+                Error: "The workflow continued after a failed step, or a compensation failed. "
+                    + "Retry it by its id, and choose the step."
+            );
+        }
+
+        var message = WorkflowMessage.Control(
+            $"{run.Function}",
+            run.Id,
+            WorkflowInputKind.Rewind,
+            step
+        );
+        return await workflows.TryRestartAsync(location, message, commit, default)
+            ? BulkOutcome.Changed
+            : null;
+    }
+
+    /// <inheritdoc cref="TryRetryAsync"/>
+    private async ValueTask<BulkOutcome?> TrySendAsync(
+        WorkflowLocation location,
+        Workflow run,
+        Commit commit,
+        BulkOperation operation
+    )
+    {
+        commit.Append(location.IfUnchanged());
+        if (operation.Action != BulkAction.Retry && location.Status is { HasEnded: false })
+        {
+            // The message would follow the restart, and could stop a run that was not counted.
+            var restart = StartMarkers.KeyOf(run.Function.Function, run.StoredId, restarts: true);
+            commit.RequireAbsent(restart, KeyArea.System);
+            if (await ExistsAsync(location.Directory, restart))
+            {
+                return new(
+                    Error: "A restart of the workflow is queued. Stop the workflow by its id."
+                );
+            }
+        }
+
+        var (kind, reason) = operation.Action switch
+        {
+            BulkAction.Retry => (WorkflowInputKind.Wake, ""),
+            BulkAction.Cancel => (WorkflowInputKind.Cancel, ""),
+            _ => (WorkflowInputKind.Terminate, $"Terminated by the bulk operation {operation.Id}."),
+        };
+        var message = WorkflowMessage.Control(
+            $"{run.Function}",
+            run.Id,
+            kind,
+            0,
+            Encoding.UTF8.GetBytes(reason)
+        );
+        return await workflows.TrySendAsync(run, message, commit, default)
+            ? BulkOutcome.Changed
+            : null;
+    }
+
+    private async ValueTask<bool> ExistsAsync(PartitionId partition, byte[] key) =>
+        await new RecordReader(commits.Engine, partition).ReadEntryAsync(key) is not null;
+}

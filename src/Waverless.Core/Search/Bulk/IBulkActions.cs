@@ -1,0 +1,55 @@
+using Waverless.Kv;
+
+namespace Waverless.Search;
+
+/// <summary>Retries, cancels or terminates all jobs or workflows that match a search. Thread-safe.</summary>
+/// <remarks>
+/// Available through dependency injection. Operations are stored for 7 days. A tenant sees only its own.
+/// The changes are not part of a calling function's transaction.
+/// </remarks>
+public interface IBulkActions
+{
+    /// <summary>Counts and stores the matches to which an action applies, without changing them.</summary>
+    /// <param name="search">Selects the jobs or workflows. Its page size does not limit the matches.</param>
+    /// <param name="action">The change that <see cref="RunAsync"/> will make.</param>
+    /// <param name="ct">Cancels the count.</param>
+    /// <exception cref="ArgumentException">
+    /// The search is invalid or has more than 100,000 matches, or the action would terminate jobs.
+    /// </exception>
+    ValueTask<BulkOperation> PrepareAsync(
+        WorkSearch search,
+        BulkAction action,
+        CancellationToken ct = default
+    );
+
+    /// <summary>Starts or resumes an operation on any host, and returns when it is complete.</summary>
+    /// <param name="id">Id of the operation.</param>
+    /// <param name="progress">Receives the operation after each batch. Can be null.</param>
+    /// <param name="ct">Stops the operation after its current batch.</param>
+    /// <exception cref="KeyNotFoundException">The operation does not exist.</exception>
+    /// <exception cref="StorageException">The store failed. Call the method again to resume.</exception>
+    /// <exception cref="KvWriteException">A commit failed. Call the method again to resume.</exception>
+    ValueTask<BulkOperation> RunAsync(
+        string id,
+        IProgress<BulkOperation>? progress = null,
+        CancellationToken ct = default
+    );
+
+    /// <summary>Returns an operation. Null if it does not exist.</summary>
+    /// <param name="id">Id of the operation.</param>
+    /// <param name="ct">Cancels the read.</param>
+    ValueTask<BulkOperation?> FindAsync(string id, CancellationToken ct = default);
+
+    /// <summary>Returns the operations that have started, newest first.</summary>
+    /// <param name="ct">Cancels the read.</param>
+    ValueTask<IReadOnlyList<BulkOperation>> ListAsync(CancellationToken ct = default);
+
+    /// <summary>Returns the items that an operation could not change.</summary>
+    /// <param name="id">Id of the operation.</param>
+    /// <param name="ct">Cancels the read.</param>
+    /// <exception cref="KeyNotFoundException">The operation does not exist.</exception>
+    ValueTask<IReadOnlyList<BulkFailure>> ListFailuresAsync(
+        string id,
+        CancellationToken ct = default
+    );
+}
