@@ -35,7 +35,7 @@ internal sealed class SpaceReclaimer(RocksDatabase database)
             {
                 return false;
             }
-            else
+            else if (!record.Key.EndsWith(Kv.IndexMark.KeySuffix))
             {
                 addsRecords |= space is KeySpace.Records or KeySpace.Events;
             }

@@ -31,6 +31,9 @@ internal static class IndexMark
 {
     public const ulong Complete = 0;
 
+    /// <summary>The end of the key of each mark.</summary>
+    public static ReadOnlySpan<byte> KeySuffix => "/mark"u8;
+
     public static byte[] Encode(ulong since)
     {
         var value = new byte[sizeof(ulong)];
