@@ -27,6 +27,9 @@ internal interface IEventOwner : IPlugin
 /// <summary>An owner that adds its own records to each commit that changes the state of its event.</summary>
 internal interface IOutcomeOwner : IEventOwner
 {
+    /// <summary>Reads the changes of a run on another node, before <see cref="Complete"/>.</summary>
+    ValueTask RefreshAsync(FunctionLane lane, PendingEvent pending) => default;
+
     /// <summary>
     /// Whether <see cref="StartAsync"/> finds a cancellation itself, and watches for later ones. The attempt
     /// then also starts while the event waits for a node.

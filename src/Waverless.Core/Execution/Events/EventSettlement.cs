@@ -220,6 +220,7 @@ internal sealed class EventSettlement(
     )
     {
         var commit = new Commit { Ownership = lane.Partition.Ownership };
+        await (pending.MayHaveDuplicate ? owner.RefreshAsync(lane, pending) : default);
         if (owner.Complete(new(commit, lane, pending), function.Address, result) is { } refusal)
         {
             await OnFailedAsync(lane, pending, function, refusal);

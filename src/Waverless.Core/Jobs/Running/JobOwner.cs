@@ -64,6 +64,19 @@ internal sealed class JobOwner(JobRuns runs, JobRecords records) : IOutcomeOwner
             : null;
     }
 
+    public async ValueTask RefreshAsync(FunctionLane lane, PendingEvent pending)
+    {
+        try
+        {
+            var id = new JobId(pending.Job!.Key, lane.Partition.Id);
+            pending.KeepTagsOf((await runs.ReadAsync(id, CancellationToken.None)).Job);
+        }
+        catch (StorageException)
+        {
+            // The commit that follows handles a partition that has failed or moved.
+        }
+    }
+
     public void Retry(in EventChange change, EventRecord record, long dueMs)
     {
         var (commit, lane, pending) = change;
