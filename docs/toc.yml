@@ -36,6 +36,7 @@
         - { name: "Jobs", href: guides/jobs.md }
         - { name: "Timers", href: guides/timers.md }
         - { name: "Workflows", href: guides/workflows.md }
+        - { name: "Search", href: guides/search.md }
         - { name: "Flow control", href: guides/flow-control.md }
     - name: Handle failures
       items:

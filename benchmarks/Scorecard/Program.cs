@@ -87,6 +87,7 @@ IRow[] rows =
     new WorkflowStepsRow(StorageDurability.Process),
     new WorkflowStepsRow(StorageDurability.Disk),
     new WaitingWorkflowsRow(),
+    new SearchRow(),
     new PostgresCommitRow(),
     new PostgresRateRow(),
     new PostgresTableRow(),

@@ -21,6 +21,7 @@ internal static class Settings
         ("fair-rate", "fairness keys and a limit"),
         ("small-tenant", "fairness keys"),
         ("tenant-bytes", "UseTenants"),
+        ("search-page", "AddSearchIndex and UseTenants"),
         ("direct-http", "call: direct"),
         ("telemetry", "exporters, and a baseline without /metrics"),
         ("guest-snapshot", "a snapshot"),
