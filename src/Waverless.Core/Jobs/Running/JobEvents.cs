@@ -13,7 +13,7 @@ internal static class JobEvents
         /// <summary>The latest attempt. Null if there is none.</summary>
         public JobRun? JobRun => pending.Run as JobRun;
 
-        /// <summary>Copies the tags that code has added to the event, which later statuses describe.</summary>
+        /// <summary>Copies added tags to the event, from which later statuses are written.</summary>
         public void KeepTagsOf(Job? job)
         {
             if (
