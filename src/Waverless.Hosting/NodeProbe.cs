@@ -1,5 +1,6 @@
 using Waverless.Concurrency;
 using Waverless.Invocations;
+using Waverless.Workflows;
 
 namespace Waverless.Hosting;
 
@@ -13,6 +14,9 @@ internal sealed record NodeProbe
 
     /// <summary>Observer that is notified of the node's invocations and events.</summary>
     public required IInvocationObserver Observer { get; init; }
+
+    /// <summary>Receives each workflow that fails or gets stuck, from level 1.3.</summary>
+    public Action<Workflow>? WorkflowFailed { get; init; }
 
     /// <summary>
     /// Clock for the short delays between attempts, which must elapse even while the node's test clock is

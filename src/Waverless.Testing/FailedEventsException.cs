@@ -1,26 +1,37 @@
 using System.Text;
 using Waverless.Events;
+using Waverless.Workflows;
 
 namespace Waverless.Testing;
 
 /// <summary>
-/// Thrown when events have failed and will not be retried. Each event is reported once, so the test
-/// can continue after it has caught the exception.
+/// Thrown when events have failed and will not be retried or, at level 1.3, when workflows have failed or
+/// need attention. Each failure is reported once, so the test can continue after it has caught the exception.
 /// </summary>
 public sealed class FailedEventsException : Exception
 {
-    internal FailedEventsException(IReadOnlyList<DeadLetter> letters)
-        : base(Describe(letters)) => DeadLetters = letters;
+    internal FailedEventsException(
+        IReadOnlyList<DeadLetter> letters,
+        IReadOnlyList<Workflow> workflows
+    )
+        : base(Describe(letters, workflows)) => (DeadLetters, Workflows) = (letters, workflows);
 
     /// <summary>The events that have failed.</summary>
     public IReadOnlyList<DeadLetter> DeadLetters { get; }
 
-    private static string Describe(IReadOnlyList<DeadLetter> letters)
+    /// <summary>The workflows that have failed or need attention, with their status at that time.</summary>
+    /// <remarks>Omits a failed child workflow, because its parent receives the failure.</remarks>
+    public IReadOnlyList<Workflow> Workflows { get; }
+
+    private static string Describe(
+        IReadOnlyList<DeadLetter> letters,
+        IReadOnlyList<Workflow> workflows
+    )
     {
         var text = new StringBuilder(
-            letters.Count == 1
-                ? "An event has failed and will not be retried:"
-                : $"{letters.Count} events have failed and will not be retried:"
+            letters.Count == 0 ? ""
+            : letters.Count == 1 ? "An event has failed and will not be retried:"
+            : $"{letters.Count} events have failed and will not be retried:"
         );
         foreach (var letter in letters)
         {
@@ -28,6 +39,18 @@ public sealed class FailedEventsException : Exception
             text.Append(letter.IsParked ? " (parked): " : ": ");
             text.Append(letter.Record.LastError);
             if (letter.StackTrace is { } trace)
+            {
+                text.Append("\n    ").Append(trace.ReplaceLineEndings("\n    "));
+            }
+        }
+
+        foreach (var workflow in workflows)
+        {
+            text.Append(text.Length > 0 ? "\n" : "");
+            text.Append($"The workflow '{workflow.Id}' of {workflow.Function} ");
+            text.Append(workflow.HasEnded ? "has failed: " : "needs attention: ")
+                .Append(workflow.Error);
+            if (workflow.StackTrace is { } trace)
             {
                 text.Append("\n    ").Append(trace.ReplaceLineEndings("\n    "));
             }

@@ -127,7 +127,7 @@ internal sealed class IdleWait(TestSession session, Node node)
         }
     }
 
-    /// <summary>Throws if there are failed events that have not been reported yet.</summary>
+    /// <summary>Throws if there are unreported failures of events or workflows.</summary>
     /// <exception cref="FailedEventsException">
     /// At least one failed event has not been reported yet.
     /// </exception>
@@ -146,9 +146,10 @@ internal sealed class IdleWait(TestSession session, Node node)
             query = query with { After = page.Next };
         } while (query.After is not null);
 
-        if (failed.Count > 0)
+        var workflows = session.FailedWorkflows.Take();
+        if (failed.Count > 0 || workflows.Count > 0)
         {
-            throw new FailedEventsException(failed);
+            throw new FailedEventsException(failed, workflows);
         }
     }
 

@@ -30,6 +30,7 @@ internal sealed class TestSession
         {
             Activity = Activity,
             Observer = Recorder,
+            WorkflowFailed = FailedWorkflows.Add,
             DelayClock = TimeProvider.System,
             Random = new Random(0),
         };
@@ -52,6 +53,8 @@ internal sealed class TestSession
     public NodeProbe Probe { get; }
 
     public PublishedMessages Published { get; } = new();
+
+    public FailedWorkflows FailedWorkflows { get; } = new();
 
     /// <summary>Returns the host for the test. All calls return the same object.</summary>
     public WaverlessTestHost HostOf(IServiceProvider services)

@@ -259,7 +259,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
     /// </summary>
     /// <param name="ct">Cancels the wait.</param>
     /// <exception cref="FailedEventsException">
-    /// An event failed and will not be retried.
+    /// An event failed and will not be retried. At level 1.3, also if a workflow failed or needs attention.
     /// </exception>
     /// <exception cref="TimeoutException">
     /// The node was still busy after <see cref="WaverlessTestOptions.Timeout"/>.
@@ -311,6 +311,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         CallerContext.Leave();
         Faults.Clear();
         await new NodeReset(_node, _idle, Services).RunAsync(ct);
+        _ = _session.FailedWorkflows.Take();
         ClearRecords();
     }
 

@@ -50,7 +50,7 @@ public sealed class WorkflowSettingTests
         foreach (var input in new[] { "format", "declined" })
         {
             var id = await workflows.StartAsync("shop/pay", input);
-            await host.RunUntilIdleAsync();
+            await Assert.ThrowsAsync<FailedEventsException>(() => host.RunUntilIdleAsync());
 
             Assert.Equal(WorkflowState.Failed, (await workflows.FindAsync("shop/pay", id))!.State);
         }

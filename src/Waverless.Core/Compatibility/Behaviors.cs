@@ -310,6 +310,9 @@ internal sealed record Behaviors
     /// <summary>Whether a data folder in the content root is a finding of the node's checks.</summary>
     public bool CheckContentRoot { get; init; }
 
+    /// <summary>Whether the test host throws for failed and stuck workflows.</summary>
+    public bool ReportFailedWorkflows { get; init; }
+
     /// <summary>Whether the context of a cancelled invocation throws like that of an ended one.</summary>
     public bool TreatCancelledAsEnded { get; init; }
 }

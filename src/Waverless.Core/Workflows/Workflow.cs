@@ -134,6 +134,9 @@ public sealed record Workflow
     /// <summary>Whether a cancellation or termination came too late to change the outcome.</summary>
     internal bool HasLateStop { get; init; }
 
+    /// <summary>Name of the oldest open step that keeps failing. Null if there is none.</summary>
+    internal string? FailingStep { get; init; }
+
     /// <summary>Whether the event that began the run is a dead letter. A retry adds no second one.</summary>
     internal bool HasDeadEvent { get; init; }
 

@@ -133,6 +133,7 @@ internal static class BehaviorSettings
             StrictBatches = from13,
             MarkSqlBySavepoint = from13,
             CheckContentRoot = from13,
+            ReportFailedWorkflows = from13,
             ScopedWorkflows = from13 && set.StrictCancellation != false,
             CompareAllKeyCopies = from13,
         };

@@ -1,6 +1,8 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Waverless.Cluster;
+using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Diagnostics.Runs;
 using Waverless.Hosting.Joining;
@@ -36,6 +38,13 @@ internal sealed class NodeRun(
     {
         CallerContext.Leave();
         drain.ExtendShutdownTimeout(services);
+        if (services.GetRequiredService<Behaviors>().ReportFailedWorkflows)
+        {
+            node.Execution.Workflows.FailureObserver = services
+                .GetService<NodeProbe>()
+                ?.WorkflowFailed;
+        }
+
         var replays = HostAdapters.CreateReplayCheck(node);
         await start.OpenAsync(cancellationToken);
         if (DesignTime.IsOn(services))

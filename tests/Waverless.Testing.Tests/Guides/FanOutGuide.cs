@@ -60,7 +60,7 @@ public sealed class FanOutGuide
         await host.RunUntilIdleAsync();
         var begun = await workflows.ReadHistoryAsync(Function, "1");
         await host.Flow.ResumeAsync(FlowTarget.ForFunction("billing/charge"));
-        await host.RunUntilIdleAsync();
+        await host.RunUntilIdleAsync().AllowFailedWorkflowsAsync();
 
         Assert.Equal(100, begun!.Count(step => step.Kind == "call"));
         Assert.Equal(outcome, (await workflows.FindAsync(Function, "1"))!.State);

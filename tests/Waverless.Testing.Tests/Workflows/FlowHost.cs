@@ -49,7 +49,7 @@ internal sealed class FlowHost : IAsyncDisposable
     public async Task<string> BeginAsync(string input = "", string? id = null)
     {
         id = await Workflows.StartAsync(Function, input, new WorkflowOptions { Id = id }, Ct);
-        await Host.RunUntilIdleAsync(Ct);
+        await Host.RunUntilIdleAsync(Ct).AllowFailedWorkflowsAsync();
         return id;
     }
 
@@ -59,10 +59,11 @@ internal sealed class FlowHost : IAsyncDisposable
     public async Task RaiseAsync(string id, string name, string data = "")
     {
         Assert.True(await Workflows.RaiseEventAsync(Function, id, name, data, Ct));
-        await Host.RunUntilIdleAsync(Ct);
+        await Host.RunUntilIdleAsync(Ct).AllowFailedWorkflowsAsync();
     }
 
-    public Task AdvanceAsync(TimeSpan time) => Host.AdvanceAsync(time, Ct);
+    public Task AdvanceAsync(TimeSpan time) =>
+        Host.AdvanceAsync(time, Ct).AllowFailedWorkflowsAsync();
 
     public async Task<string> ResultAsync(string id)
     {

@@ -74,6 +74,7 @@ internal static class WorkflowJson
             Write(json, "key", workflow.Key);
             Write(json, "start", workflow.IsReserved ? "reserved" : null);
             Write(json, "anchor", workflow.Anchor);
+            Write(json, "failing", workflow.FailingStep);
             Write(json, "error", workflow.Error);
             Write(json, "stack", workflow.StackTrace);
             Write(json, "parent", workflow.Parent?.ToString());
@@ -183,6 +184,7 @@ internal static class WorkflowJson
                 },
                 IsReserved = Text(json, "start") is not null,
                 Anchor = Text(json, "anchor"),
+                FailingStep = Text(json, "failing"),
                 Error = Text(json, "error"),
                 StackTrace = Text(json, "stack"),
                 Parent = Text(json, "parent") is { } parent

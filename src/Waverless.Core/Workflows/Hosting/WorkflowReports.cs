@@ -44,6 +44,9 @@ internal sealed partial class WorkflowReports
     /// <summary>Level of the log entries about unread events.</summary>
     public LogLevel UnreadLevel { get; init; } = LogLevel.Warning;
 
+    /// <summary>Receives each workflow that fails or gets stuck. Null outside tests.</summary>
+    public Action<Workflow>? FailureObserver { get; set; }
+
     /// <summary>Registers the gauge of the workflows that need attention.</summary>
     public void ObserveStuck(Func<IEnumerable<(FunctionAddress Function, long Count)>> count) =>
         _meter.CreateObservableGauge(

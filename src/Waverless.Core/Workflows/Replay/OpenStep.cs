@@ -107,6 +107,9 @@ internal sealed class OpenStep(HistoryItem item)
     /// <summary>Number of failed attempts.</summary>
     public int FailedAttempts { get; set; }
 
+    /// <summary>Number of tries with an error, including those that did not count as attempts.</summary>
+    public int Errors { get; set; }
+
     /// <summary>Error of the last failed attempt as UTF-8. Empty if there is none.</summary>
     public ReadOnlyMemory<byte> LastError { get; set; }
 

@@ -3,6 +3,9 @@ namespace Waverless.Workflows;
 /// <summary>The steps of a run that have begun and not ended.</summary>
 internal sealed class OpenSteps
 {
+    /// <summary>Number of errors from which a step counts as failing.</summary>
+    private const int FailingErrorsMin = 3;
+
     private static readonly Comparer<OpenStep> ByDueTime = Comparer<OpenStep>.Create(
         (one, other) => (one.DueMs, one.Number).CompareTo((other.DueMs, other.Number))
     );
@@ -11,6 +14,10 @@ internal sealed class OpenSteps
     private readonly SortedDictionary<long, OpenStep> _ready = [];
     private readonly SortedSet<OpenStep> _waits = new(ByDueTime);
     private Dictionary<string, SortedDictionary<long, OpenStep>>? _held;
+    private SortedSet<long>? _failing;
+
+    /// <summary>Name of the oldest step that keeps failing. Null if there is none.</summary>
+    public string? FailingName => _failing is { Count: > 0 } ? _open[_failing.Min].Item.Name : null;
 
     /// <summary>The steps in the order in which they began.</summary>
     public IReadOnlyCollection<OpenStep> All => _open.Values;
@@ -70,6 +77,14 @@ internal sealed class OpenSteps
         step.FailedAttempts += item.IsDeferral ? 0 : 1;
         step.Deferrals += item.IsDeferral ? 1 : 0;
         step.LastError = item.Data;
+        if (
+            item is not { IsDeferral: true, Data.IsEmpty: true }
+            && ++step.Errors >= FailingErrorsMin
+        )
+        {
+            (_failing ??= []).Add(step.Number);
+        }
+
         _ready.Remove(step.Number);
     }
 
@@ -117,6 +132,7 @@ internal sealed class OpenSteps
         _open.Remove(step.Number);
         _ready.Remove(step.Number);
         _waits.Remove(step);
+        _failing?.Remove(step.Number);
         Unhold(step);
         step.Registration.Unregister();
         Closed.Add(step);

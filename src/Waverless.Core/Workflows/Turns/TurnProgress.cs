@@ -280,7 +280,7 @@ internal sealed class TurnProgress(
     /// <param name="step">The step whose writes are part of the commit. Null for none.</param>
     public async ValueTask CheckpointAsync(StepScope? step = null)
     {
-        if (journal.IsStatusOutdated)
+        if (journal.IsStatusOutdated || journal.Status.FailingStep != run.Open.FailingName)
         {
             journal.PutUnfinished(run);
         }

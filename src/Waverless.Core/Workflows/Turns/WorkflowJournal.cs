@@ -108,6 +108,7 @@ internal sealed class WorkflowJournal(
                     : WorkflowState.NeedsAttention,
                 Error = run.BlockedReason,
                 Published = PublishedBy(run),
+                FailingStep = run.Open.FailingName,
                 UnreadEvents = UnreadOf(run),
                 StackTrace = run.Bug is { } bug ? ToStored(StackTraces.Of(bug)) : null,
                 WaitsFor = run.BlockedReason is null
@@ -124,7 +125,11 @@ internal sealed class WorkflowJournal(
 
     public void Put(Workflow status)
     {
-        Status = status with { ChangedAt = turn.Now };
+        Status = status with
+        {
+            ChangedAt = turn.Now,
+            FailingStep = status.WaitsFor is [] or ["start"] ? null : status.FailingStep,
+        };
         IsStatusOutdated = false;
         var key = WorkflowKeys.StatusOf(turn.Address.Function, turn.Id);
         var json = WorkflowJson.Write(Status);
@@ -294,6 +299,7 @@ internal sealed class WorkflowJournal(
         {
             var masked = Secrets().Mask(reason);
             turn.Host.OnCommitted(turn.Host.Function.Failures.RecordFailure);
+            turn.Host.OnCommitted(() => turn.Host.Reports.FailureObserver?.Invoke(Status));
             turn.Host.OnCommitted(() =>
                 turn.Host.Reports.LogStuck(
                     turn.Address,

@@ -421,6 +421,7 @@ internal sealed class WorkflowLifecycle(
         else if (ended.State == WorkflowState.Failed)
         {
             turn.Host.Function.Failures.RecordFailure();
+            turn.Host.Reports.FailureObserver?.Invoke(ended);
         }
 
         // A cancelled workflow has a stack trace only if its code or a compensation has failed.

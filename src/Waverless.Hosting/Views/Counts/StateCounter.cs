@@ -150,12 +150,20 @@ internal sealed class StateCounts(DateTimeOffset countedAt)
 
     public long Total { get; private set; }
 
+    /// <summary>Number of workflows with a step that keeps failing, and the first such step.</summary>
+    public Dictionary<FunctionAddress, (long Count, FailingStep First)> Failing { get; } = [];
+
     public void Add(StoredState one, bool isRecent)
     {
         var key = (one.Function, one.State, one.Tenant);
         var (all, recent) = _counts.GetValueOrDefault(key);
         _counts[key] = (all + 1, recent + (isRecent ? 1 : 0));
         Total++;
+        if (one.Failing is { } step)
+        {
+            var (count, first) = Failing.GetValueOrDefault(one.Function, (0, step));
+            Failing[one.Function] = (count + 1, first);
+        }
     }
 
     /// <summary>

@@ -30,7 +30,10 @@ internal sealed record StatusKind(
                         found.Function,
                         WorkflowDescriptions.NameOf(found.State),
                         found.ChangedAt,
-                        TenantRows.Of(found, tenants)
+                        TenantRows.Of(found, tenants),
+                        found.FailingStep is { } step
+                            ? new(found.Id, step, TenantRows.Of(found, tenants))
+                            : null
                     )
                     : null
         );
@@ -57,5 +60,9 @@ internal readonly record struct StoredState(
     FunctionAddress Function,
     string State,
     DateTimeOffset ChangedAt,
-    string? Tenant
+    string? Tenant,
+    FailingStep? Failing = null
 );
+
+/// <summary>A step of a workflow that keeps failing.</summary>
+internal sealed record FailingStep(string Workflow, string Name, string? Tenant);

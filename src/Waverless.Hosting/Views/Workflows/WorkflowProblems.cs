@@ -7,7 +7,7 @@ using Waverless.Workflows;
 
 namespace Waverless.Hosting.Views;
 
-/// <summary>Reports stuck and failed workflows to the overview, <c>doctor</c> and metrics.</summary>
+/// <summary>Reports the problems of workflows to the overview, <c>doctor</c> and metrics.</summary>
 internal sealed class WorkflowProblems(
     Node node,
     TimeProvider time,
@@ -16,6 +16,8 @@ internal sealed class WorkflowProblems(
 {
     /// <summary>Maximum number of functions to report for each state.</summary>
     private const int NamedMax = 20;
+
+    private const string StepFailing = "workflow_step_failing";
 
     /// <summary>Short, because the overview must also respond while the store does not.</summary>
     private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(2);
@@ -62,12 +64,17 @@ internal sealed class WorkflowProblems(
                 string.Join(" ", alerts.Select(alert => $"{alert.Text[..^1]} ({alert.Count})."))
             )
             {
-                Impact = worst.IsError
-                    ? "Stuck workflows keep their events, but run no steps until their code is fixed."
+                Impact =
+                    worst.IsError
+                        ? "Stuck workflows keep their events, but run no steps until their code is fixed."
+                    : worst.Code == StepFailing
+                        ? "These workflows wait until their steps succeed or run out of attempts."
                     : "These workflows do not continue by themselves.",
                 Fix =
-                    $"Run 'waverless workflows list --state {(worst.IsError ? Stuck : Failed)}', "
-                    + "remove the cause, and retry the workflows.",
+                    worst.Code == StepFailing
+                        ? "Read the step's error with 'waverless workflows show', and remove the cause."
+                        : $"Run 'waverless workflows list --state {(worst.IsError ? Stuck : Failed)}', "
+                            + "remove the cause, and retry the workflows.",
             };
         }
 
@@ -86,7 +93,28 @@ internal sealed class WorkflowProblems(
                 .Select(one => AlertOf(one, Stuck, "workflows_stuck", "are stuck")),
             .. Largest(counts.Of(Failed).Select(one => (one.Function, one.Recent)))
                 .Select(one => AlertOf(one, Failed, "workflows_failed", "failed in the last day")),
+            .. Largest(counts.Failing.Select(one => (one.Key, one.Value.Count)))
+                .Select(one =>
+                    AlertOf(one.Function, one.Count, counts.Failing[one.Function].First)
+                ),
         ];
+
+    private static Alert AlertOf(FunctionAddress function, long count, FailingStep step) =>
+        new(
+            false,
+            StepFailing,
+            $"Workflows of {function} have a step that keeps failing, such as '{step.Name}' "
+                + $"in '{step.Workflow}'."
+        )
+        {
+            App = function.App,
+            Function = function.ToString(),
+            Count = count,
+            Link =
+                $"workflows?app={function.App}&function={function.Function}&state=running"
+                + $"&of={function}&id={Uri.EscapeDataString(step.Workflow)}"
+                + $"&owner={Uri.EscapeDataString(TenantRows.IdOf(step.Tenant) ?? "")}",
+        };
 
     private static IEnumerable<(FunctionAddress Function, long Count)> Largest(
         IEnumerable<(FunctionAddress Function, long Count)> counts

@@ -39,7 +39,7 @@ public sealed class LongHistoryTests
 
         var held = await host.FindAsync(await host.BeginAsync());
         await host.Workflows.CancelAsync(FlowHost.Function, held.Id, Ct);
-        await host.Host.RunUntilIdleAsync(Ct);
+        await host.Host.RunUntilIdleAsync(Ct).AllowFailedWorkflowsAsync();
 
         Assert.Equal((WorkflowState.NeedsAttention, steps + 1), (held.State, held.Steps));
         Assert.Contains("Call ContinueAsNew", held.Error);

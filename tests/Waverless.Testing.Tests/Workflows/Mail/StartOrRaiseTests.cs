@@ -163,7 +163,7 @@ public sealed class StartOrRaiseTests
         await using var flow = await StartAsync();
         flow.Code = (_, _) => throw new InvalidOperationException("bug");
         await SendAsync(flow, "a b");
-        await flow.Host.RunUntilIdleAsync();
+        await flow.Host.RunUntilIdleAsync().AllowFailedWorkflowsAsync();
         Assert.Equal(WorkflowState.NeedsAttention, (await flow.FindAsync("1")).State);
 
         flow.Code = ReadOneAsync;

@@ -59,7 +59,7 @@ internal sealed class CutHistories(
         await using var host = await StartAsync();
         await PlayAsync(host, ids, id => $"b{id.Split('-', '_')[1]}".PadLeft(Seconds, 'w'));
         var records = await ExportAsync(host);
-        await host.AdvanceAsync(TimeSpan.FromSeconds(Seconds));
+        await host.AdvanceAsync(TimeSpan.FromSeconds(Seconds)).AllowFailedWorkflowsAsync();
         _ran.Clear();
         return [records, .. await ContinueAsync(records, ids)];
     }
@@ -68,7 +68,7 @@ internal sealed class CutHistories(
     public async Task<string[]> ContinueAsync(string records, string[] ids)
     {
         await using var host = await StartAsync();
-        await host.AdvanceAsync(TimeSpan.FromSeconds(Seconds));
+        await host.AdvanceAsync(TimeSpan.FromSeconds(Seconds)).AllowFailedWorkflowsAsync();
         await ImportAsync(host, records);
         await PlayAsync(host, ids, id => $"k{id.Split('_')[1]}wwgwgg".PadRight(Seconds, 'w'));
         var workflows = host.Services.GetRequiredService<IWorkflows>();
@@ -99,7 +99,7 @@ internal sealed class CutHistories(
                 await ActAsync(workflows, id, scriptOf(id)[second]);
             }
 
-            await host.AdvanceAsync(TimeSpan.FromSeconds(1));
+            await host.AdvanceAsync(TimeSpan.FromSeconds(1)).AllowFailedWorkflowsAsync();
         }
     }
 

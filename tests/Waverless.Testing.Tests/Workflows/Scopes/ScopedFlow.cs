@@ -50,7 +50,7 @@ public abstract class ScopedFlow : IAsyncDisposable
 
     protected async Task CancelWhenIdleAsync()
     {
-        await Flow.Host.RunUntilIdleAsync();
+        await Flow.Host.RunUntilIdleAsync().AllowFailedWorkflowsAsync();
         await Flow.Workflows.CancelAsync(FlowHost.Function, Id);
     }
 
