@@ -25,11 +25,35 @@ public static class WaverlessEntityTableExtensions
         string app,
         string? table = null
     )
+        where T : class, IEntity<T> => Add<T>(builder, app, table, hasEnumNames: false);
+
+    /// <summary>Adds a table like <see cref="AddEntityTable"/>, whose rows contain enums by name.</summary>
+    /// <remarks>The host does not start if the table exists with numbers. Drop that table first.</remarks>
+    /// <inheritdoc cref="AddEntityTable"/>
+    public static IWaverlessBuilder AddEntityTableWithEnumNames<T>(
+        this IWaverlessBuilder builder,
+        string app,
+        string? table = null
+    )
+        where T : class, IEntity<T> => Add<T>(builder, app, table, hasEnumNames: true);
+
+    private static IWaverlessBuilder Add<T>(
+        IWaverlessBuilder builder,
+        string app,
+        string? table,
+        bool hasEnumNames
+    )
         where T : class, IEntity<T>
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrWhiteSpace(app);
-        var (services, added) = (builder.Services, EntityTable.Of<T>(app, table));
+        var (services, added) = (
+            builder.Services,
+            EntityTable.Of<T>(app, table) with
+            {
+                HasEnumNames = hasEnumNames,
+            }
+        );
         var other = services
             .Where(service => service.ServiceType == typeof(EntityTable))
             .Select(service => (EntityTable)service.ImplementationInstance!)
@@ -39,7 +63,7 @@ public static class WaverlessEntityTableExtensions
             services.AddSingleton(added);
             services.AddSingleton(new AppReference(nameof(AddEntityTable), app));
         }
-        else if (other.App != app || other.Kind != added.Kind)
+        else if (other.App != app || other.Kind != added.Kind || other.HasEnumNames != hasEnumNames)
         {
             throw new ArgumentException(
                 $"The table '{added.Name}' is already declared for {other.Kind.Name} in app '{other.App}'. "

@@ -11,7 +11,7 @@ using Waverless.Tenancy;
 
 namespace Waverless.AspNetCore.Management;
 
-/// <summary>Routes to export and import an app or a tenant, and to list and erase tenants.</summary>
+/// <summary>Routes to export and import an app or a tenant, and to list, measure and erase tenants.</summary>
 /// <remarks>An import or erasure continues if its caller disconnects, so that the target opens.</remarks>
 internal static class ExportRoutes
 {
@@ -21,6 +21,11 @@ internal static class ExportRoutes
             ApiPath.Root + "tenants",
             [HttpMethods.Get],
             guard.Protect(Checked(ListAsync, []))
+        );
+        routes.MapMethods(
+            ApiPath.Root + "tenants/usage",
+            [HttpMethods.Get],
+            guard.Protect(Checked(MeasureAsync, ["tenant"]))
         );
         Post("tenants/erase", EraseAsync, "tenant");
         Post("export", ExportAsync, "app", "tenant");
@@ -80,15 +85,30 @@ internal static class ExportRoutes
             new TenantList([.. await TenantsOf(context).ListAsync(context.RequestAborted)])
         );
 
-    private static Task EraseAsync(HttpContext context) =>
-        RespondAsync(
+    private static async Task MeasureAsync(HttpContext context)
+    {
+        var apps = await TenantsOf(context)
+            .GetUsageAsync(TenantOf(context), context.RequestAborted);
+        await ManagementResponse.WriteAsync(
             context,
-            TenantsOf(context)
-                .EraseAsync(
-                    (string?)context.Request.Query["tenant"]
-                        ?? throw new ArgumentException("The parameter 'tenant' is missing.")
-                )
+            new TenantUsageList([
+                .. apps.Select(one => new TenantUsageInfo(
+                    one.App,
+                    one.Keys,
+                    one.Bytes,
+                    one.Quota?.Keys,
+                    one.Quota?.Bytes
+                )),
+            ])
         );
+    }
+
+    private static string TenantOf(HttpContext context) =>
+        (string?)context.Request.Query["tenant"]
+        ?? throw new ArgumentException("The parameter 'tenant' is missing.");
+
+    private static Task EraseAsync(HttpContext context) =>
+        RespondAsync(context, TenantsOf(context).EraseAsync(TenantOf(context)));
 
     private static async Task ExportAsync(HttpContext context)
     {

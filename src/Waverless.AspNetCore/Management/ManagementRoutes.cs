@@ -90,7 +90,7 @@ internal static class ManagementRoutes
 
     private static Task GraphAsync(HttpContext context, NodeAccess node)
     {
-        var apps = node.Catalog.Apps.Values.Select(app => app.Manifest);
+        var apps = node.Catalog.Apps.Values.Select(app => app.Manifest).ToList();
         return ManagementResponse.WriteAsync(
             context,
             FunctionGraph
@@ -103,6 +103,12 @@ internal static class ManagementRoutes
                         .. from one in node.Connectors
                         where one.IsSink
                         select (one.Function, one.Name),
+                    ],
+                    [
+                        .. from app in apps
+                        from function in app.Functions
+                        where function.IsWorkflow
+                        select new FunctionAddress(app.Name, function.Name),
                     ]
                 ),
             MediaType.Json

@@ -24,11 +24,15 @@ internal sealed record EventGraph(
     public IReadOnlyDictionary<string, string> Load { get; private init; } =
         new Dictionary<string, string>();
 
+    private string[] Workflows { get; init; } = [];
+
     /// <summary>
     /// Returns the address of a function, followed by its load figures if there are any.
     /// </summary>
     public string Label(string function) =>
-        Load.TryGetValue(function, out var load) ? $"{function}  {load}" : function;
+        function
+        + (Workflows.Contains(function) ? " (workflow)" : "")
+        + (Load.TryGetValue(function, out var load) ? $"  {load}" : "");
 
     public static EventGraph Read(GraphInfo graph, string? app)
     {
@@ -54,7 +58,10 @@ internal sealed record EventGraph(
             ],
             edges,
             [.. graph.Cycles.Where(cycle => cycle.Any(functions.Contains))]
-        );
+        )
+        {
+            Workflows = graph.Workflows ?? [],
+        };
     }
 
     /// <summary>Returns a copy of the graph with load figures.</summary>

@@ -182,6 +182,7 @@ internal static class ApiJsonWarmup
 [JsonSerializable(typeof(UploadResult))]
 [JsonSerializable(typeof(RemovalResult))]
 [JsonSerializable(typeof(TenantList))]
+[JsonSerializable(typeof(TenantUsageList))]
 [JsonSerializable(typeof(DataChangeResult))]
 [JsonSerializable(typeof(RemovedAppList))]
 [JsonSerializable(typeof(VersionList))]

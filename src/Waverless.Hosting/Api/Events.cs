@@ -42,7 +42,11 @@ internal sealed record DeadLetterDetail(
     byte[]? PayloadBase64,
     AttemptInfo[] Errors,
     string? StackTrace
-) : DeadLetterFields;
+) : DeadLetterFields
+{
+    /// <summary>The payload as JSON with enums by name. Absent if equal.</summary>
+    public string? NamedPayload { get; init; }
+}
 
 internal sealed record AttemptInfo(int Attempt, DateTimeOffset At, string Error, string Reason);
 

@@ -3,13 +3,15 @@ namespace Waverless.Hosting.Api;
 /// <summary>The triggers of all functions, and which functions trigger each other.</summary>
 /// <remarks>Describes the JSON of the public method <c>FunctionGraph.ToJson</c>.</remarks>
 /// <param name="Sinks">The functions that send their messages to other systems.</param>
+/// <param name="Workflows">The functions that are workflows.</param>
 internal sealed record GraphInfo(
     string[] Functions,
     GraphStartInfo[] Starts,
     GraphEdgeInfo[] Edges,
     GraphMessageInfo[] Messages,
     string[][] Cycles,
-    GraphSinkInfo[]? Sinks = null
+    GraphSinkInfo[]? Sinks = null,
+    string[]? Workflows = null
 );
 
 internal sealed record GraphSinkInfo(string Function, string To);

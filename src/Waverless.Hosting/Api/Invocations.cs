@@ -46,6 +46,12 @@ internal sealed record InvocationDetail(
     InvocationLineInfo[] Logs
 ) : InvocationFields, IMergedResponse
 {
+    /// <summary>The input as JSON with enums by name. Absent if equal.</summary>
+    public string? NamedInput { get; init; }
+
+    /// <summary>The output as JSON with enums by name. Absent if equal.</summary>
+    public string? NamedOutput { get; init; }
+
     public uint[]? Silent { get; set; }
 }
 

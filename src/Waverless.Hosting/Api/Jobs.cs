@@ -39,6 +39,9 @@ internal sealed record JobDetail(
     string? StackTrace
 ) : JobFields
 {
+    /// <summary>The result as JSON with enums by name. Absent if equal.</summary>
+    public string? NamedResult { get; init; }
+
     /// <summary>The reason why the job waits. Only the management API returns it.</summary>
     public WaitInfo? WaitsFor { get; init; }
 }

@@ -69,7 +69,11 @@ internal sealed record EntityTypeInfo(
 internal sealed record EntityList(EntityInfo[] Entities, string? Next) : IPage;
 
 /// <param name="Value">The entity in the current version of its type, without sensitive values.</param>
-internal sealed record EntityInfo(string Key, UserData Value, string? Tenant);
+internal sealed record EntityInfo(string Key, UserData Value, string? Tenant)
+{
+    /// <summary>The value as JSON with enums by name. Absent if equal.</summary>
+    public string? NamedValue { get; init; }
+}
 
 internal sealed record WriterInfo(string Function, string Invocation);
 

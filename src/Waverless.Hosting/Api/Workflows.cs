@@ -17,6 +17,9 @@ internal abstract record WorkflowFields
     public string[]? WaitsFor { get; init; }
     public Dictionary<string, int>? UnreadEvents { get; init; }
     public string[]? RefusedSteps { get; init; }
+
+    /// <summary>The oldest step that has failed at least three times, and will be retried.</summary>
+    public string? FailingStep { get; init; }
     public long Steps { get; init; }
     public long Continuations { get; init; }
     public DateTimeOffset CreatedAt { get; init; }
@@ -38,7 +41,11 @@ internal sealed record WorkflowDetail(
     WorkflowStepInfo[] History,
     UserData? Result,
     byte[]? ResultBase64
-) : WorkflowFields;
+) : WorkflowFields
+{
+    /// <summary>The result as JSON with enums by name. Absent if equal.</summary>
+    public string? NamedResult { get; init; }
+}
 
 internal sealed record WorkflowStepInfo(
     long Step,
@@ -55,7 +62,14 @@ internal sealed record WorkflowStepInfo(
     byte[]? InputBase64,
     UserData? Result,
     byte[]? ResultBase64
-);
+)
+{
+    /// <summary>The input as JSON with enums by name. Absent if equal.</summary>
+    public string? NamedInput { get; init; }
+
+    /// <summary>The result as JSON with enums by name. Absent if equal.</summary>
+    public string? NamedResult { get; init; }
+}
 
 internal sealed record WorkflowStartResult(string Id);
 

@@ -62,9 +62,11 @@ internal static class AllViews
             {
                 Shared = shared is null ? null : new HistoryView(shared, tenants, self),
             },
-            new HistoryEntryView(node.History, tenants)
+            new HistoryEntryView(node.History, tenants, node.Catalog)
             {
-                Shared = shared is null ? null : new HistoryEntryView(shared, tenants),
+                Shared = shared is null
+                    ? null
+                    : new HistoryEntryView(shared, tenants, node.Catalog),
             },
             new HistoryRecordView(node.History)
             {

@@ -25,6 +25,12 @@ internal sealed record EntityTable(
 {
     private const int NameCharsMax = 63;
 
+    /// <summary>Whether the rows contain the names of enums instead of their numbers.</summary>
+    public bool HasEnumNames { get; init; }
+
+    /// <summary>The pattern in the registry. Earlier releases refuse a table with enum names.</summary>
+    public string RegisteredPattern => Kind.Pattern.Text + (HasEnumNames ? " (enum names)" : "");
+
     public static EntityTable Of<T>(string app, string? table)
         where T : class, IEntity<T>
     {

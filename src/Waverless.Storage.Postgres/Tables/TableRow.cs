@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using Waverless.Apps;
+using Waverless.Hosting.Views;
 using Waverless.Kv;
 using Waverless.Storage.Apply;
 
@@ -110,6 +111,11 @@ internal sealed class RowConverter(
                 $"Reading the value as version {table.Kind.Version} of {table.Kind.Name} threw "
                     + $"{e.GetType().Name}."
             );
+        }
+
+        if (table.HasEnumNames && EnumNames.Apply(json, table.Kind.Contract) is { } named)
+        {
+            json = named;
         }
 
         json = hidden?.Apply(new(json), null, [], int.MaxValue).Bytes ?? json;

@@ -211,7 +211,16 @@ internal static class TableSchema
         string[] hidden = [.. table.Hidden];
         if (!isNew && entries is [var (app, pattern, before, isAhead)])
         {
-            if (app != table.App || pattern != table.Kind.Pattern.Text)
+            // Existing queries would silently miss rows of the other form.
+            if (
+                app == table.App
+                && pattern == (table with { HasEnumNames = !table.HasEnumNames }).RegisteredPattern
+            )
+            {
+                throw Taken(table, $"stores enums as {(table.HasEnumNames ? "numbers" : "names")}");
+            }
+
+            if (app != table.App || pattern != table.RegisteredPattern)
             {
                 throw Taken(table, $"contains the keys '{pattern}' of app '{app}'");
             }
@@ -233,7 +242,7 @@ internal static class TableSchema
                 .Of(WriteEntry)
                 .With(table.Name)
                 .With(table.App)
-                .With(table.Kind.Pattern.Text)
+                .With(table.RegisteredPattern)
                 .With(hidden),
             Statement.Of("DELETE FROM wv_entity_position WHERE name = $1").With(table.Name),
             Statement.Of($"DELETE FROM {Statement.Quote(table.Name)}")

@@ -22,6 +22,16 @@ public sealed class GraphTests
     }
 
     [Fact]
+    public async Task The_graph_names_the_workflows()
+    {
+        await using var node = await WebNode.StartAsync(Depot.AddTo);
+
+        var graph = await (await node.Client.GetAsync("/_waverless/api/v1/graph")).JsonAsync();
+
+        Assert.Equal("""["depot/wait"]""", graph.GetProperty("workflows").GetRawText());
+    }
+
+    [Fact]
     [ExpectsLog(LogId.ManagementRefused)]
     public async Task The_graph_route_rejects_cross_site_requests()
     {

@@ -56,6 +56,31 @@ public sealed class TenantTests(Site site)
         tab.AssertCalm();
     }
 
+    [DeepRunFact]
+    [ExpectsLog(Faults.Functions)]
+    public async Task The_page_of_a_tenant_pauses_it_and_leads_to_its_work_and_data()
+    {
+        await using var node = await LiveCluster.StartAsync(1, configure: Depot.AddTo);
+        await Depot.FillAsync(node.Services);
+        await using var tab = await site.OpenAsync("tenants", node.Address);
+        await tab.Link(Depot.Odd).ClickAsync();
+        var state = tab.Field("State of the tenant");
+        await state.GetByText("Pause").ClickAsync();
+        await state.GetByText("paused").WaitForAsync();
+        await tab.Link("Running workflows 1").WaitForAsync();
+        await tab.Link("Dead letters 1").WaitForAsync();
+        await tab.AssertAccessibleAsync();
+        await tab.PictureAsync("tenant");
+
+        await tab.Link("depot").ClickAsync();
+        await tab.Link("Tour").ClickAsync();
+        await tab.SeeAsync("Friday");
+        await tab.Link("Graph").ClickAsync();
+        await tab.Page.GetByText("workflow", new() { Exact = true }).First.WaitForAsync();
+        await tab.PictureAsync("workflow-graph");
+        tab.AssertCalm();
+    }
+
     private static ILocator Row(Tab tab, string text) =>
         tab.Page.GetByRole(AriaRole.Row).Filter(new() { HasText = text });
 }

@@ -19,6 +19,28 @@ public sealed class EntityTableTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 
     [FullRunFact]
+    public async Task A_table_stores_enum_names_on_request_and_never_changes_its_form()
+    {
+        Action<IWaverlessBuilder> numbers = w => w.AddEntityTable<DueInvoice>("crm", "crm_invoice");
+        Action<IWaverlessBuilder> names = w =>
+            w.AddEntityTableWithEnumNames<DueInvoice>("crm", "crm_invoice");
+        await _rig.AddHostAsync(numbers);
+        await _rig.Store.SaveAsync(new DueInvoice(1, DayOfWeek.Friday, DayOfWeek.Monday), ct: Ct);
+        Assert.Equal("5", await _rig.ReadAsync("data->>'day'"));
+
+        var refusal = await Assert.ThrowsAsync<ClusterSetupException>(() =>
+            _rig.RestartAsync(names)
+        );
+        Assert.Contains("stores enums as numbers", refusal.Message);
+        await _rig.SqlAsync("DROP TABLE crm_invoice");
+        await _rig.RestartAsync(names);
+
+        Assert.Equal("Friday***", await _rig.ReadAsync("concat(data->>'day', data->>'secret')"));
+        refusal = await Assert.ThrowsAsync<ClusterSetupException>(() => _rig.RestartAsync(numbers));
+        Assert.Contains("stores enums as names", refusal.Message);
+    }
+
+    [FullRunFact]
     public async Task A_table_follows_writes_deletions_expiry_and_erasure_and_refuses_SQL_writes()
     {
         await _rig.AddHostAsync(Invoices);

@@ -29,6 +29,9 @@ public sealed record Card(string Brand, [Sensitive] string Number);
 [Entity("ticket_{Tenant}_{Id}", PartitionBy = nameof(Tenant))]
 public sealed partial record Ticket(string Tenant, int Id, [property: Index] string Text);
 
+[Entity("invoice_{Id}")]
+public sealed partial record DueInvoice(int Id, DayOfWeek? Day, [Sensitive] DayOfWeek Secret);
+
 [Entity("login_{Mail}")]
 public sealed partial record Login([Sensitive] string Mail);
 

@@ -35,7 +35,7 @@ internal static class TenantParameter
             AuditRecorder.SetTenant(context, tenant.Text);
 
             // These routes work across tenants, and the parameter names their target.
-            var isTarget = route is "export" or "import" or "tenants/erase";
+            var isTarget = route is "export" or "import" or "tenants/erase" or "tenants/usage";
             var refusal =
                 !isTarget && !Supports(route)
                     ? $"'{route}' does not support 'tenant'. Omit the tenant."

@@ -195,11 +195,17 @@ internal sealed class EntityRoutes(NodeAccess node)
             found.AddRange(
                 from row in rows
                 let stored = part.Tenant?.ToStored(row.Key) ?? row.Key
+                let value = Mask(kind, row)
                 select new EntityInfo(
                     $"{(isAcross ? stored : row.Key)}",
-                    Mask(kind, row),
+                    value,
                     TenantRows.IdOf(TenantRows.OfKey(app, stored))
                 )
+                {
+                    NamedValue = EnumNames.Apply(value.Bytes, kind.Contract) is { } named
+                        ? UserData.TextOf(named)
+                        : null,
+                }
             );
             if (next is not null)
             {

@@ -87,18 +87,19 @@ public sealed class FunctionGraph
     /// Returns the graph as JSON with the properties <c>functions</c>, <c>starts</c>, <c>edges</c>,
     /// <c>messages</c> and <c>cycles</c>.
     /// </summary>
-    public ReadOnlyMemory<byte> ToJson() => ToJson([], []);
+    public ReadOnlyMemory<byte> ToJson() => ToJson([], [], []);
 
     /// <summary>Returns the graph as JSON, with the host's connections to other systems.</summary>
     internal ReadOnlyMemory<byte> ToJson(
         IEnumerable<GraphStart> sources,
-        IReadOnlyList<(FunctionAddress Function, string Name)> sinks
+        IReadOnlyList<(FunctionAddress Function, string Name)> sinks,
+        ImmutableArray<FunctionAddress> workflows
     )
     {
         var buffer = new ArrayBufferWriter<byte>();
         using (var json = new Utf8JsonWriter(buffer))
         {
-            GraphJson.Write(json, this, sources, sinks);
+            GraphJson.Write(json, this, sources, sinks, workflows);
         }
 
         return buffer.WrittenMemory;
@@ -108,7 +109,7 @@ public sealed class FunctionGraph
     public void WriteTo(Utf8JsonWriter json)
     {
         ArgumentNullException.ThrowIfNull(json);
-        GraphJson.Write(json, this, [], []);
+        GraphJson.Write(json, this, [], [], []);
     }
 
     private static FunctionAddress Address(AppManifest app, FunctionManifest function) =>

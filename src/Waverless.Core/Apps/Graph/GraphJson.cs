@@ -10,7 +10,8 @@ internal static class GraphJson
         Utf8JsonWriter json,
         FunctionGraph graph,
         IEnumerable<GraphStart> sources,
-        IReadOnlyList<(FunctionAddress Function, string Name)> sinks
+        IReadOnlyList<(FunctionAddress Function, string Name)> sinks,
+        ImmutableArray<FunctionAddress> workflows
     )
     {
         json.WriteStartObject();
@@ -47,6 +48,12 @@ internal static class GraphJson
         }
 
         json.WriteEndArray();
+        if (!workflows.IsEmpty)
+        {
+            json.WritePropertyName("workflows");
+            WriteNames(json, workflows);
+        }
+
         if (sinks.Count > 0)
         {
             json.WriteStartArray("sinks");

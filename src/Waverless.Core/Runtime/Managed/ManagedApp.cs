@@ -45,6 +45,9 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
 
     public ManagedFunction FunctionOf(Invocation call) => functions[call.FunctionIndex];
 
+    public ManagedFunction? Find(FunctionAddress address) =>
+        Array.Find(functions, one => one.Address == address);
+
     /// <inheritdoc/>
     public Loss? FindLoss(FunctionAddress function, object? input)
     {

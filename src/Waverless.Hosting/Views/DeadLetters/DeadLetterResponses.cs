@@ -129,7 +129,12 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
             UserData.BinaryOf(payload),
             [.. errors],
             letter.Record.StackTrace
-        );
+        )
+        {
+            NamedPayload = new NamedPayloads(node.Catalog.Current, letter.Function).OfInput(
+                letter.Record.Body
+            ),
+        };
         return Describe(node, letter, detail);
     }
 

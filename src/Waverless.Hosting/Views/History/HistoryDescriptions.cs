@@ -39,7 +39,11 @@ internal static class HistoryDescriptions
             LogLines = entry.Lines.Count,
         };
 
-    public static InvocationDetail DetailOf(HistoryEntry entry, TenantSettings? tenants)
+    public static InvocationDetail DetailOf(
+        HistoryEntry entry,
+        TenantSettings? tenants,
+        NamedPayloads names
+    )
     {
         var lines = entry.Lines.Select(line => new InvocationLineInfo(
             TimeOf(entry.StartedMicros + line.AfterMicros),
@@ -53,7 +57,11 @@ internal static class HistoryDescriptions
             entry.IsRedacted ? null : Describe(entry.Input),
             entry.IsRedacted ? null : Describe(entry.Output),
             [.. lines]
-        );
+        )
+        {
+            NamedInput = entry.IsRedacted ? null : names.OfInput(entry.Input.Bytes.ToArray()),
+            NamedOutput = entry.IsRedacted ? null : names.OfResult(entry.Output.Bytes.ToArray()),
+        };
         return Describe(entry, tenants, detail);
     }
 

@@ -1,3 +1,4 @@
+using Waverless.Apps;
 using Waverless.Cluster.Views;
 using Waverless.History;
 using Waverless.Hosting.Api;
@@ -9,8 +10,11 @@ namespace Waverless.Hosting.Views;
 /// <summary>
 /// A view of a single history entry, including its input, output and log lines.
 /// </summary>
-internal sealed class HistoryEntryView(IHistoryReader? history, TenantSettings? tenants)
-    : MergedView<InvocationDetail, InvocationDetail>("invocations/detail")
+internal sealed class HistoryEntryView(
+    IHistoryReader? history,
+    TenantSettings? tenants,
+    AppCatalog catalog
+) : MergedView<InvocationDetail, InvocationDetail>("invocations/detail")
 {
     protected override async ValueTask<ViewResult<InvocationDetail>> ReportAsync(
         ViewQuery query,
@@ -23,7 +27,7 @@ internal sealed class HistoryEntryView(IHistoryReader? history, TenantSettings? 
                 : null;
         return entry is null || !TenantRows.Includes(entry.TenantIn(tenants))
             ? NotFound(query, history)
-            : HistoryDescriptions.DetailOf(entry, tenants);
+            : HistoryDescriptions.DetailOf(entry, tenants, new(catalog.Current, entry.Function));
     }
 
     // The database can have a copy of the entry.

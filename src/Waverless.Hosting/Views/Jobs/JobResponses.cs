@@ -35,10 +35,14 @@ internal sealed class JobResponses(IJobs jobs, Node node, NodeViews views)
     /// <summary>Returns a response with a job's status, errors and result.</summary>
     public async ValueTask<ViewResponse> FindAsync(string id, CancellationToken ct) =>
         await jobs.FindAsync(id, ct) is { } job
+        && JobMask.Apply(node.Catalog.Current, job) is var shown
             ? ApiJson.ResponseOf(
-                JobDescriptions.DetailOf(JobMask.Apply(node.Catalog.Current, job)) with
+                JobDescriptions.DetailOf(shown) with
                 {
                     Tags = TagsOf(job),
+                    NamedResult = new NamedPayloads(node.Catalog.Current, job.Function).OfResult(
+                        shown.Result?.Body ?? default
+                    ),
                     WaitsFor = await FindWaitAsync(job, ct),
                 }
             )

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Waverless.Apps;
 using Waverless.Hosting.Api;
 using Waverless.Workflows;
 
@@ -12,16 +13,36 @@ internal static class WorkflowDescriptions
     public static string NameOf(WorkflowState state) =>
         JsonNamingPolicy.CamelCase.ConvertName(state.ToString());
 
-    public static WorkflowDetail DetailOf(Workflow workflow, IEnumerable<WorkflowStep> steps)
+    public static WorkflowDetail DetailOf(
+        Workflow workflow,
+        IEnumerable<WorkflowStep> steps,
+        CatalogSnapshot catalog
+    )
     {
+        var own = new NamedPayloads(catalog, workflow.Function);
         var body = workflow.Result?.Body ?? default;
         var detail = new WorkflowDetail(
             workflow.StackTrace,
-            [.. steps.Select(Describe)],
+            [.. steps.Select(step => Describe(step, NamesOf(step)))],
             workflow.Result is null ? null : UserData.Of(body),
             UserData.BinaryOf(body.Span)
-        );
+        )
+        {
+            NamedResult = own.OfResult(body),
+        };
         return Describe(workflow, detail);
+
+        // Only the workflow's code has the types of other steps and of events.
+        NamedPayloads? NamesOf(WorkflowStep step) =>
+            step.Kind switch
+            {
+                "start" => own,
+                "call" when FunctionAddress.TryParse(step.Name, out var called) => new(
+                    catalog,
+                    called
+                ),
+                _ => null,
+            };
     }
 
     public static T Describe<T>(Workflow workflow, T response)
@@ -35,6 +56,7 @@ internal static class WorkflowDescriptions
             WaitsFor = workflow.WaitsFor.Count > 0 ? [.. workflow.WaitsFor] : null,
             UnreadEvents = workflow.UnreadEvents.Count > 0 ? new(workflow.UnreadEvents) : null,
             RefusedSteps = workflow.RefusedSteps.Count > 0 ? [.. workflow.RefusedSteps] : null,
+            FailingStep = workflow.FailingStep,
             Steps = workflow.Steps,
             Continuations = workflow.Continuations,
             CreatedAt = workflow.CreatedAt,
@@ -47,7 +69,7 @@ internal static class WorkflowDescriptions
                 : null,
         };
 
-    private static WorkflowStepInfo Describe(WorkflowStep step) =>
+    private static WorkflowStepInfo Describe(WorkflowStep step, NamedPayloads? names) =>
         new(
             step.Number,
             step.Kind,
@@ -63,5 +85,9 @@ internal static class WorkflowDescriptions
             UserData.BinaryOf(step.Input.Span),
             step.Result.IsEmpty ? null : UserData.Of(step.Result),
             UserData.BinaryOf(step.Result.Span)
-        );
+        )
+        {
+            NamedInput = names?.OfInput(step.Input),
+            NamedResult = names?.OfResult(step.Result),
+        };
 }

@@ -75,7 +75,7 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
 
         var shown = WorkflowMask.Apply(node.Catalog, workflow!, steps);
         return ApiJson.ResponseOf(
-            WorkflowDescriptions.DetailOf(shown.Workflow, shown.Steps) with
+            WorkflowDescriptions.DetailOf(shown.Workflow, shown.Steps, node.Catalog.Current) with
             {
                 Tenant = TenantRows.IdOf(TenantOf(workflow!)),
             }

@@ -27,7 +27,15 @@ public sealed class ExportRoutesTests(SharedNodes nodes) : IClassFixture<SharedN
             using var refused = await client.PostAsync($"{Root}import?{target}", lines);
             await refused.ProblemAsync(409, "write_refused");
 
+            Assert.Matches(
+                "\"keys\":[1-9]",
+                await CallAsync(client, "GET", "tenants/usage", "?tenant=acme")
+            );
             await CallAsync(client, "POST", "tenants/erase", "?tenant=acme");
+            Assert.DoesNotMatch(
+                "\"keys\":[1-9]",
+                await CallAsync(client, "GET", "tenants/usage", "?tenant=acme")
+            );
             Assert.DoesNotContain("acme", await CallAsync(client, "GET", "logs"));
             Assert.Empty(
                 (await nodes[0].FindAsync("acme")).Concat(await nodes[1].FindAsync("acme"))

@@ -19,6 +19,7 @@ public sealed class ResponseTests
         $"POST {Root}backups",
         $"POST {Root}import",
         $"GET {Root}tenants",
+        $"GET {Root}tenants/usage",
         $"POST {Root}tenants/erase",
         $"POST {Root}cluster/leave",
         .. ApiDescription

@@ -132,6 +132,15 @@ export const views: View[] = [
     load: () => import('./views/timers'),
   },
   {
+    path: 'tenants',
+    name: 'Tenants',
+    icon: 'tenants',
+    key: 'n',
+    group: 'Run',
+    hasTenants: true,
+    load: () => import('./views/tenants'),
+  },
+  {
     path: 'cluster',
     name: 'Cluster',
     icon: 'cluster',

@@ -367,6 +367,8 @@ export interface Graph {
   cycles: string[][];
   /** The functions that send their messages to other systems. */
   sinks?: GraphSink[];
+  /** The functions that are workflows. */
+  workflows?: string[];
 }
 
 export interface GraphStart { function: string; kind: string; on?: string }
@@ -555,6 +557,10 @@ export interface InvocationDetail {
   input?: Payload;
   output?: Payload;
   logs: InvocationLine[];
+  /** The input as JSON with enums by name. Absent if equal. */
+  namedInput?: string;
+  /** The output as JSON with enums by name. Absent if equal. */
+  namedOutput?: string;
   /** Nodes whose data is missing, because they did not respond. */
   silent?: number[];
 }
@@ -695,6 +701,8 @@ export interface Entity {
   /** The entity in the current version of its type, without sensitive values. */
   value: unknown;
   tenant?: string;
+  /** The value as JSON with enums by name. Absent if equal. */
+  namedValue?: string;
 }
 
 export interface LogLineList {
@@ -817,6 +825,8 @@ export interface JobDetail {
   result?: unknown;
   resultBase64?: string;
   stackTrace?: string;
+  /** The result as JSON with enums by name. Absent if equal. */
+  namedResult?: string;
   /** The reason why the job waits. Only the management API returns it. */
   waitsFor?: Wait;
 }
@@ -852,6 +862,8 @@ export interface Workflow {
   waitsFor?: string[];
   unreadEvents?: Record<string, number>;
   refusedSteps?: string[];
+  /** The oldest step that has failed at least three times, and will be retried. */
+  failingStep?: string;
   steps: number;
   continuations: number;
   createdAt: string;
@@ -875,6 +887,8 @@ export interface WorkflowDetail {
   waitsFor?: string[];
   unreadEvents?: Record<string, number>;
   refusedSteps?: string[];
+  /** The oldest step that has failed at least three times, and will be retried. */
+  failingStep?: string;
   steps: number;
   continuations: number;
   createdAt: string;
@@ -888,6 +902,8 @@ export interface WorkflowDetail {
   history: WorkflowStep[];
   result?: unknown;
   resultBase64?: string;
+  /** The result as JSON with enums by name. Absent if equal. */
+  namedResult?: string;
 }
 
 export interface WorkflowStep {
@@ -905,6 +921,10 @@ export interface WorkflowStep {
   inputBase64?: string;
   result?: unknown;
   resultBase64?: string;
+  /** The input as JSON with enums by name. Absent if equal. */
+  namedInput?: string;
+  /** The result as JSON with enums by name. Absent if equal. */
+  namedResult?: string;
 }
 
 export interface WorkflowChangeResult { /** False if the workflow had already ended. */ accepted: boolean }
@@ -994,6 +1014,8 @@ export interface DeadLetterDetail {
   payloadBase64?: string;
   errors: Attempt[];
   stackTrace?: string;
+  /** The payload as JSON with enums by name. Absent if equal. */
+  namedPayload?: string;
 }
 
 export interface Attempt { attempt: number; at: string; error: string; reason: string }
@@ -1205,6 +1227,11 @@ export interface DataChangeResult {
 
 /** The ids of the tenants. */
 export interface TenantList { tenants: string[] }
+
+export interface TenantUsageList { apps: TenantUsage[] }
+
+/** The storage that a tenant uses in an app. A maximum is absent if there is no quota. */
+export interface TenantUsage { app: string; keys: number; bytes: number; keysMax?: number; bytesMax?: number }
 
 export interface Members { self: number; epoch: number; members: ClusterMember[] }
 

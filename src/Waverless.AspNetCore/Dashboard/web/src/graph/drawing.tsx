@@ -185,7 +185,11 @@ function Node({
   const state = replay === null ? '' : isNow ? 'now' : ran ? 'done' : 'later';
   const failing = replay === null ? (now?.failures ?? 0) > 0 : ran?.failed;
   const start = node.starts.join(' ') || (node.isCyclic ? 'starts itself' : '');
-  const rates = now?.ratePerSecond && `${rate(now.ratePerSecond)}/s · ${duration(now.p99Ms)}`;
+  const rates =
+    now?.ratePerSecond &&
+    (node.isWorkflow
+      ? `workflow · ${rate(now.ratePerSecond)}/s`
+      : `${rate(now.ratePerSecond)}/s · ${duration(now.p99Ms)}`);
   return (
     <a
       href={functionHref(node.id)}

@@ -12,6 +12,7 @@ export interface GraphNode {
   /** Triggers that start the function from outside, such as HTTP methods and timers. */
   starts: string[];
   isCyclic: boolean;
+  isWorkflow?: boolean;
 }
 
 export interface GraphLink {
@@ -44,13 +45,15 @@ export function groupsOf(graph: Graph): Group[] {
   for (const address of graph.functions) {
     const app = appOf(address);
     const text = address.slice(app.length + 1);
+    const isWorkflow = graph.workflows?.includes(address);
     nodes.set(address, {
       id: address,
       kind: 'function',
       text,
       app,
-      starts: [],
+      starts: isWorkflow ? ['workflow'] : [],
       isCyclic: cyclic.has(address),
+      isWorkflow,
     });
   }
   const keyNode = (pattern: string, to: string): string => {
@@ -78,7 +81,7 @@ export function groupsOf(graph: Graph): Group[] {
   for (const { function: to, kind, on } of graph.starts) {
     if (on !== undefined && (kind === 'set' || kind === 'new' || kind === 'delete')) {
       link(keyNode(on, to), to, 'key');
-    } else {
+    } else if (kind !== 'message' || !nodes.get(to)?.isWorkflow) {
       nodes
         .get(to)
         ?.starts.push(

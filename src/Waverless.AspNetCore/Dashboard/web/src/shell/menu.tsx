@@ -31,7 +31,7 @@ export function Menu({ current }: { current: View | undefined }) {
         {groups.map((group) => (
           <ul key={group} aria-label={group}>
             {views
-              .filter((view) => view.group === group)
+              .filter((view) => view.group === group && (view.path !== 'tenants' || here.tenancy))
               .map((view) => (
                 <li key={view.path}>
                   <a href={href([view.path])} aria-current={view === current ? 'page' : undefined}>

@@ -67,10 +67,24 @@ export const contentOf = (value?: unknown, base64?: string): Uint8Array =>
 export const bytesOf = (text?: string, base64?: string): Uint8Array =>
   base64 !== undefined ? fromBase64(base64) : fromText(text ?? '');
 
-/** Shows bytes as JSON if they are valid JSON, otherwise as text or hexadecimal digits. */
-export function Content({ data, label }: { data: Uint8Array; label: string }) {
+/**
+ * Shows bytes as JSON if they are valid JSON, otherwise as text or hexadecimal digits. `named` is
+ * the same JSON with enums by name, and replaces only the JSON view.
+ */
+export function Content({
+  data,
+  named,
+  label,
+}: {
+  data: Uint8Array;
+  named?: string;
+  label: string;
+}) {
   const text = useMemo(() => asText(data.subarray(0, shownMax)), [data]);
-  const json = useMemo(() => asJson(text), [text]);
+  const json = useMemo(
+    () => asJson(named?.slice(0, shownMax) ?? null) ?? asJson(text),
+    [text, named],
+  );
   const best: Look = json !== null ? 'json' : text !== null ? 'text' : 'hex';
   const [wish, setWish] = useState<Look | null>(null);
   const look = wish === 'json' && json === null ? best : (wish ?? best);

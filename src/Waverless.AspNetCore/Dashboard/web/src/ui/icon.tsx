@@ -12,6 +12,8 @@ const paths = {
   jobs: 'M2.5 3h11v4h-11zM2.5 9.5h11v4h-11zM5 5h3M5 11.5h6',
   workflows: 'M2 2.5h5v3.5H2zM9 10h5v3.5H9zM4.5 6v5.8H9M12 4.2H7M12 4.2V10',
   timers: 'M8 14A6 6 0 1 0 8 2a6 6 0 0 0 0 12zM8 4.8V8l2.3 1.6',
+  tenants:
+    'M8 7.5a2.7 2.7 0 1 0 0-5.4 2.7 2.7 0 0 0 0 5.4zM2.5 14c0-2.6 2.4-4.2 5.5-4.2s5.5 1.6 5.5 4.2',
   cluster: 'M2 2.5h12v4.2H2zM2 9.3h12v4.2H2zM4.6 4.6h.1M4.6 11.4h.1',
   logs: 'M3 2h7l3 3v9H3zM5.5 7h5M5.5 9.5h5M5.5 12h3',
   compare: 'M3 14V8M6.3 14V3M9.7 14V9.5M13 14V5.5',

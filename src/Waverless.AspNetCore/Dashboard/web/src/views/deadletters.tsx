@@ -262,7 +262,11 @@ function Letter({ id, onDone }: { id: string; onDone: () => void }) {
           {(data.payload ?? data.payloadBase64) !== undefined && (
             <>
               <h3>Payload</h3>
-              <Content data={bytesOf(data.payload, data.payloadBase64)} label="Payload" />
+              <Content
+                data={bytesOf(data.payload, data.payloadBase64)}
+                named={data.namedPayload}
+                label="Payload"
+              />
             </>
           )}
         </>

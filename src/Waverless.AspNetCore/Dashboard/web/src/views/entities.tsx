@@ -50,7 +50,10 @@ export function Entities({ app, type }: { app: string; type: EntityType }) {
         signal,
       });
       const page = JSON.parse(await answer.text(), keepDigits) as EntityList;
-      return { items: page.entities, next: page.next };
+      const items = page.entities.map((one) =>
+        one.namedValue ? { ...one, value: JSON.parse(one.namedValue, keepDigits) as unknown } : one,
+      );
+      return { items, next: page.next };
     },
     [JSON.stringify(filters)],
   );

@@ -45,8 +45,13 @@ export function InvocationPage({ id }: { id: string }) {
         ]}
       />
       <div class="halves">
-        <Kept title="Input" content={data.input} redacted={data.redacted} />
-        <Kept title="Output" content={data.output} redacted={data.redacted} />
+        <Kept title="Input" content={data.input} named={data.namedInput} redacted={data.redacted} />
+        <Kept
+          title="Output"
+          content={data.output}
+          named={data.namedOutput}
+          redacted={data.redacted}
+        />
       </div>
       <Panel title="Log">
         {data.logs && data.logs.length > 0 ? (
@@ -72,13 +77,17 @@ export function InvocationPage({ id }: { id: string }) {
   );
 }
 
-function Kept(props: { title: string; content?: Payload; redacted?: boolean }) {
+function Kept(props: { title: string; content?: Payload; named?: string; redacted?: boolean }) {
   const { content } = props;
   return (
     <Panel title={props.title}>
       {content ? (
         <>
-          <Content data={bytesOf(content.text, content.base64)} label={props.title} />
+          <Content
+            data={bytesOf(content.text, content.base64)}
+            named={props.named}
+            label={props.title}
+          />
           {content.truncated && <p class="muted">The rest was not recorded.</p>}
         </>
       ) : (

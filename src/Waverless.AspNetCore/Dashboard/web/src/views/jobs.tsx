@@ -204,7 +204,11 @@ export function JobPanel({ id, onDone }: { id: string; onDone: () => void }) {
           {(data.result ?? data.resultBase64) !== undefined && (
             <>
               <h3>Result</h3>
-              <Content data={contentOf(data.result, data.resultBase64)} label="Result" />
+              <Content
+                data={contentOf(data.result, data.resultBase64)}
+                named={data.namedResult}
+                label="Result"
+              />
             </>
           )}
         </>

@@ -22,7 +22,7 @@ import { Table, type Column } from '../ui/table';
 import { tenant, withTenant } from '../ui/tenant';
 import { Action, ChangeDialog, PauseAction, type Change } from './flowchange';
 
-interface Props {
+export interface Props {
   /** Number of changes that the user has made. Each change loads all panels again. */
   changes: number;
   onDone: () => void;
@@ -32,7 +32,7 @@ interface Props {
 type Row = Backlog & { function: string; complete: boolean };
 
 const withActions = <T,>(columns: Column<T>[], cell: Column<T>['cell']): Column<T>[] =>
-  can('operate') ? [...columns, { head: 'Action', width: '140px', cell }] : columns;
+  can('operate') ? [...columns, { head: 'Action', width: '160px', cell }] : columns;
 
 const reason = (wait?: Wait) => (wait ? <span title={wait.text}>{wait.text}</span> : none);
 
@@ -69,7 +69,7 @@ const queueColumns: Column<Row>[] = [
   { head: 'Waits for', minor: true, cell: (row) => reason(row.waitsFor) },
 ];
 
-function Queues({ changes, onDone }: Props) {
+export function Queues({ changes, onDone }: Props) {
   const app = query('app');
   const { isPointed, handlers } = usePointed();
   const { data, error, reload } = useLoad(
@@ -313,7 +313,7 @@ const keyChange = (rule?: FlowRule): Change => ({
   ],
 });
 
-function Rules({ changes, onDone, edit }: Props) {
+export function Rules({ changes, onDone, edit }: Props) {
   const app = query('app');
   const pages = usePages(
     async (after, signal) => {
@@ -363,21 +363,29 @@ function Rules({ changes, onDone, edit }: Props) {
   );
 }
 
-export default function QueuesView() {
+/** Returns the properties of the panels, and the dialog that the panels open. */
+export function useChanges() {
   const [changes, setChanges] = useState(0);
   const [change, edit] = useState<Change | null>(null);
   const onDone = () => {
     edit(null);
     setChanges((before) => before + 1);
   };
-  const props = { changes, onDone, edit };
+  return {
+    props: { changes, onDone, edit },
+    dialog: change && <ChangeDialog change={change} onClose={onDone} />,
+  };
+}
+
+export default function QueuesView() {
+  const { props, dialog } = useChanges();
   return (
     <>
       <Queues {...props} />
       {query('function') && <Events {...props} />}
       <Limits {...props} />
       <Rules {...props} />
-      {change && <ChangeDialog change={change} onClose={onDone} />}
+      {dialog}
     </>
   );
 }

@@ -22,9 +22,12 @@ export const states: Record<Workflow['state'], [tone: Tone, text: string]> = {
   terminated: ['quiet', 'terminated'],
 };
 
-export const State = ({ workflow }: { workflow: Workflow }) => (
-  <Badge tone={states[workflow.state][0]}>{states[workflow.state][1]}</Badge>
-);
+export const State = ({ workflow }: { workflow: Workflow }) =>
+  workflow.failingStep !== undefined ? (
+    <Badge tone="warning">step failing</Badge>
+  ) : (
+    <Badge tone={states[workflow.state][0]}>{states[workflow.state][1]}</Badge>
+  );
 
 const hasEnded = ({ state }: Workflow): boolean =>
   state !== 'running' && state !== 'needsAttention';
@@ -93,6 +96,7 @@ export function WorkflowDetail(props: {
                     .map(([name, count]) => `${name} (${String(count)})`)
                     .join(', '),
               ],
+              ['Failing step', data.failingStep],
               ['Refused steps', data.refusedSteps?.join(', ')],
               ['Created', <When time={data.createdAt} />],
               ['Ended', data.endedAt && <When time={data.endedAt} />],
@@ -185,7 +189,11 @@ export function WorkflowDetail(props: {
           {(data.result ?? data.resultBase64) !== undefined && (
             <>
               <h3>Result</h3>
-              <Content data={contentOf(data.result, data.resultBase64)} label="Result" />
+              <Content
+                data={contentOf(data.result, data.resultBase64)}
+                named={data.namedResult}
+                label="Result"
+              />
             </>
           )}
         </>
@@ -243,13 +251,21 @@ function StepDetail({ step, onRetry }: { step: WorkflowStep; onRetry?: () => voi
       {hasInput && (
         <>
           <h3>Input of the step</h3>
-          <Content data={contentOf(step.input, step.inputBase64)} label="Input" />
+          <Content
+            data={contentOf(step.input, step.inputBase64)}
+            named={step.namedInput}
+            label="Input"
+          />
         </>
       )}
       {hasResult && (
         <>
           <h3>Result of the step</h3>
-          <Content data={contentOf(step.result, step.resultBase64)} label="Step result" />
+          <Content
+            data={contentOf(step.result, step.resultBase64)}
+            named={step.namedResult}
+            label="Step result"
+          />
         </>
       )}
       {onRetry && (
