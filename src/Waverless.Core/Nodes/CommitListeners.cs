@@ -26,6 +26,10 @@ internal sealed class CommitListeners(
         events.OnCommitted(p, revision, commit, skippedOrdinals);
         sweeps.OnCommitted(p, revision.Number, commit);
         deadlines.OnCommitted(p, revision, commit, skippedOrdinals);
+        foreach (var observer in catalog.Plugins.Of<ICommitObserver>())
+        {
+            observer.OnCommitted(p, revision.Number, commit);
+        }
     }
 
     public bool IsRunning(

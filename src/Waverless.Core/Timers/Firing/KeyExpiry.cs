@@ -24,6 +24,17 @@ internal sealed class KeyExpiry(DeadlineParts parts)
         foreach (var key in keys)
         {
             commit.Expire(key.Key.Span, key.Number, key.DeadlineMs, key.Area);
+            foreach (var kind in parts.Catalog.Plugins.Of<IRenewableKind>())
+            {
+                if (
+                    key.Area == KeyArea.System
+                    && key.Key.Span.StartsWith(kind.Prefix.Span)
+                    && await kind.RenewAsync(partition, key.Key) is { } deadlineMs
+                )
+                {
+                    commit.PutUntil(key.Key.Span, default, deadlineMs, KeyArea.System);
+                }
+            }
         }
 
         // The clock may have been set back since the keys were found to be expired. Make sure that

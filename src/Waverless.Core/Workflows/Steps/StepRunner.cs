@@ -61,6 +61,8 @@ internal sealed class StepRunner(
             var scope = new StepScope(turn.Function, isOfStep: true, attempt.Token)
             {
                 Permit = permit,
+                Number = step.Number,
+                HistoryCount = run.History.Count,
                 Unsent = UnsentStep.Take(turn.Identity, step.Number),
                 IsAlone =
                     steps.Count == 1
@@ -125,6 +127,11 @@ internal sealed class StepRunner(
             }
 
             var result = receipt?.Result ?? await RunAndCheckAsync(step, scope, attempt, usesSql);
+            if (await scope.FlushAsync() is { } unstored)
+            {
+                throw unstored;
+            }
+
             outcome = OutcomeOf(step, result);
             Runtime.FailedUnit.ThrowIfIn(scope.Store?.Host);
             if (outcome.Kind == HistoryKind.Completed && scope.Transaction is { } transaction)

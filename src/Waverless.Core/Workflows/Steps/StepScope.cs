@@ -30,11 +30,18 @@ internal sealed class StepScope(
     private FunctionContext? _own;
     private NestedStrand? _strand;
     private Task? _abandoned;
+    private IRunBuffer? _buffer;
     private bool _isClosed;
     private bool _isReleased;
 
     /// <summary>Null unless the step has named limits.</summary>
     public LimitPermit? Permit { get; init; }
+
+    /// <summary>Number of the step. 0 for the workflow's own code.</summary>
+    public long Number { get; init; }
+
+    /// <summary>Length of the history at the start of the attempt. These items no longer change.</summary>
+    public int HistoryCount { get; init; }
 
     /// <summary>Whether no other step, wait, limit or middleware depends on the end of this step.</summary>
     public bool IsAlone { get; init; }
@@ -188,6 +195,18 @@ internal sealed class StepScope(
         }
     }
 
+    /// <summary>Returns the attempt's buffer, and creates it on first use. Null after the step.</summary>
+    public IRunBuffer? OpenBuffer(Func<IRunBuffer> create)
+    {
+        lock (_lock)
+        {
+            return _isClosed ? null : _buffer ??= create();
+        }
+    }
+
+    /// <inheritdoc cref="IRunBuffer.CloseAsync"/>
+    public ValueTask<InvocationRefusedException?> FlushAsync() => _buffer?.CloseAsync() ?? default;
+
     /// <summary>Called if the attempt ends before its code.</summary>
     public void Abandon(Task running) => _abandoned = _database?.AbandonAsync(running);
 
@@ -207,6 +226,7 @@ internal sealed class StepScope(
     public async ValueTask ReleaseAsync()
     {
         await CloseAsync();
+        await FlushAsync();
         lock (_lock)
         {
             if (_isReleased)

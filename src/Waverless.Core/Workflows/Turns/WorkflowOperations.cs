@@ -18,6 +18,8 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
 
     public WorkflowRun Run => run;
 
+    public WorkflowJournal Journal => journal;
+
     public TurnContext Context => turn;
 
     public Invocation Invocation => turn.Call;

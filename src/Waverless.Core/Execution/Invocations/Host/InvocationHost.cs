@@ -289,6 +289,19 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
     /// Ends the invocation. Commits its buffered writes and then releases its locks.
     /// </summary>
     public ValueTask<FunctionOutcome> FinishAsync(in InvocationResult result) =>
+        run.Find<IRunBuffer>() is { } buffer ? FlushAsync(buffer, result) : FilterAsync(result);
+
+    private async ValueTask<FunctionOutcome> FlushAsync(
+        IRunBuffer buffer,
+        InvocationResult result
+    ) =>
+        await FilterAsync(
+            await buffer.CloseAsync() is { } failure && result.IsCompleted
+                ? InvocationResult.Fail(failure.Status, failure.Message)
+                : result
+        );
+
+    private ValueTask<FunctionOutcome> FilterAsync(in InvocationResult result) =>
         Filter is null
             ? SettleAsync(result)
             : Filter.FilterAsync(run, result.Status, SettleAsync(result));
