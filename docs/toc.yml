@@ -37,6 +37,7 @@
         - { name: "Timers", href: guides/timers.md }
         - { name: "Workflows", href: guides/workflows.md }
         - { name: "Search", href: guides/search.md }
+        - { name: "Live output", href: guides/output.md }
         - { name: "Flow control", href: guides/flow-control.md }
     - name: Handle failures
       items:

@@ -121,6 +121,12 @@ export function reportProgress(value: f64, message: string = ""): void {
   must(raw.jobProgress(value, text, text.byteLength));
 }
 
+/** Appends a text to the output of a job. Has no effect outside a job. */
+export function appendOutput(item: string): void {
+  const text = bytesOf(item);
+  must(raw.jobOutput(text, text.byteLength));
+}
+
 /** Waits for some milliseconds, at most until the deadline. */
 export function sleep(time: i64): void {
   must(raw.sleep(min(time, i64.MAX_VALUE / NANOSECONDS_PER_MILLISECOND) * NANOSECONDS_PER_MILLISECOND));

@@ -90,6 +90,8 @@ export declare function jobEnqueue(
 ): i32;
 @external("waverless", "job_progress")
 export declare function jobProgress(value: f64, message: ArrayBuffer, messageLen: i32): i32;
+@external("waverless", "job_output")
+export declare function jobOutput(item: ArrayBuffer, itemLen: i32): i32;
 @external("waverless", "timer_set")
 export declare function timerSet(
   batch: i32, name: ArrayBuffer, nameLen: i32, target: ArrayBuffer, targetLen: i32,

@@ -131,6 +131,10 @@ func rawJobEnqueue(batch int32, function string, payload string, options string,
 //go:noescape
 func rawJobProgress(value float64, message string) int32
 
+//go:wasmimport waverless job_output
+//go:noescape
+func rawJobOutput(item string) int32
+
 //go:wasmimport waverless timer_set
 //go:noescape
 func rawTimerSet(batch int32, name string, function string, payload string, options string) int32

@@ -12,6 +12,18 @@ internal static class NodeFunctions
     public static void Add(FunctionsBuilder functions) =>
         functions
             .Add("echo", call => call.Payload)
+            .Add(
+                "output",
+                call =>
+                {
+                    for (var number = 0; number < 3000; number++)
+                    {
+                        call.AppendOutput($"ä{number}");
+                    }
+
+                    return call.Payload;
+                }
+            )
             .Add("request", Request)
             .Add("get", GetAsync)
             .Add("set", SetAsync)

@@ -79,6 +79,8 @@ int32_t wv_raw_job_enqueue(int32_t batch, const void *function, int32_t function
                            int32_t options_len, void *id, int32_t id_cap);
 WV_RAW(job_progress)
 int32_t wv_raw_job_progress(double value, const void *message, int32_t message_len);
+WV_RAW(job_output)
+int32_t wv_raw_job_output(const void *item, int32_t item_len);
 WV_RAW(timer_set)
 int32_t wv_raw_timer_set(int32_t batch, const void *name, int32_t name_len, const void *function,
                          int32_t function_len, const void *payload, int32_t payload_len,

@@ -86,6 +86,9 @@ WV_CHECKED wv_status wv_report_progress(double value, wv_bytes text) {
   return wv_raw_job_progress(value, WV_IN_(text));
 }
 
+// Appends a text to the output of a job. Has no effect outside a job.
+WV_CHECKED wv_status wv_append_output(wv_bytes text) { return wv_raw_job_output(WV_IN_(text)); }
+
 // ---- Timers --------------------------------------------------------------------------------
 // Which of the missed occurrences of a timer run.
 typedef enum { WV_MISFIRE_LAST, WV_MISFIRE_SKIP, WV_MISFIRE_ALL } wv_misfire;

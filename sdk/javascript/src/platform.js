@@ -133,6 +133,10 @@ export class Platform extends Writes {
     context.progress(Number(value), toText(text));
   }
 
+  appendOutput(text) {
+    attempt(() => context.appendOutput(toText(text)));
+  }
+
   fail(error) {
     context.fail(toFailure(error));
   }

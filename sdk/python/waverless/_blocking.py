@@ -107,6 +107,15 @@ class BlockingCall(CallFacts):
         """Reports the progress of a job, from 0 to 1. Has no effect if the call is not a job."""
         self._loop.call_soon_threadsafe(self._call.report_progress, value, text)
 
+    def append_output(self, text: str) -> None:
+        """Appends a text to the output of a job. Has no effect outside a job."""
+
+        # The caller must receive the error of an item that cannot be sent.
+        async def append() -> None:
+            self._call.append_output(text)
+
+        self._wait(append())
+
     def _wait(self, action: Coroutine[Any, Any, T]) -> T:
         return asyncio.run_coroutine_threadsafe(action, self._loop).result()
 

@@ -34,6 +34,8 @@ class Node(Protocol):
 
     def log(self, call: int, message: str, level: int, progress: int = 0) -> None: ...
 
+    def append_output(self, call: int, text: str) -> None: ...
+
 
 class Call(CallFacts):
     """One call of a function: its input, and the operations that it can perform on the node.
@@ -158,6 +160,11 @@ class Call(CallFacts):
         if not self.has_ended:
             progress = max(1, round(min(1, max(0, value)) * 1000))
             self._node.log(self._id, text, logging.INFO, progress)
+
+    def append_output(self, text: str) -> None:
+        """Appends a text to the output of a job. Has no effect outside a job."""
+        if not self.has_ended:
+            self._node.append_output(self._id, text)
 
     @property
     def has_ended(self) -> bool:

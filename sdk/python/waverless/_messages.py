@@ -284,6 +284,12 @@ class LogEntry(Message):
 
 
 @dataclass(slots=True)
+class OutputItem(Message):
+    call: int = _uint(1)
+    text: str = _string(2)
+
+
+@dataclass(slots=True)
 class Cancel(Message):
     pass
 
@@ -322,6 +328,7 @@ BODIES: dict[int, type[Message]] = {
     7: UnlockRequest,
     8: InvokeRequest,
     9: LogEntry,
+    10: OutputItem,
     16: Welcome,
     17: CallMessage,
     18: GetReply,

@@ -23,6 +23,7 @@ from ._messages import (
     Hello,
     LogEntry,
     Message,
+    OutputItem,
     Pong,
     PrepareCheckpoint,
     Refusal,
@@ -90,6 +91,9 @@ class Session:
         """Logs for a call, or for the process if `call` is 0. Drops messages if the node is slow."""
         text = message[:LOG_CHARACTERS_MAX]
         self._connection.log(LogEntry(call, _severity(level), text, progress))
+
+    def append_output(self, call: int, text: str) -> None:
+        self._connection.send(0, OutputItem(call, text))
 
     def _take(self, frame: Frame) -> None:
         match frame.body:

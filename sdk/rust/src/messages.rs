@@ -108,3 +108,8 @@ writes! {
 pub fn report_progress(value: f64, text: &str) -> Result {
     done(import!(job_progress(value, [text])))
 }
+
+/// Appends a text to the output of a job. Has no effect outside a job.
+pub fn append_output(text: &str) -> Result {
+    done(import!(job_output([text])))
+}

@@ -84,6 +84,7 @@ extern "C" {
         id_cap: usize,
     ) -> i32;
     pub fn job_progress(value: f64, message: *const u8, message_len: usize) -> i32;
+    pub fn job_output(item: *const u8, item_len: usize) -> i32;
     pub fn timer_set(
         batch: i32,
         name: *const u8,

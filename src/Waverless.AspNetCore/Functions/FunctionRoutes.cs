@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.AspNetCore.Direct;
 using Waverless.AspNetCore.Endpoints;
+using Waverless.AspNetCore.Outputs;
 using Waverless.AspNetCore.Problems;
 using Waverless.AspNetCore.Users;
 using Waverless.Compatibility;
@@ -58,6 +59,7 @@ internal static class FunctionRoutes
         MapShared($"{Pattern}/{{**{Rest}}}", segmented);
         OwnRoutes.Map(routes, own, endpoint, node, details, options);
         new JobStatusRoute(node, access).Map(routes, details);
+        new OutputRoutes(access).Map(routes, details);
         if (options.OwnsRoot)
         {
             routes

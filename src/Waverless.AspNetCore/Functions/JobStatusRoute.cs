@@ -72,7 +72,7 @@ internal sealed class JobStatusRoute(NodeAccess node, FunctionRules rules)
     /// Returns the job whose id is in the request path. If the job does not exist or belongs to
     /// another user, writes an error response and returns null.
     /// </summary>
-    private async ValueTask<Job?> FindAsync(HttpContext context)
+    public async ValueTask<Job?> FindAsync(HttpContext context)
     {
         var id = (string)context.Request.RouteValues["id"]!;
         var job = await node.Jobs.FindAsync(id, context.RequestAborted);

@@ -46,7 +46,7 @@ internal sealed class Node : IAsyncDisposable
             app => Member?.MayArrive(app) == true
         );
         _timers = new NodeTimers(_node, _events, _writes);
-        NodeRecords.Declare(_node, _events);
+        NodeRecords.Declare(_node, _events, _writes);
         Layouts = NodeRecords.CreateLayouts(_node, _events, _writes, _timers);
         _events.Gauges.Observe(
             _node.Backlog,

@@ -5,6 +5,7 @@ using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
+using Waverless.Outputs;
 using Waverless.Repartitioning;
 using Waverless.Search;
 using Waverless.Tenancy;
@@ -19,7 +20,7 @@ internal static class NodeRecords
     private const string LogCategory = "Waverless.Repartitioning";
 
     /// <exception cref="InvalidOperationException">A kind has a prefix that it cannot use.</exception>
-    public static void Declare(NodeFoundation node, NodeEvents events)
+    public static void Declare(NodeFoundation node, NodeEvents events, NodeWrites writes)
     {
         var (plugins, parts) = (node.Catalog.Plugins, node.Parts);
         plugins.Add([
@@ -30,6 +31,10 @@ internal static class NodeRecords
             new JobKind(),
             new JobTransfer(events.Jobs),
             new JobAdoption(),
+            new OutputKind(),
+            new OutputLeases(writes.Commits, writes.Jobs),
+            new OutputWriters(writes.Jobs),
+            new OutputChanges(parts.Engine, node.Tasks),
             new SearchKind(),
             new BulkKind(),
             .. IdempotencyKinds.Create(),

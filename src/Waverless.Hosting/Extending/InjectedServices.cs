@@ -3,8 +3,10 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Waverless.Compatibility;
+using Waverless.Hosting.Outputs;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Outputs;
 using Waverless.Runtime;
 using Waverless.Search;
 using Waverless.Sql;
@@ -30,6 +32,8 @@ internal sealed class InjectedServices(
     public static void Add(IServiceCollection services)
     {
         services.AddSingleton<InjectedServices>();
+        services.AddSingleton<OutputSignals>().AddSingleton<WorkOutputs>();
+        services.AddSingleton<IWorkOutputs>(provider => provider.GetRequiredService<WorkOutputs>());
         services.TryAddScoped(_ => new ScopeReuse());
         services.TryAddScoped(scope =>
         {

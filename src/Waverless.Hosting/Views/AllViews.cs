@@ -7,6 +7,7 @@ using Waverless.Hosting.Checks;
 using Waverless.Hosting.Cluster;
 using Waverless.Hosting.Exports;
 using Waverless.Hosting.Logs;
+using Waverless.Hosting.Outputs;
 using Waverless.Maintenance;
 using Waverless.Nodes;
 using Waverless.Runtime;
@@ -79,6 +80,7 @@ internal static class AllViews
             new HistoryErasure(node),
             new ScopeView(services),
             Get<OpenCalls>(),
+            new OutputChangesView(node),
             new LogsView(node, Get<LogRing>()),
             new AuditView(Get<AuditLog>()),
         ];

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Outputs;
 using Waverless.Processes.Connections;
 using Waverless.Processes.Wire;
 
@@ -59,6 +60,25 @@ internal sealed class RequestQueue(string app, IInvocationHost host, ProcessConn
             default:
                 // Another request is running. ServeAsync executes the new request later.
                 break;
+        }
+    }
+
+    /// <summary>Passes an item on at once, so that the end of the call cannot cancel it.</summary>
+    public void AppendOutput(string text)
+    {
+        lock (_gate)
+        {
+            try
+            {
+                if (!_isClosed)
+                {
+                    host.AppendOutput(text);
+                }
+            }
+            catch (InvocationRefusedException)
+            {
+                // The output keeps the error, and fails the attempt.
+            }
         }
     }
 

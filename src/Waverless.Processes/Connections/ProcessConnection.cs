@@ -284,6 +284,11 @@ internal sealed class ProcessConnection : IDisposable
             case Frame.BodyOneofCase.Log when frame.Log.Call == 0:
                 Logged(frame.Log);
                 break;
+            case Frame.BodyOneofCase.Output:
+                _calls
+                    .GetValueOrDefault(frame.Output.Call)
+                    ?.Requests.AppendOutput(frame.Output.Text);
+                break;
             case Frame.BodyOneofCase.Ping:
                 _channel.Write(new Frame { Id = frame.Id, Pong = new Pong() });
                 break;

@@ -19,6 +19,8 @@ interface ScriptServices {
   secret(name: string): string;
   /** Reports the progress of a job, from 0 to 1. */
   progress(value: number, text?: string): void;
+  /** Appends a text to the output of a job. Has no effect outside a job. */
+  appendOutput(text: string): void;
   /** Calls a function, and returns its result. */
   call<T = any>(
     name: string,

@@ -122,6 +122,9 @@ export const context = {
   progress(value, text) {
     ask("progress", { value, text });
   },
+  appendOutput(text) {
+    ask("output", { text });
+  },
   async call(name, input, options) {
     const { json, body } = await invoke("call", name, input, options);
     const type = json.contentType ?? "application/json";

@@ -97,6 +97,7 @@ internal sealed class ScriptOperations(
                 "secret" => ScriptFacts.Secret(_context, json),
                 "response" => (_response ??= new(_context.Boundary)).Change(json),
                 "progress" => WorkOperations.ReportProgress(_context, json),
+                "output" => WorkOperations.AppendOutput(_context, json),
                 "cancel" => Cancel(json),
                 var name => throw Unknown(name),
             };

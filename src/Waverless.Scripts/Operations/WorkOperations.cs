@@ -3,6 +3,7 @@ using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Outputs;
 using Waverless.Scripts.Languages;
 using Waverless.Timers;
 using Waverless.Wasm.Platform;
@@ -183,6 +184,12 @@ internal static class WorkOperations
                 : throw PlatformException.InvalidArgument("The progress must be from 0 to 1."),
             options.FindText("text")
         );
+        return Replies.Null;
+    }
+
+    public static ScriptReply AppendOutput(OperationContext context, ReadOnlySpan<byte> json)
+    {
+        context.Host.AppendOutput(new OperationOptions(json, "text").Text("text"));
         return Replies.Null;
     }
 

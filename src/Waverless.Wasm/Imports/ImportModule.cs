@@ -51,6 +51,7 @@ internal static class ImportModule
             WorkImports.EnqueueJob
         ),
         new("job_progress(value: f64, message: text)", WorkImports.ReportProgress),
+        new("job_output(item: text)", WorkImports.AppendOutput),
         new(
             "timer_set(batch: handle, name: text, function: text, payload: bytes, options: fields)",
             WorkImports.SetTimer

@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Outputs;
 using Waverless.Timers;
 using Waverless.Wasm.Platform;
 using Waverless.Workflows;
@@ -26,6 +27,12 @@ internal static class WorkImports
     internal static long ReportProgress(ref ImportCall call)
     {
         GuestWork.ReportProgress(call.Guest, call.F64(), call.Bytes());
+        return 0;
+    }
+
+    internal static long AppendOutput(ref ImportCall call)
+    {
+        call.Guest.Host.AppendOutput(call.Text());
         return 0;
     }
 

@@ -1,4 +1,5 @@
 using Waverless.Invocations;
+using Waverless.Outputs;
 using Waverless.Runtime;
 using Waverless.Wasm.Components.Model;
 using Waverless.Wasm.Instances;
@@ -39,6 +40,17 @@ internal static class ContextInterface
             )
         );
         wit.Function("progress", "(value: f64, message: string)", ReportProgress);
+        wit.Function(
+            "append-output",
+            "(item: string) -> result<_, failure>",
+            Fallible.Function(
+                (guest, arguments) =>
+                {
+                    guest.Host.AppendOutput(arguments[0].ToText());
+                    return default;
+                }
+            )
+        );
         wit.Function(
             "fail",
             "(reason: failure)",

@@ -25,13 +25,14 @@ public sealed class RecordKindTests
     }
 
     // A node of an earlier release continues a copy at the stored number of its range.
+    // It skips the last range, which gets records only after such nodes have left.
     [Fact]
     public void The_built_in_kinds_keep_the_released_ranges_of_a_copy()
     {
         var sim = new Sim(1);
         sim.Run(async () =>
             Assert.Equal(
-                ["", "blob/", "timer/", "workflow"],
+                ["", "blob/", "timer/", "workflow", "placed-"],
                 RecordCopier
                     .RangesOf((await sim.BootAsync()).Node.Catalog.Plugins)
                     .Select(one => one.Range.From.ToString())

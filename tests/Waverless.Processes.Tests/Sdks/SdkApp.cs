@@ -16,6 +16,7 @@ public abstract class SdkApp(string tool) : IAsyncLifetime
     private const string Manifest = """
         fns:
           echo: {rpc: }
+          output: {messages: }
           fail: {rpc: }
           retry_later: {rpc: }
           bad_payload: {rpc: }

@@ -1,7 +1,9 @@
 using System.Globalization;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Invocations;
+using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Outputs;
 using Waverless.Processes.Support;
 using Waverless.Processes.Wire;
 
@@ -62,6 +64,23 @@ public abstract class SdkContract<TApp>(TApp app) : IClassFixture<TApp>
         Assert.Equal(
             TimeSpan.FromSeconds(30),
             (await Node.CallAsync("call", "tested/retry_later 30")).RetryAfter
+        );
+    }
+
+    [Fact]
+    public async Task A_job_appends_output_without_losing_an_item()
+    {
+        var id = await Node.Services.GetRequiredService<IJobs>().EnqueueAsync("tested/output");
+
+        var items = await Node
+            .Services.GetRequiredService<IWorkOutputs>()
+            .OfJob(id)
+            .FollowAsync()
+            .ToListAsync();
+
+        Assert.Equal(
+            Enumerable.Range(0, 3000).Select(number => $"ä{number}").Append("succeeded"),
+            items.Select(item => item.Text)
         );
     }
 

@@ -1,6 +1,9 @@
 using System.Text;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Invocations;
+using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Outputs;
 using Waverless.Permissions;
 
 namespace Waverless.Scripts.Operations;
@@ -144,6 +147,22 @@ public sealed class OperationTests(OperationsHost host) : IClassFixture<Operatio
                 app: "friend"
             )
         );
+    }
+
+    [Fact]
+    public async Task A_job_appends_output()
+    {
+        var app = await host.DeployAsync("c.appendOutput('a'); c.appendOutput('');", Queue);
+        var id = await host
+            .Node.Services.GetRequiredService<IJobs>()
+            .EnqueueAsync($"{app}/run", ct: Ct);
+
+        var items = host
+            .Node.Services.GetRequiredService<IWorkOutputs>()
+            .OfJob(id)
+            .FollowAsync(ct: Ct);
+
+        Assert.Equal(["a", "", "succeeded"], await items.Select(item => item.Text).ToListAsync(Ct));
     }
 
     [Theory]

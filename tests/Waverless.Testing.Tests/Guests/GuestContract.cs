@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Outputs;
 using Waverless.Timers;
 using Waverless.Workflows;
 
@@ -30,6 +31,16 @@ public abstract class GuestContract
         await CheckFailedEventOfBatchAsync(node);
         await node.Host.Invoke("guest/facts");
         await node.Host.Invoke("guest/calls");
+    }
+
+    protected async Task AssertJobOutputAsync()
+    {
+        await using var node = await StartAsync();
+        var id = await node.Host.Services.GetRequiredService<IJobs>().EnqueueAsync("guest/echo");
+
+        var items = node.Host.Services.GetRequiredService<IWorkOutputs>().OfJob(id).FollowAsync();
+
+        Assert.Equal(["half", "succeeded"], await items.Select(item => item.Text).ToListAsync());
     }
 
     // For a guest that imports no clock.

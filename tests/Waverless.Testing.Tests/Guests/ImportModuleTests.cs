@@ -9,12 +9,15 @@ namespace Waverless.Testing.Guests;
 /// <summary>Runs tests/guests/conformance.</summary>
 public sealed class ImportModuleTests : GuestContract
 {
-    private const int FunctionCount = 42;
+    private const int FunctionCount = 43;
     private const int FailIndex = 2;
 
     private static readonly byte[] Module = File.ReadAllBytes(
         Path.Combine(GuestNode.Folder, "conformance", "app.wasm")
     );
+
+    [FullRunFact]
+    public Task A_job_appends_output() => AssertJobOutputAsync();
 
     protected override Task<GuestNode> StartAsync(string settings = "") =>
         GuestNode.StartAsync(Module, _ => "config: {rate: '19'}\n" + settings);

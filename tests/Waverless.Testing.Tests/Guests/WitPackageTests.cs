@@ -10,6 +10,9 @@ public sealed class WitPackageTests : GuestContract
 
     private static Task<byte[]>? _component;
 
+    [DeepRunFact]
+    public Task A_job_appends_output() => AssertJobOutputAsync();
+
     protected override async Task<GuestNode> StartAsync(string settings = "")
     {
         Assert.SkipUnless(DeepRun.IsSelected, DeepRun.Only);

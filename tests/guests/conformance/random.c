@@ -82,6 +82,7 @@ static int64_t call(int32_t function) {
     case 39: return wv_raw_http_send(handle(), BYTES(1));
     case 40: return wv_raw_event_next(ROOM);
     case 41: return wv_raw_event_fail(BYTES(0));
+    case 42: return wv_raw_job_output(BYTES(1));
     default: __builtin_trap();
   }
 }

@@ -42,6 +42,7 @@ EXPORT(echo) {
   OK(wv_raw_response_start(201, WITH(TEXT(NAME, "X-A"), TEXT(VALUE, "1"), TEXT(NAME, "x-a"), TEXT(VALUE, "2"),
                                      TEXT(NAME, "Content-Type"), TEXT(VALUE, "a/b"))));
   OK(wv_raw_job_progress(0.5, S("half")));
+  OK(wv_raw_job_output(S("half")));
   for (int32_t len; (len = wv_raw_stream_read(INPUT, OUT)) != 0;) respond(len);
 }
 

@@ -85,6 +85,7 @@ const functions = {
   },
   echo(input) {
     context.progress(0.5, "half");
+    context.appendOutput("half");
     return input;
   },
   calls() {

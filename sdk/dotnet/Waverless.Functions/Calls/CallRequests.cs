@@ -111,6 +111,9 @@ internal sealed class CallRequests(NodeConnection node, ulong call)
         );
     }
 
+    public void AppendOutput(string text) =>
+        node.Append(new OutputItem { Call = call, Text = text });
+
     private static ByteString Bytes(ReadOnlyMemory<byte> bytes) =>
         UnsafeByteOperations.UnsafeWrap(bytes);
 }

@@ -127,6 +127,8 @@ internal sealed class NodeConnection : IDisposable
         _writer.Write(new Frame { Log = entry });
     }
 
+    public void Append(OutputItem item) => _writer.Write(new Frame { Output = item });
+
     /// <summary>Completes when all frames so far have been sent.</summary>
     public Task FlushAsync() => _writer.FlushAsync();
 

@@ -219,4 +219,9 @@ final class CallContext implements FunctionContext {
         int progress = (int) Math.max(1, thousandths);
         session.log(call.id(), System.Logger.Level.INFO, text, progress);
     }
+
+    @Override
+    public void appendOutput(String text) {
+        session.post(Kind.OUTPUT, new ProtoWriter().number(1, call.id()).text(2, text));
+    }
 }

@@ -237,4 +237,11 @@ public interface FunctionContext {
      * @param text text that describes the progress; may be empty
      */
     default void reportProgress(double value, String text) {}
+
+    /**
+     * Appends a text to the output of a job. Has no effect outside a job.
+     *
+     * @param text the item; more than 64 KiB fail the attempt
+     */
+    default void appendOutput(String text) {}
 }

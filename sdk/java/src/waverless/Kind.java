@@ -10,6 +10,7 @@ final class Kind {
     static final int UNLOCK = 7;
     static final int INVOKE = 8;
     static final int LOG = 9;
+    static final int OUTPUT = 10;
     static final int WELCOME = 16;
     static final int CALL = 17;
     static final int GOT = 18;

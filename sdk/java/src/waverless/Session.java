@@ -49,10 +49,15 @@ final class Session {
     }
 
     void log(long call, System.Logger.Level level, String message, int progress) {
+        post(Kind.LOG, LogEntry.write(call, level, message, progress));
+    }
+
+    /** Sends a frame that has no answer. */
+    void post(int kind, ProtoWriter body) {
         loop.leaveBeforeWaiting();
         try {
             connection.writer().awaitRoom();
-            connection.send(0, Kind.LOG, LogEntry.write(call, level, message, progress));
+            connection.send(0, kind, body);
         } catch (IOException e) {
             connection.fail(e);
         }

@@ -20,7 +20,7 @@ final class GoldenTests {
         Map.entry("drain", Kind.DRAIN), Map.entry("prepare", Kind.PREPARE),
         Map.entry("result", Kind.RESULT), Map.entry("cancel", Kind.CANCEL),
         Map.entry("ping", Kind.PING), Map.entry("pong", Kind.PONG),
-        Map.entry("prepared", Kind.PREPARED)
+        Map.entry("prepared", Kind.PREPARED), Map.entry("output", Kind.OUTPUT)
     );
 
     record Golden(Map<String, Object> frame, String bytes) {}

@@ -35,6 +35,13 @@ public final class ContractApp {
     }
 
     @Function
+    void output(FunctionContext context) {
+        for (int number = 0; number < 3000; number++) {
+            context.appendOutput("\u00e4" + number);
+        }
+    }
+
+    @Function
     byte[] echo(byte[] payload) {
         return payload;
     }

@@ -11,6 +11,9 @@ const split = (text) => {
 
 app({
   echo: (call) => call.payload,
+  output: (call) => {
+    for (let number = 0; number < 3000; number++) call.appendOutput(`ä${number}`);
+  },
   retry_later: (call) => {
     throw new RetryLaterError(call.json());
   },

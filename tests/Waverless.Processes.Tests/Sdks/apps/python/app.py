@@ -13,6 +13,12 @@ async def retry_later(call: Call) -> None:
 
 
 @app.function
+def output(call: BlockingCall) -> None:
+    for number in range(3000):
+        call.append_output(f"ä{number}")
+
+
+@app.function
 async def echo(call: Call) -> Payload | None:
     return call.payload
 

@@ -1,0 +1,20 @@
+using Microsoft.AspNetCore.Http;
+using Waverless.AspNetCore.Outputs;
+using Waverless.Outputs;
+
+namespace Microsoft.AspNetCore.Builder;
+
+/// <summary>Serves the output of a job or workflow from an endpoint of the host.</summary>
+public static class WorkOutputResultExtensions
+{
+    /// <summary>Returns server-sent events that resume after the request's <c>Last-Event-ID</c>.</summary>
+    /// <remarks>
+    /// The endpoint must authorize its user. The status is 404 for unknown work, 400 for an invalid id, and
+    /// 204 after the end, which stops an <c>EventSource</c>.
+    /// </remarks>
+    public static IResult ToServerSentEvents(this WorkOutput output)
+    {
+        ArgumentNullException.ThrowIfNull(output);
+        return new OutputEvents(output);
+    }
+}

@@ -1,0 +1,162 @@
+using Waverless.Binary;
+using Waverless.Concurrency;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Kv;
+
+namespace Waverless.Outputs;
+
+/// <summary>Stores the chunks of one attempt, each exactly once. The first fences earlier attempts.</summary>
+internal sealed class OutputCommits(
+    InvocationRun run,
+    JobRuns jobs,
+    OutputAddress address,
+    long step,
+    ulong writer
+)
+{
+    private static readonly Backoff Delays = new(
+        TimeSpan.FromMilliseconds(2),
+        TimeSpan.FromSeconds(1)
+    );
+    private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(10);
+
+    private uint _stored;
+
+    /// <exception cref="InvocationRefusedException">The chunk may not be stored.</exception>
+    public async Task AppendAsync(List<string> texts, int bytes)
+    {
+        if (run.Commits.Contexts.Formats.FindBelow(FormatLevel.Mailbox) is { } older)
+        {
+            // That node would neither expire nor erase the records.
+            throw new InvocationRefusedException(
+                InvocationStatus.Unavailable,
+                $"The cluster cannot store the output of '{run.Call.Address}' yet. {older.Reason}"
+            );
+        }
+
+        var result = await new Poll(jobs.Tasks.Delays, Delays)
+        {
+            Timeout = RetryTimeout,
+        }.RepeatAsync(
+            () => TryAppendAsync(texts, bytes),
+            one =>
+                one
+                    is not (
+                        { Status: CommitStatus.Unknown }
+                        or { Rejection: CommitRejection.Unavailable }
+                    )
+        );
+        if (!result.IsCommitted)
+        {
+            throw CommitFailures.ToException(
+                result,
+                $"The output of '{run.Call.Address}' was not stored: {result.Reason}"
+            );
+        }
+
+        _stored++;
+    }
+
+    private static (ulong, uint) Decode(KvEntry? pair) =>
+        pair is { } found
+            ? BinaryFields.Read(found.Value, reader => (reader.ReadUInt64(), reader.ReadUInt32()))
+            : default;
+
+    private static byte[] Encode(ulong value, uint count) =>
+        BinaryFields.Write(fields =>
+        {
+            fields.Write(value);
+            fields.Write(count);
+        });
+
+    private async ValueTask<CommitResult> TryAppendAsync(List<string> texts, int bytes)
+    {
+        try
+        {
+            CommitResult result;
+            do
+            {
+                // The first condition fails if a parallel step has appended.
+                result = await CommitAsync(texts, bytes);
+            } while (result is { Status: CommitStatus.ConditionFailed, FailedCondition: 0 });
+
+            return result.Status == CommitStatus.ConditionFailed
+                ? throw OutputWriter.Ended(run.Call)
+                : result;
+        }
+        catch (StorageException failure) when (failure.Error == StorageError.Unavailable)
+        {
+            return CommitResult.Rejected(CommitRejection.Unavailable, failure.Message);
+        }
+    }
+
+    private async ValueTask<CommitResult> CommitAsync(List<string> texts, int bytes)
+    {
+        run.ThrowIfDeleted();
+        var ownership = run.Attempt.Lane?.Partition.Ownership;
+        if (run.HasEnded || ownership is { HasEnded: true })
+        {
+            throw OutputWriter.Ended(run.Call);
+        }
+
+        var app =
+            run.Commits.Catalog.Apps.GetValueOrDefault(run.Call.Address.App) ?? run.Function.App;
+        var store = new RecordReader(run.Commits.Engine, address.HomeIn(app.Partitions));
+        var head = await store.ReadEntryAsync(address.Head);
+        var (total, count) = Decode(head);
+        var (current, chunks) = Decode(await store.ReadEntryAsync(address.WriterOf(step)));
+        if (current == writer && chunks > _stored)
+        {
+            return CommitResult.Committed(default);
+        }
+
+        if (current != writer && (_stored > 0 || await IsOutdatedJobAsync()))
+        {
+            throw OutputWriter.Ended(run.Call);
+        }
+
+        if ((total += (ulong)bytes) > OutputWriter.OutputBytesMax)
+        {
+            throw OutputWriter.Full(run);
+        }
+
+        var commit = new Commit();
+        if (head is { } read)
+        {
+            commit.RequireRevision(address.Head, read.Number, KeyArea.System);
+        }
+        else
+        {
+            commit.RequireAbsent(address.Head, KeyArea.System);
+        }
+
+        if (store.Home == run.Call.Home)
+        {
+            commit.Ownership = ownership;
+            run.AppendClaims(commit);
+        }
+
+        var chunk = new OutputChunk(count, writer, step, chunks > 0 && current != writer, texts);
+        commit.Put(address.ChunkOf(chunk.Last), chunk.Encode(), KeyArea.System);
+        commit.Put(address.Head, Encode(total, chunk.Last), KeyArea.System);
+        commit.Put(address.WriterOf(step), Encode(writer, _stored + 1), KeyArea.System);
+
+        // The deletion removes the earlier deadline. The new one makes the store announce the commit.
+        commit.Delete(address.Lease, KeyArea.System);
+        commit.PutFor(
+            address.Lease,
+            default,
+            (long)jobs.Records.Retention.TotalMilliseconds,
+            KeyArea.System
+        );
+        run.RequireOpen(commit);
+        return await run.Commits.CommitQuietlyAsync(store.Home, commit, CancellationToken.None);
+    }
+
+    private async ValueTask<bool> IsOutdatedJobAsync() =>
+        step == 0
+        && (await jobs.ReadAsync(new(address.Id, run.Call.Home), CancellationToken.None)).Job
+            is { } job
+        && (job.HasEnded || job.Attempts > run.Call.Attempt);
+}

@@ -1,0 +1,29 @@
+using System.Globalization;
+
+namespace Waverless.Outputs;
+
+/// <summary>The last item that a reader has received. The default value precedes all items.</summary>
+/// <param name="Position">Number of the item, from 1.</param>
+/// <param name="Writer">The item's attempt, which reveals a position from another run or history.</param>
+/// <param name="IsEnd">Whether the reader has also received the end of the work.</param>
+internal readonly record struct OutputCursor(uint Position, ulong Writer, bool IsEnd = false)
+{
+    public static bool TryParse(string? text, out OutputCursor cursor)
+    {
+        cursor = default;
+        var culture = CultureInfo.InvariantCulture;
+        if (
+            text?.Split('-') is [var first, var second, .. ([] or ["end"]) and var rest]
+            && uint.TryParse(first, NumberStyles.None, culture, out var position)
+            && ulong.TryParse(second, NumberStyles.AllowHexSpecifier, culture, out var writer)
+        )
+        {
+            cursor = new(position, writer, rest is not []);
+            return true;
+        }
+
+        return string.IsNullOrEmpty(text);
+    }
+
+    public override string ToString() => $"{Position}-{Writer:x}{(IsEnd ? "-end" : "")}";
+}

@@ -1,0 +1,137 @@
+using System.Text;
+using Waverless.Concurrency;
+using Waverless.Invocations;
+
+namespace Waverless.Outputs;
+
+/// <summary>Buffers the items of one attempt. Items that arrive during a commit share the next one.</summary>
+/// <remarks>Thread-safe. A failure ends the writer, because a later item would follow a gap.</remarks>
+internal sealed class OutputWriter(
+    InvocationRun run,
+    OutputCommits commits,
+    Func<string, string> withoutSecrets,
+    BackgroundTasks tasks
+) : IRunBuffer
+{
+    public const int ItemBytesMax = 64 * 1024;
+    public const int OutputBytesMax = 16 * 1024 * 1024;
+
+    /// <summary>Added to the size of each item, so that the number of items is limited too.</summary>
+    private const int ItemOverheadBytes = 32;
+
+    private readonly Lock _lock = new();
+    private readonly Queue<(string Text, int Bytes)> _waiting = new();
+    private TaskCompletionSource? _writing;
+    private InvocationRefusedException? _failure;
+    private long _bytes;
+    private bool _isClosed;
+
+    public static InvocationRefusedException Full(InvocationRun run) =>
+        new(
+            InvocationStatus.TooLarge,
+            $"The output of '{run.Call.Address}' would exceed {OutputBytesMax} bytes, including earlier "
+                + "attempts. Append less, and write large results as a blob."
+        );
+
+    public static InvocationRefusedException Ended(Invocation call) =>
+        new(
+            InvocationStatus.Unavailable,
+            $"This attempt of '{call.Address}' has ended or was replaced, and can append no more output."
+        );
+
+    public void Append(OutputText item)
+    {
+        // Stored text must be valid UTF-8, so a lone surrogate becomes U+FFFD.
+        var utf8 = Encoding.UTF8.GetBytes(item.Mask(run.Function.Sensitive, withoutSecrets));
+        var bytes = utf8.Length + ItemOverheadBytes;
+        lock (_lock)
+        {
+            if (_isClosed)
+            {
+                throw Ended(run.Call);
+            }
+
+            _failure ??=
+                utf8.Length > ItemBytesMax
+                    ? new(
+                        InvocationStatus.TooLarge,
+                        $"An output item of '{run.Call.Address}' has {utf8.Length} bytes; expected at most "
+                            + $"{ItemBytesMax}. Divide the item."
+                    )
+                : (_bytes += bytes) > OutputBytesMax ? Full(run)
+                : !run.TryHold(bytes) ? HeldMemory.Refusal(run.Call.Address.App)
+                : null;
+            if (_failure is not null)
+            {
+                throw new InvocationRefusedException(_failure.Status, _failure.Message);
+            }
+
+            _waiting.Enqueue((Encoding.UTF8.GetString(utf8), bytes));
+            if (_writing is not null)
+            {
+                return;
+            }
+
+            _writing = new();
+        }
+
+        tasks.Start(WriteAsync);
+    }
+
+    public async ValueTask<InvocationRefusedException?> CloseAsync()
+    {
+        Task? writing;
+        lock (_lock)
+        {
+            (_isClosed, writing) = (true, _writing?.Task);
+        }
+
+        await (writing ?? Task.CompletedTask);
+        return _failure;
+    }
+
+    private async Task WriteAsync()
+    {
+        var writing = _writing!;
+        while (Take() is ([_, ..] texts, var bytes))
+        {
+            try
+            {
+                await commits.AppendAsync(texts, bytes);
+                _ = run.TryHold(-bytes);
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                lock (_lock)
+                {
+                    _waiting.Clear();
+                    _failure ??=
+                        failure as InvocationRefusedException
+                        ?? new(
+                            InvocationStatus.StorageFailed,
+                            $"The output of '{run.Call.Address}' was not stored: {failure.Message}"
+                        );
+                }
+            }
+        }
+
+        writing.SetResult();
+    }
+
+    private (List<string> Texts, int Bytes) Take()
+    {
+        var (texts, bytes) = (new List<string>(), 0);
+        lock (_lock)
+        {
+            while (bytes < ItemBytesMax && _waiting.TryDequeue(out var item))
+            {
+                texts.Add(item.Text);
+                bytes += item.Bytes;
+            }
+
+            _writing = texts is [] ? null : _writing;
+        }
+
+        return (texts, bytes);
+    }
+}

@@ -1,0 +1,88 @@
+using Waverless.Apps;
+using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Workflows;
+
+namespace Waverless.Outputs;
+
+/// <summary>Gives an attempt its writer at the first item.</summary>
+internal sealed class OutputWriters(JobRuns jobs) : IPlugin
+{
+    /// <summary>Returns null unless the invocation runs a job.</summary>
+    public static OutputWriter? Of(IInvocationHost host)
+    {
+        if (host is not InvocationHost { Run: { Call.Replay: null } run })
+        {
+            return null;
+        }
+
+        if (run.Find<OutputWriter>() is { } known)
+        {
+            return known;
+        }
+
+        if (run.Call.Function.IsWorkflow)
+        {
+            throw new InvalidOperationException(
+                $"'{run.Call.Address}' is a workflow. Append its output through its WorkflowContext."
+            );
+        }
+
+        if (JobTag.Of(run.Call.Event) is not { Caller: null } job)
+        {
+            return null;
+        }
+
+        var tenant = run.Catalog.CompartmentOf(run.Call.Address.App, run.Call.Event!);
+        return run.Attach(
+            In(run).Create(run, new(tenant, "", job.Key, 0), 0, null, run.Log.WithoutSecrets)
+        );
+    }
+
+    /// <summary>Returns the writer of the calling step.</summary>
+    /// <param name="operations">The current turn.</param>
+    /// <param name="onlyText">The step's only item, which a repeat must not store again. Or null.</param>
+    public static OutputWriter Of(WorkflowOperations operations, string? onlyText)
+    {
+        var (turn, journal) = (operations.Context, operations.Journal);
+        var scope = StepScope.Of(turn.Function);
+        return scope?.OpenBuffer(Open) as OutputWriter ?? throw OutputWriter.Ended(turn.Call);
+
+        OutputWriter Open()
+        {
+            var run = ((InvocationHost)turn.Function.Host).Run;
+
+            // The turn can use the journal's own lookup on another thread.
+            var secrets = new HistoryLookup(journal.History[..scope!.HistoryCount])
+                .Update()
+                .SecretsOf(run.Catalog, turn.Address);
+            return In(run)
+                .Create(
+                    run,
+                    OutputAddress.Of(journal.Status, turn.Address.Function),
+                    scope.Number,
+                    onlyText is null
+                        ? null
+                        : BitConverter.ToUInt64(
+                            operations.Seed($"output {scope.Number} {secrets.Mask(onlyText)}")
+                        ),
+                    secrets.Mask
+                );
+        }
+    }
+
+    private static OutputWriters In(InvocationRun run) =>
+        run.Catalog.Plugins.Find<OutputWriters>()!;
+
+    private OutputWriter Create(
+        InvocationRun run,
+        OutputAddress address,
+        long step,
+        ulong? writer,
+        Func<string, string> withoutSecrets
+    )
+    {
+        writer ??= Convert.ToUInt64(jobs.Records.NewKey()[^16..], 16);
+        return new(run, new(run, jobs, address, step, writer.Value), withoutSecrets, jobs.Tasks);
+    }
+}

@@ -1,0 +1,87 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json.Serialization.Metadata;
+using Waverless.Binary;
+using Waverless.Invocations;
+using Waverless.Runtime;
+using Waverless.Workflows;
+
+namespace Waverless.Outputs;
+
+/// <summary>Appends to the output of a job or workflow, which <see cref="IWorkOutputs"/> reads.</summary>
+/// <remarks>
+/// An item has at most 64 KiB, and an output 16 MiB. Sensitive values are masked. If an item cannot be
+/// stored, the attempt fails, even if its code catches the <see cref="InvocationRefusedException"/>.
+/// </remarks>
+public static class WorkOutputExtensions
+{
+    /// <summary>
+    /// Appends a text that readers receive before the function commits. Does not wait for the store. Has no
+    /// effect if the function does not run as a job.
+    /// </summary>
+    public static void AppendOutput(this FunctionContext context, string text) =>
+        Append(context, OutputText.Of(text));
+
+    /// <summary>Appends a value as JSON. See <see cref="AppendOutput(FunctionContext, string)"/>.</summary>
+    public static void AppendJsonOutput<T>(
+        this FunctionContext context,
+        T value,
+        JsonTypeInfo<T> type
+    ) => Append(context, OutputText.Of(value, type));
+
+    /// <inheritdoc cref="AppendJsonOutput{T}(FunctionContext, T, JsonTypeInfo{T})"/>
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    public static void AppendJsonOutput<T>(this FunctionContext context, T value) =>
+        context.AppendJsonOutput(value, WebJson.TypeOf<T>());
+
+    /// <summary>
+    /// Appends a text. In a step, the task is already complete. In the workflow's own code, the call is a
+    /// recorded step named <c>output</c>, which a replay does not repeat.
+    /// </summary>
+    public static Task AppendOutput(this WorkflowContext flow, string text) =>
+        Append(flow, OutputText.Of(text));
+
+    /// <summary>Appends a value as JSON. See <see cref="AppendOutput(WorkflowContext, string)"/>.</summary>
+    public static Task AppendJsonOutput<T>(
+        this WorkflowContext flow,
+        T value,
+        JsonTypeInfo<T> type
+    ) => Append(flow, OutputText.Of(value, type));
+
+    /// <inheritdoc cref="AppendJsonOutput{T}(WorkflowContext, T, JsonTypeInfo{T})"/>
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    public static Task AppendJsonOutput<T>(this WorkflowContext flow, T value) =>
+        flow.AppendJsonOutput(value, WebJson.TypeOf<T>());
+
+    internal static void AppendOutput(this IInvocationHost host, string text) =>
+        OutputWriters.Of(host)?.Append(OutputText.Of(text));
+
+    private static void Append(FunctionContext context, OutputText item)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        context.Gate.Begin(context.Address);
+        try
+        {
+            OutputWriters.Of(context.Host)?.Append(item);
+        }
+        finally
+        {
+            context.Gate.End();
+        }
+    }
+
+    private static Task Append(WorkflowContext flow, OutputText item)
+    {
+        ArgumentNullException.ThrowIfNull(flow);
+        return flow.Turn.Run.IsCurrent
+            ? flow.Step("output", () => InStep(item.Text))
+            : InStep(onlyText: null);
+
+        Task InStep(string? onlyText)
+        {
+            OutputWriters.Of(flow.Turn, onlyText).Append(item);
+            return Task.CompletedTask;
+        }
+    }
+}

@@ -1,0 +1,164 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Functions;
+using Waverless.Invocations;
+using Waverless.Outputs;
+using Waverless.Runtime;
+using Waverless.Tenancy;
+
+namespace Waverless.Testing.Outputs;
+
+public sealed class JobOutputTests : OutputHost
+{
+    [Fact]
+    public async Task A_reader_gets_items_while_the_job_runs_and_the_end_after_a_cancellation()
+    {
+        await StartAsync(w =>
+            w.AddFunction(
+                "app/work",
+                async (FunctionContext job, CancellationToken ct) =>
+                {
+                    job.AppendOutput("a");
+                    await Task.Delay(Timeout.Infinite, ct);
+                },
+                f => f.OnMessage()
+            )
+        );
+        var id = await Jobs.EnqueueAsync("app/work", ct: Ct);
+
+        var first = await Outputs.OfJob(id).FollowAsync(ct: Ct).FirstAsync(Ct);
+        var rest = ReadAsync(Outputs.OfJob(id), first.Id);
+        await Jobs.CancelAsync(id, Ct);
+
+        Assert.Equal(("a", "cancelled"), (first.Text, await rest));
+    }
+
+    [Fact]
+    [ExpectsLog(Faults.Functions)]
+    public async Task Each_new_attempt_is_marked_and_a_reader_resumes_after_any_item()
+    {
+        FunctionContext? earlier = null;
+        await StartJobsAsync(job =>
+        {
+            earlier ??= job;
+            job.AppendOutput("a");
+            job.AppendOutput("b");
+            throw new InvalidOperationException("broken");
+        });
+
+        var output = await RunJobAsync(fails: true);
+
+        Assert.NotNull(Record.Exception(() => earlier!.AppendOutput("late")));
+        string[] all = ["a", "b", "reset0", "a", "b", "failed"];
+        foreach (var (index, item) in (await output.FollowAsync(ct: Ct).ToListAsync(Ct)).Index())
+        {
+            Assert.Equal(string.Join(' ', all[(index + 1)..]), await ReadAsync(output, item.Id));
+        }
+
+        Assert.Equal($"reset0 {string.Join(' ', all)}", await ReadAsync(output, "2-abc"));
+        Assert.Throws<ArgumentException>(() => output.FollowAsync("2", Ct));
+    }
+
+    [Fact]
+    public async Task Items_share_commits_and_are_stored_once_if_results_are_lost()
+    {
+        var texts = Enumerable.Range(0, 1000).Select(number => $"{number}").ToList();
+        var appended = new TaskCompletionSource();
+        await StartJobsAsync(job =>
+        {
+            texts.ForEach(job.AppendOutput);
+            appended.SetResult();
+        });
+        (Store.CanAppend, Store.LosesResults) = (appended.Task, true);
+
+        Assert.Equal($"{string.Join(' ', texts)} succeeded", await ReadAsync(await RunJobAsync()));
+        Assert.InRange(Store.Appends, 1, 2);
+    }
+
+    [Theory]
+    [InlineData(1, 65_537, 0)]
+    [InlineData(256, 65_536, 255)]
+    [ExpectsLog(Faults.Functions)]
+    public async Task Too_much_output_fails_the_job_even_if_the_error_is_caught(
+        int count,
+        int length,
+        int kept
+    )
+    {
+        var text = new string('x', length);
+        await StartJobsAsync(job =>
+            Record.Exception(() =>
+                Enumerable.Repeat(text, count).ToList().ForEach(job.AppendOutput)
+            )
+        );
+
+        var items = await (await RunJobAsync(fails: true)).FollowAsync(ct: Ct).ToListAsync(Ct);
+
+        Assert.Equal((kept + 1, "failed"), (items.Count, items[^1].Text));
+        Assert.Contains("output", (await Jobs.ListAsync(ct: Ct)).Jobs[0].Error);
+    }
+
+    [Fact]
+    public async Task Sensitive_fields_and_inputs_are_masked()
+    {
+        await StartAsync(w =>
+            w.AddFunction(
+                "app/work",
+                (FunctionContext job, Card card) =>
+                {
+                    job.AppendOutput($"pin={card.Pin}");
+                    job.AppendJsonOutput(new Receipt(card.Pin, "t0ken"));
+                },
+                f => f.OnMessage()
+            )
+        );
+
+        Assert.Equal(
+            """pin=*** {"copy":"***","token":"***"} succeeded""",
+            await ReadAsync(await RunJobAsync([.. """{"pin":4711}"""u8]))
+        );
+    }
+
+    [Fact]
+    public async Task Output_is_exported_imported_erased_and_expired_with_its_tenant_and_job()
+    {
+        await StartAsync(w =>
+            w.UseTenants(_ => { })
+                .ConfigureApp("app", app => app.Partitions(4))
+                .AddFunction(
+                    "app/work",
+                    (FunctionContext job) => job.AppendOutput("a"),
+                    f => f.OnMessage()
+                )
+        );
+        var tenants = Host.Services.GetRequiredService<ITenants>();
+        using var own = TenantScope.Begin("acme");
+        var output = await RunJobAsync();
+        var id = (await Jobs.ListAsync(ct: Ct)).Jobs[0].Id;
+        using (TenantScope.Begin("globex"))
+        {
+            await Assert.ThrowsAsync<InvocationRefusedException>(() =>
+                ReadAsync(Outputs.OfJob(id))
+            );
+        }
+
+        using var across = TenantScope.BeginAcross();
+        using var file = new MemoryStream();
+        await tenants.ExportAsync("acme", file, ct: Ct);
+        await tenants.EraseAsync("acme", ct: Ct);
+        Assert.Equal(0, await CountRecordsAsync());
+
+        file.Position = 0;
+        await tenants.ImportAsync("acme", file, ct: Ct);
+        await Host.AdvanceAsync(TimeSpan.FromDays(6), Ct);
+        Assert.Equal("a succeeded", await ReadAsync(output));
+        await Host.AdvanceAsync(TimeSpan.FromDays(1), Ct);
+        Assert.Equal(0, await CountRecordsAsync());
+    }
+
+    private Task StartJobsAsync(Action<FunctionContext> work) =>
+        StartAsync(w => w.AddFunction("app/work", work, f => f.OnMessage().Retry(attempts: 2)));
+
+    internal sealed record Card([Sensitive] int Pin);
+
+    internal sealed record Receipt(int Copy, [Sensitive] string Token);
+}

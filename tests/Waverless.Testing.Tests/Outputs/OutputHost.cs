@@ -1,0 +1,101 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Hosting;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Outputs;
+using Waverless.Workflows;
+
+namespace Waverless.Testing.Outputs;
+
+/// <summary>A test host whose store counts appends, and can delay them or lose their results.</summary>
+public abstract class OutputHost : IAsyncLifetime
+{
+    protected static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    protected WaverlessTestHost Host { get; private set; } = null!;
+
+    protected IJobs Jobs => Host.Services.GetRequiredService<IJobs>();
+
+    protected IWorkflows Flows => Host.Services.GetRequiredService<IWorkflows>();
+
+    protected IWorkOutputs Outputs => Host.Services.GetRequiredService<IWorkOutputs>();
+
+    private protected WatchedStore Store { get; private set; } = null!;
+
+    public ValueTask InitializeAsync() => default;
+
+    public ValueTask DisposeAsync()
+    {
+        GC.SuppressFinalize(this);
+        return Host.DisposeAsync();
+    }
+
+    protected static async Task<string> ReadAsync(WorkOutput output, string? after = null) =>
+        string.Join(
+            ' ',
+            await output
+                .FollowAsync(after, Ct)
+                .Select(item => item.Kind == WorkOutputKind.Reset ? $"reset{item.Step}" : item.Text)
+                .ToListAsync(Ct)
+        );
+
+    protected async Task StartAsync(Action<IWaverlessBuilder> add) =>
+        Host = await WaverlessTestHost.StartAsync(
+            waverless =>
+                add(waverless.UseDefaults("1.3").DecorateStorage((inner, _) => Store = new(inner))),
+            Ct
+        );
+
+    protected async Task<WorkOutput> RunJobAsync(byte[]? payload = null, bool fails = false)
+    {
+        var id = await Jobs.EnqueueAsync("app/work", payload, ct: Ct);
+        var running = Host.AdvanceAsync(TimeSpan.FromMinutes(5), Ct);
+        await (fails ? Assert.ThrowsAsync<FailedEventsException>(() => running) : running);
+        return Outputs.OfJob(id);
+    }
+
+    protected async Task<int> CountRecordsAsync()
+    {
+        var count = 0;
+        foreach (var partition in Store.Partitions)
+        {
+            var page = await Store.ScanAsync(
+                partition,
+                KvRange.Prefix(default),
+                new(0, KeyArea.System),
+                Ct
+            );
+            count += page.Entries.Count(one =>
+                $"{one.Key}".Contains("output", StringComparison.Ordinal)
+            );
+        }
+
+        return count;
+    }
+
+    internal sealed class WatchedStore(IStorageEngine inner) : DelegatingStorageEngine(inner)
+    {
+        public int Appends { get; private set; }
+
+        public bool LosesResults { get; set; }
+
+        public Task CanAppend { get; set; } = Task.CompletedTask;
+
+        public override async ValueTask<CommitResult> CommitAsync(
+            PartitionId p,
+            Commit commit,
+            CancellationToken ct
+        )
+        {
+            if (commit.Encoded.IndexOf("placed-output/"u8) < 0)
+            {
+                return await base.CommitAsync(p, commit, ct);
+            }
+
+            Appends++;
+            await CanAppend;
+            var result = await base.CommitAsync(p, commit, ct);
+            return LosesResults ? new(CommitStatus.Unknown, default) : result;
+        }
+    }
+}
