@@ -66,6 +66,8 @@ IRow[] rows =
     new DiskHopRow(),
     new MessageRateRow(StorageDurability.Disk),
     new MessageRateRow(StorageDurability.Process),
+    new OutputRateRow(),
+    new OutputReadersRow(),
     new BacklogHopRow(),
     new SmallTenantRow(),
     new FairRateRow(),

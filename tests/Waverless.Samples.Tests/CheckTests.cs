@@ -105,6 +105,15 @@ public sealed class CheckTests
         Assert.Contains("ConnectionStrings__rabbitmq", output);
     }
 
+    [FullRunFact]
+    public async Task LiveProgress_finds_a_job_by_its_tag_and_resumes_its_output()
+    {
+        var output = await CheckAsync("LiveProgress");
+
+        Assert.Contains("1 of 2 jobs has the tag", output);
+        Assert.Contains("5 events, a reconnect, then 16 more", output);
+    }
+
     [DeepRunFact]
     public async Task FlowControl_shows_fairness_a_limit_a_pause_and_a_debounce()
     {
