@@ -62,6 +62,47 @@ public sealed class SearchClusterTests
         }
     }
 
+    [FullRunFact]
+    public async Task A_new_host_resumes_a_bulk_operation_and_finds_its_results()
+    {
+        const int Total = BulkActions.BatchItemsMax + 5;
+        var database = SharedServer.NewSchema();
+        var search = new WorkflowSearch { Tags = ["t"], Limit = Total };
+        BulkOperation operation;
+        await using (
+            var first = await PostgresHost.StartAsync(database, app => Add(app).AddSearchIndex())
+        )
+        {
+            var flows = first.Services.GetRequiredService<IWorkflows>();
+            var options = new WorkflowOptions { Tags = ["t"], Delay = TimeSpan.FromDays(1) };
+            await Task.WhenAll(
+                Enumerable
+                    .Range(0, Total)
+                    .Select(async n => await flows.StartAsync("desk/flow", n, options))
+            );
+            await FindAllAsync(first.Services, search);
+            var bulk = first.Services.GetRequiredService<BulkActions>();
+            operation = await bulk.PrepareAsync(search, BulkAction.Terminate);
+            Assert.False((await bulk.RunBatchAsync(operation.Id, default)).IsComplete);
+        }
+
+        await using var second = await PostgresHost.StartAsync(
+            database,
+            app => Add(app).AddSearchIndex()
+        );
+        var resumed = second.Services.GetRequiredService<IBulkActions>();
+
+        Assert.Equal(operation.Id, Assert.Single(await resumed.ListAsync()).Id);
+        Assert.Equal(Total, (await resumed.RunAsync(operation.Id)).Changed);
+        await FindAllAsync(second.Services, search with { State = WorkflowState.Terminated });
+
+        static Task FindAllAsync(IServiceProvider services, WorkflowSearch wanted) =>
+            Eventually.HoldsAsync(async () =>
+                await services.GetRequiredService<IWorkSearch>().ListWorkflowsAsync(wanted)
+                    is { Workflows.Count: Total }
+            );
+    }
+
     private static IWaverlessBuilder Add(IWaverlessBuilder waverless) =>
         waverless
             .UseDefaults("1.3")

@@ -18,8 +18,13 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
     /// <summary>No position is longer, and the store could reject the range.</summary>
     private const int TokenBytes = 1_000;
 
+    private const int PositionsPerScan = 100_000;
+
     public NodeSearch(CommitPipeline commits, NodeReadiness ready)
         : this(new KnownNode(commits, ready)) { }
+
+    /// <summary>Receives all matches in place of a page, which saves a scan for each page.</summary>
+    public Func<object, ValueTask>? Receiver { get; init; }
 
     private CommitPipeline Commits => node.Commits;
 
@@ -168,7 +173,10 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
                 HasTenantKeys = app.Manifest.Tenancy is not null,
             }
             from partition in PartitionsOf(app, own)
-            select new PartitionMatches(new(Commits.Engine, partition), own, search.Limit + 2, ct),
+            select new PartitionMatches(new(Commits.Engine, partition), own, search.Limit + 2, ct)
+            {
+                ScanSize = Receiver is null ? search.Limit + 2 : PositionsPerScan,
+            },
         ];
         var hasIndex = Commits.Catalog.Plugins.Find<SearchIndex>() is not null;
         var heads = new PriorityQueue<PartitionMatches, string>(
@@ -193,8 +201,16 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
                     return (found, Base64Url.EncodeToString(Encoding.Latin1.GetBytes(last)));
                 }
 
-                found.Add((T)work.Status);
-                (last, bytes) = (order, bytes + work.ResultBytes);
+                last = order;
+                if (Receiver is null)
+                {
+                    found.Add((T)work.Status);
+                    bytes += work.ResultBytes;
+                }
+                else
+                {
+                    await Receiver(work.Status);
+                }
             }
 
             await source.MoveNextAsync();

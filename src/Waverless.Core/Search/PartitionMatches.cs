@@ -39,6 +39,9 @@ internal sealed class PartitionMatches(
 {
     private Cursor[] _cursors = [];
 
+    /// <summary>Number of matches that one scan of all statuses remembers.</summary>
+    public required int ScanSize { get; init; }
+
     /// <summary>The current position. Null after the last one.</summary>
     public string? Position { get; private set; } = filter.To;
 
@@ -125,7 +128,7 @@ internal sealed class PartitionMatches(
                     && string.CompareOrdinal(work.Position, filter.From) >= 0
                     && string.CompareOrdinal(work.Position, below) < 0
                     && newest.Add(work.Position)
-                    && newest.Count > pageSize
+                    && newest.Count > ScanSize
                 )
                 {
                     hasMore = newest.Remove(newest.Min!);

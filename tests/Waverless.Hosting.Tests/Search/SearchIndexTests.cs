@@ -83,6 +83,26 @@ public sealed class SearchIndexTests : IDisposable
     }
 
     [Fact]
+    public async Task A_count_without_the_index_scans_the_statuses_once()
+    {
+        const int Jobs = 2_100;
+        await using var node = await StartAsync(1, false);
+        using var across = TenantScope.BeginAcross();
+        foreach (var numbers in Enumerable.Range(0, Jobs).Chunk(700))
+        {
+            await StoreAsync(node, [.. numbers.Select(n => new Work(n, "f0", "acme", 4, n, []))]);
+        }
+
+        var bulk = node.Services.GetRequiredService<IBulkActions>();
+        var reads = ReadCounter.Reads.Value = [];
+
+        var counted = await bulk.PrepareAsync(new JobSearch(), BulkAction.Retry);
+
+        Assert.Equal(Jobs, counted.Total);
+        Assert.InRange(reads.Sum(), Jobs, 3 * Jobs);
+    }
+
+    [Fact]
     public async Task A_page_reads_few_records_even_if_its_matches_are_rare_and_old()
     {
         await using var node = await StartAsync(1);

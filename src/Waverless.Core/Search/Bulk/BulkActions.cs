@@ -238,34 +238,41 @@ internal sealed class BulkActions(Func<BulkServices> create) : IBulkActions
         CancellationToken ct
     )
     {
-        var (source, items) = (new NodeSearch(Commits, Services.Ready), new List<BulkItem>());
-        do
+        var items = new List<BulkItem>();
+        var source = new NodeSearch(Commits, Services.Ready) { Receiver = AddAsync };
+        if (search is JobSearch ofJobs)
         {
-            if (search is JobSearch ofJobs)
+            await source.ListJobsAsync(ofJobs, ct);
+        }
+        else
+        {
+            await source.ListWorkflowsAsync((WorkflowSearch)search, ct);
+        }
+
+        return search is JobSearch && action == BulkAction.Retry
+            ? await Services.Jobs.WithLettersAsync(items, ct)
+            : items;
+
+        async ValueTask AddAsync(object status)
+        {
+            var item = status is Job job
+                ? BulkJobs.Select(job, action)
+                : await Services.Workflows.SelectAsync((Workflow)status, action, ct);
+            if (item is null)
             {
-                var page = await source.ListJobsAsync(ofJobs, ct);
-                items.AddRange(BulkJobs.Select(page, action));
-                search = search with { After = page.Next };
-            }
-            else
-            {
-                var page = await source.ListWorkflowsAsync((WorkflowSearch)search, ct);
-                items.AddRange(await Services.Workflows.SelectAsync(page, action, ct));
-                search = search with { After = page.Next };
+                return;
             }
 
-            if (items.Count > MatchesMax)
+            if (items.Count == MatchesMax)
             {
                 throw new ArgumentException(
                     $"The search has more than {MatchesMax} matches. Divide it by time.",
                     nameof(search)
                 );
             }
-        } while (search.After is not null);
 
-        return search is JobSearch && action == BulkAction.Retry
-            ? await Services.Jobs.WithLettersAsync(items, ct)
-            : items;
+            items.Add(item);
+        }
     }
 
     private async ValueTask<BulkOutcome> ProcessAsync(BulkPlan plan, KvEntry stored)

@@ -8,10 +8,10 @@ internal sealed class BulkJobs(NodeJobs jobs, IDeadLetters letters)
 {
     public string NewKey() => jobs.Queue.Records.NewKey();
 
-    public static IEnumerable<BulkItem> Select(JobPage page, BulkAction action) =>
-        from job in page.Jobs
-        where action == BulkAction.Retry ? job.State == JobState.Failed : !job.HasEnded
-        select new BulkItem(job.Function.App, job.Function.Function, job.Id) { Owner = job.Tenant };
+    public static BulkItem? Select(Job job, BulkAction action) =>
+        (action == BulkAction.Retry ? job.State == JobState.Failed : !job.HasEnded)
+            ? new(job.Function.App, job.Function.Function, job.Id) { Owner = job.Tenant }
+            : null;
 
     /// <summary>Adds the dead letters of jobs. A job that fails again gets a different one.</summary>
     public async ValueTask<List<BulkItem>> WithLettersAsync(

@@ -11,31 +11,26 @@ internal sealed class BulkWorkflows(CommitPipeline commits, NodeWorkflows workfl
     /// <summary>A retry from this step keeps the whole history.</summary>
     private const long AfterLastStep = long.MaxValue;
 
-    public async ValueTask<List<BulkItem>> SelectAsync(
-        WorkflowPage page,
+    public async ValueTask<BulkItem?> SelectAsync(
+        Workflow run,
         BulkAction action,
         CancellationToken ct
     )
     {
-        var items = new List<BulkItem>();
-        foreach (var run in page.Workflows.Where(run => AppliesTo(run, action)))
+        if (!AppliesTo(run, action))
         {
-            var hasTenants = commits.Contexts.Tenants?.Excluded.Contains(run.Function.App) == false;
-            items.Add(
-                new(run.Function.App, run.Function.Function, run.StoredId)
-                {
-                    Owner = (hasTenants ? run.Key : null) ?? run.Context.Baggage.Compartment,
-                    CreatedMs = run.CreatedAt.ToUnixTimeMilliseconds(),
-                    Version = run.HasEnded
-                        ? VersionOf(
-                            await workflows.LocationOf(run.Function, run.StoredId).ReadAsync(ct)
-                        )
-                        : null,
-                }
-            );
+            return null;
         }
 
-        return items;
+        var hasTenants = commits.Contexts.Tenants?.Excluded.Contains(run.Function.App) == false;
+        return new(run.Function.App, run.Function.Function, run.StoredId)
+        {
+            Owner = (hasTenants ? run.Key : null) ?? run.Context.Baggage.Compartment,
+            CreatedMs = run.CreatedAt.ToUnixTimeMilliseconds(),
+            Version = run.HasEnded
+                ? VersionOf(await workflows.LocationOf(run.Function, run.StoredId).ReadAsync(ct))
+                : null,
+        };
     }
 
     public async ValueTask<BulkOutcome> ChangeAsync(BulkPlan plan, BulkItem item)
