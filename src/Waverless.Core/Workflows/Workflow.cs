@@ -72,11 +72,32 @@ public sealed record Workflow
     public InvocationResult? Result { get; init; }
 
     /// <summary>Tags from the start of the workflow and from its code.</summary>
-    public IReadOnlyList<string> Tags =>
-        WorkTags.In(Context.Baggage).FillFrom(Published?.Tags ?? default).Items;
+    public IReadOnlyList<string> Tags
+    {
+        get => WorkTags.In(Context.Baggage).FillFrom(Published?.Tags ?? default).Items;
+        init
+        {
+            Context = Context with
+            {
+                Baggage = Context.Baggage.With(BaggageTag.Tags, WorkTags.Of(value).Text),
+            };
+            Published = Published is null ? null : Published with { Tags = default };
+        }
+    }
 
     /// <summary>The JSON that the code has set with <c>SetCustomStatus</c>. Null if there is none.</summary>
-    public string? CustomStatus => Published?.Status;
+    public string? CustomStatus
+    {
+        get => Published?.Status;
+        init =>
+            Published =
+                value == CustomStatus
+                    ? Published
+                    : (Published ?? new(default, null, [])) with
+                    {
+                        Status = value,
+                    };
+    }
 
     /// <summary>Null if the code has published nothing.</summary>
     internal PublishedValues? Published { get; init; }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Events;
 using Waverless.Functions;
@@ -216,6 +217,55 @@ public sealed class WorkTagTests
             await node.IdsAsync(new WorkflowSearch { Tags = full, State = WorkflowState.Succeeded })
                 is [_]
         );
+    }
+
+    [Fact]
+    public void A_workflow_keeps_its_tags_and_status_in_JSON()
+    {
+        var flow = new Workflow
+        {
+            Id = "id",
+            Function = new("desk", "flow"),
+            Published = new(new("own"), "7", []),
+        };
+
+        var copy = JsonSerializer.Deserialize<Workflow>(JsonSerializer.Serialize(flow))!;
+
+        Assert.Equal(["own"], copy.Tags);
+        Assert.Equal(7, copy.ReadCustomStatus<int>());
+    }
+
+    [Theory]
+    [InlineData("1.1")]
+    [InlineData("1.3")]
+    public async Task A_workflow_does_not_take_the_tags_of_an_event(string level)
+    {
+        await using var node = await StartAsync(
+            level,
+            app =>
+                app.AddWorkflow<int>(
+                        "desk/flow",
+                        async (flow, _) =>
+                        {
+                            await flow.WaitForEvent("go");
+                            flow.AddTags("own");
+                        }
+                    )
+                    .AddFunction(
+                        "desk/job",
+                        async (FunctionContext context) =>
+                            await context.RaiseWorkflowEventAsync("flow", "id", "go", 0),
+                        f => f.OnMessage().Sends("flow")
+                    )
+        );
+        await node.Flows.StartAsync("desk/flow", 0, new WorkflowOptions { Id = "id" });
+        await Eventually.HoldsAsync(async () =>
+            await node.Flows.FindAsync("desk/flow", "id") is { WaitsFor: [not "start"] }
+        );
+
+        await node.Jobs.EnqueueAsync("desk/job", default, new() { Tags = ["other"] });
+
+        Assert.Equal(["own"], (await node.Flows.WaitAsync("desk/flow", "id"))!.Tags);
     }
 
     private static Task<TestNode> StartAsync(string level, Action<IWaverlessBuilder> describe) =>

@@ -218,7 +218,11 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
             steps is []
             && await node.Workflows.FindStoredAsync(workflow.Function, workflow.StoredId, ct)
                 is null
-            ? WorkflowMask.Apply(node.Catalog, workflow with { Error = null }, []).Workflow
+            ? workflow with
+            {
+                Error = null,
+                CustomStatus = null,
+            }
             : WorkflowMask.Apply(node.Catalog, workflow, steps).Workflow;
     }
 
