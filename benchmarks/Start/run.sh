@@ -46,7 +46,7 @@ spread() {
     awk '{ v[NR] = $1 } END { printf "%s (%s to %s)", v[int((NR + 1) / 2)], v[1], v[NR] }'
 }
 
-readme_host() {
+smallest_host() {
   sed -n '/^var builder = WebApplication/,/^app.Run();/{p;/^app.Run();/q}' \
     "$root/src/Waverless.AspNetCore/README.md"
 }
@@ -70,22 +70,26 @@ CS
 }
 
 measure_start() {
-  mkdir bare readme
-  { readme_host | sed '$d'; probe; } > readme/Program.cs
+  mkdir bare smallest readme
+  { smallest_host | sed '$d'; probe; } > smallest/Program.cs
+  {
+    awk '/^```csharp/ { inside = 1; next } inside && /^```/ { exit } inside' "$root/README.md" |
+      grep -vxF 'app.Run();'
+    probe | sed 's/"GET /"POST /; s/Host: localhost/&\\r\\nContent-Length: 0/'
+  } > readme/Program.cs
   {
     echo 'var app = WebApplication.CreateBuilder(args).Build();'
     echo 'app.MapGet("/hello/greet", (string name) => $"hello {name}");'
     probe
   } > bare/Program.cs
-  build bare -c Release
-  build readme -c Release
+  for host in bare smallest readme; do build "$host" -c Release; done
   for _ in $(seq "$runs"); do
-    for host in bare readme; do
+    for host in bare smallest readme; do
       dotnet "$host/bin/host.dll" --contentRoot "$(mktemp -d -p "$work")" --urls http://127.0.0.1:0 \
-        --Logging:LogLevel:Default=Error >> "$host.txt"
+        --Logging:LogLevel:Default=Error | grep '^[0-9]' >> "$host.txt"
     done
   done
-  for host in bare readme; do
+  for host in bare smallest readme; do
     echo "start of the $host host: $(spread "$host.txt" 1) methods compiled," \
       "$(spread "$host.txt" 2) MiB resident, $(spread "$host.txt" 3) processor ms"
   done
@@ -100,7 +104,7 @@ compile() {
 
 measure_compile() {
   mkdir hello template
-  readme_host > hello/Program.cs
+  smallest_host > hello/Program.cs
   cp "$root"/src/Waverless.Templates/content/waverless/*.cs template
   for project in hello template; do
     build "$project" -p:EmitCompilerGeneratedFiles=true -p:WaverlessImplicitUsings=enable
