@@ -5,12 +5,14 @@ namespace Waverless.Outputs;
 /// <summary>The items of one commit. Part of the disk format.</summary>
 /// <param name="After">Position of the preceding item.</param>
 /// <param name="Writer">Identifies the attempt.</param>
+/// <param name="Attempt">Number of the attempt, if the work is a job.</param>
 /// <param name="Step">See <see cref="WorkOutputItem.Step"/>.</param>
 /// <param name="HasReset">Whether a reset precedes the texts.</param>
 /// <param name="Texts">The appended items.</param>
 internal sealed record OutputChunk(
     uint After,
     ulong Writer,
+    int Attempt,
     long Step,
     bool HasReset,
     IReadOnlyList<string> Texts
@@ -24,6 +26,7 @@ internal sealed record OutputChunk(
             reader => new OutputChunk(
                 reader.ReadUInt32(),
                 reader.ReadUInt64(),
+                reader.ReadInt32(),
                 reader.ReadInt64(),
                 reader.ReadBoolean(),
                 reader.ReadList(reader.ReadString)
@@ -35,6 +38,7 @@ internal sealed record OutputChunk(
         {
             writer.Write(After);
             writer.Write(Writer);
+            writer.Write(Attempt);
             writer.Write(Step);
             writer.Write(HasReset);
             writer.WriteList(Texts, writer.Write);

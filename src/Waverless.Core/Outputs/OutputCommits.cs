@@ -23,6 +23,7 @@ internal sealed class OutputCommits(
 
     private uint _stored;
 
+    /// <summary>Stores a chunk. A chunk without texts resets the items of this attempt.</summary>
     /// <exception cref="InvocationRefusedException">The chunk may not be stored.</exception>
     public async Task AppendAsync(List<string> texts, int bytes)
     {
@@ -106,7 +107,8 @@ internal sealed class OutputCommits(
         var head = await store.ReadEntryAsync(address.Head);
         var (total, count) = Decode(head);
         var (current, chunks) = Decode(await store.ReadEntryAsync(address.WriterOf(step)));
-        if (current == writer && chunks > _stored)
+        var discards = texts is [];
+        if (discards ? current != writer : current == writer && chunks > _stored)
         {
             return CommitResult.Committed(default);
         }
@@ -137,10 +139,15 @@ internal sealed class OutputCommits(
             run.AppendClaims(commit);
         }
 
-        var chunk = new OutputChunk(count, writer, step, chunks > 0 && current != writer, texts);
+        var resets = discards || (chunks > 0 && current != writer);
+        var chunk = new OutputChunk(count, writer, run.Call.Attempt, step, resets, texts);
         commit.Put(address.ChunkOf(chunk.Last), chunk.Encode(), KeyArea.System);
         commit.Put(address.Head, Encode(total, chunk.Last), KeyArea.System);
-        commit.Put(address.WriterOf(step), Encode(writer, _stored + 1), KeyArea.System);
+        commit.Put(
+            address.WriterOf(step),
+            discards ? Encode(0, 0) : Encode(writer, _stored + 1),
+            KeyArea.System
+        );
 
         // The deletion removes the earlier deadline. The new one makes the store announce the commit.
         commit.Delete(address.Lease, KeyArea.System);

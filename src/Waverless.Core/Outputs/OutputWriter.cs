@@ -1,6 +1,7 @@
 using System.Text;
 using Waverless.Concurrency;
 using Waverless.Invocations;
+using Waverless.Workflows;
 
 namespace Waverless.Outputs;
 
@@ -11,7 +12,7 @@ internal sealed class OutputWriter(
     OutputCommits commits,
     Func<string, string> withoutSecrets,
     BackgroundTasks tasks
-) : IRunBuffer
+) : IStepBuffer
 {
     public const int ItemBytesMax = 64 * 1024;
     public const int OutputBytesMax = 16 * 1024 * 1024;
@@ -88,6 +89,18 @@ internal sealed class OutputWriter(
 
         await (writing ?? Task.CompletedTask);
         return _failure;
+    }
+
+    public async ValueTask DiscardAsync()
+    {
+        try
+        {
+            await commits.AppendAsync([], 0);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // The first item of the next attempt then stores the reset, as after a crash.
+        }
     }
 
     private async Task WriteAsync()

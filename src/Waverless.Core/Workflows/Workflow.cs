@@ -149,6 +149,9 @@ public sealed record Workflow
     /// <summary>Steps whose calls must not start, also of earlier runs. Null if there are none.</summary>
     internal StepRange[]? Revoked { get; init; }
 
+    /// <summary>Steps that retries have removed from this run, in order. Null if there are none.</summary>
+    internal StepRange[]? Rewound { get; init; }
+
     /// <summary>Calls and children from before <c>ContinueAsNew</c> that have not responded.</summary>
     internal HistoryItem[] EarlierCalls { get; init; } = [];
 

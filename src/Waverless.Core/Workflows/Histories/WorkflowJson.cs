@@ -89,18 +89,8 @@ internal static class WorkflowJson
                 json.WriteEndObject();
             }
 
-            if (workflow.Revoked is { } revoked)
-            {
-                json.WriteStartArray("revoked");
-                foreach (var range in revoked)
-                {
-                    json.WriteNumberValue(range.First);
-                    json.WriteNumberValue(range.Last);
-                }
-
-                json.WriteEndArray();
-            }
-
+            WriteRanges(json, "revoked", workflow.Revoked);
+            WriteRanges(json, "rewound", workflow.Rewound);
             if (workflow.EarlierCalls is not [])
             {
                 json.WriteStartArray("calls");
@@ -147,15 +137,8 @@ internal static class WorkflowJson
                 Undone = json.TryGetProperty("undoneFirst", out var first)
                     ? new StepRange(first.GetInt64(), json.GetProperty("undoneLast").GetInt64())
                     : null,
-                Revoked = json.TryGetProperty("revoked", out var revoked)
-                    ?
-                    [
-                        .. revoked
-                            .EnumerateArray()
-                            .Chunk(2)
-                            .Select(ends => new StepRange(ends[0].GetInt64(), ends[^1].GetInt64())),
-                    ]
-                    : null,
+                Revoked = Ranges(json, "revoked"),
+                Rewound = Ranges(json, "rewound"),
                 EarlierCalls = json.TryGetProperty("calls", out var calls)
                     ? [.. calls.EnumerateArray().Chunk(3).Select(CallOf)]
                     : [],
@@ -230,6 +213,32 @@ internal static class WorkflowJson
             json.WriteString(name, text);
         }
     }
+
+    private static void WriteRanges(Utf8JsonWriter json, string name, StepRange[]? ranges)
+    {
+        if (ranges is not null)
+        {
+            json.WriteStartArray(name);
+            foreach (var range in ranges)
+            {
+                json.WriteNumberValue(range.First);
+                json.WriteNumberValue(range.Last);
+            }
+
+            json.WriteEndArray();
+        }
+    }
+
+    private static StepRange[]? Ranges(JsonElement json, string name) =>
+        json.TryGetProperty(name, out var ranges)
+            ?
+            [
+                .. ranges
+                    .EnumerateArray()
+                    .Chunk(2)
+                    .Select(ends => new StepRange(ends[0].GetInt64(), ends[^1].GetInt64())),
+            ]
+            : null;
 
     private static HistoryItem CallOf(JsonElement[] parts) =>
         parts is [var step, var name, var child]

@@ -96,7 +96,7 @@ internal sealed class StepRunner(
     {
         HistoryItem outcome;
         Exception? thrown = null;
-        var (commits, isUnknown) = (false, false);
+        var (commits, isUnknown, hasResult) = (false, false, false);
         try
         {
             if (!step.Limits.IsEmpty && Limits.FindError(step) is { } invalid)
@@ -132,7 +132,7 @@ internal sealed class StepRunner(
                 throw unstored;
             }
 
-            outcome = OutcomeOf(step, result);
+            (outcome, hasResult) = (OutcomeOf(step, result), true);
             Runtime.FailedUnit.ThrowIfIn(scope.Store?.Host);
             if (outcome.Kind == HistoryKind.Completed && scope.Transaction is { } transaction)
             {
@@ -192,6 +192,19 @@ internal sealed class StepRunner(
         if (!commits)
         {
             await scope.ReleaseAsync();
+        }
+
+        // A step with a result may have committed, and a cancelled step may not run again.
+        if (
+            outcome.Kind == HistoryKind.Retrying
+            && !hasResult
+            && (
+                !attempt.Token.IsCancellationRequested
+                || thrown is InvocationRefusedException { Status: InvocationStatus.TimedOut }
+            )
+        )
+        {
+            await scope.DiscardAsync();
         }
 
         if (attempt.Middleware is { } middleware && outcome.Kind != HistoryKind.Completed)

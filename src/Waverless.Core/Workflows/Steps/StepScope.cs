@@ -30,7 +30,7 @@ internal sealed class StepScope(
     private FunctionContext? _own;
     private NestedStrand? _strand;
     private Task? _abandoned;
-    private IRunBuffer? _buffer;
+    private IStepBuffer? _buffer;
     private bool _isClosed;
     private bool _isReleased;
 
@@ -196,7 +196,7 @@ internal sealed class StepScope(
     }
 
     /// <summary>Returns the attempt's buffer, and creates it on first use. Null after the step.</summary>
-    public IRunBuffer? OpenBuffer(Func<IRunBuffer> create)
+    public IStepBuffer? OpenBuffer(Func<IStepBuffer> create)
     {
         lock (_lock)
         {
@@ -206,6 +206,9 @@ internal sealed class StepScope(
 
     /// <inheritdoc cref="IRunBuffer.CloseAsync"/>
     public ValueTask<InvocationRefusedException?> FlushAsync() => _buffer?.CloseAsync() ?? default;
+
+    /// <inheritdoc cref="IStepBuffer.DiscardAsync"/>
+    public ValueTask DiscardAsync() => _buffer?.DiscardAsync() ?? default;
 
     /// <summary>Called if the attempt ends before its code.</summary>
     public void Abandon(Task running) => _abandoned = _database?.AbandonAsync(running);

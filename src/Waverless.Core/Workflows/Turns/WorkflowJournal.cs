@@ -19,6 +19,7 @@ internal sealed class WorkflowJournal(
     /// <summary>Number of revoked ranges that the status keeps from earlier histories.</summary>
     private const int EarlierRangesMax = 16;
 
+    private const int RewoundRangesMax = 100;
     private const int LookupItemsMin = 64;
 
     private static readonly TimeSpan OneMillisecond = TimeSpan.FromMilliseconds(1);
@@ -174,6 +175,26 @@ internal sealed class WorkflowJournal(
         Status = Status with { LastStep = lastStep };
         History.RemoveRange(count, History.Count - count);
         (KnownLookup, IsTruncated) = (null, true);
+    }
+
+    /// <summary>Truncates the history for a retry, and adds the removed steps to the status.</summary>
+    public void Rewind(int count)
+    {
+        var removed = History.Skip(count).FirstOrDefault(item => item.IsStep);
+        Truncate(count);
+        if (removed is null)
+        {
+            return;
+        }
+
+        var earlier = Status.Rewound ?? [];
+        var first = earlier
+            .Where(range => range.Last + 1 >= removed.Step)
+            .Select(range => range.First)
+            .Append(removed.Step)
+            .Min();
+        var kept = earlier.Where(range => range.Last < first).TakeLast(RewoundRangesMax - 1);
+        Status = Status with { Rewound = [.. kept, new(first, Status.LastStep)] };
     }
 
     /// <summary>Returns the calls of the child workflows that have not responded.</summary>

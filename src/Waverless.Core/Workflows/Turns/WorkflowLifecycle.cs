@@ -303,7 +303,7 @@ internal sealed class WorkflowLifecycle(
             );
         history[0] = RetriedStart(history[0]);
         List<HistoryItem> inputs = [.. later, .. waiting];
-        journal.Truncate(cut);
+        journal.Rewind(cut);
         journal.RemoveRecords();
         while (journal.HasUnsaved)
         {
