@@ -28,9 +28,20 @@ internal sealed class OutputWriters(JobRuns jobs) : IPlugin
             );
         }
 
-        if (JobTag.Of(run.Call.Event) is not { Caller: null } job)
+        if (JobTag.Of(run.Call.Event) is not { } job)
         {
             return null;
+        }
+
+        if (job.Caller is { } caller)
+        {
+            var refusal = new InvocationRefusedException(
+                InvocationStatus.PermissionDenied,
+                $"'{run.Call.Address}' cannot append output, because the workflow '{caller.Workflow}' has "
+                    + "called it. Use flow.AppendOutput in a step, or enqueue the function as a job."
+            );
+            run.Attach(new RefusedOutput(refusal));
+            throw refusal;
         }
 
         var tenant = run.Catalog.CompartmentOf(run.Call.Address.App, run.Call.Event!);
@@ -51,11 +62,12 @@ internal sealed class OutputWriters(JobRuns jobs) : IPlugin
         OutputWriter Open()
         {
             var run = ((InvocationHost)turn.Function.Host).Run;
-
-            // The turn can use the journal's own lookup on another thread.
-            var secrets = new HistoryLookup(journal.History[..scope!.HistoryCount])
-                .Update()
-                .SecretsOf(run.Catalog, turn.Address);
+            var secrets = OutputSecrets.Of(
+                journal.History,
+                scope!.HistoryCount,
+                run.Catalog,
+                turn.Address
+            );
             return In(run)
                 .Create(
                     run,
@@ -84,5 +96,11 @@ internal sealed class OutputWriters(JobRuns jobs) : IPlugin
     {
         writer ??= Convert.ToUInt64(jobs.Records.NewKey()[^16..], 16);
         return new(run, new(run, jobs, address, step, writer.Value), withoutSecrets, jobs.Tasks);
+    }
+
+    /// <summary>Fails the attempt, because a process does not receive the exception.</summary>
+    private sealed class RefusedOutput(InvocationRefusedException refusal) : IRunBuffer
+    {
+        public ValueTask<InvocationRefusedException?> CloseAsync() => new(refusal);
     }
 }

@@ -15,8 +15,8 @@ namespace Waverless.Outputs;
 public static class WorkOutputExtensions
 {
     /// <summary>
-    /// Appends a text that readers receive before the function commits. Does not wait for the store. Has no
-    /// effect if the function does not run as a job.
+    /// Appends a text that readers receive before the function commits. Does not wait for the store. Fails
+    /// a call from a workflow. Has no effect in other invocations that are not jobs.
     /// </summary>
     public static void AppendOutput(this FunctionContext context, string text) =>
         Append(context, OutputText.Of(text));

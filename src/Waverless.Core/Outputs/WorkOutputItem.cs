@@ -6,7 +6,7 @@ public enum WorkOutputKind
     /// <summary>The job or workflow has appended the text.</summary>
     Data,
 
-    /// <summary>A new attempt has begun. Drop the earlier items of the step, or all for step 0.</summary>
+    /// <summary>An attempt is replaced. Drop the earlier items of the step, or all for step 0.</summary>
     Reset,
 
     /// <summary>

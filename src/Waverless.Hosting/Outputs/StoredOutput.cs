@@ -37,6 +37,7 @@ internal sealed class StoredOutput(
             var changed = reader.Next();
             var (status, items, hasMore) = await RetryAsync(() => ReadAsync(cursor, ct), ct);
             cursor = items is [.., var last] ? last.At : cursor;
+            items.RemoveAll(item => status.HasRemoved(item.Step));
             if (status.End is { } state && !hasMore)
             {
                 if (!cursor.IsEnd)
@@ -109,17 +110,31 @@ internal sealed class StoredOutput(
             ReadOptions.System,
             ct
         );
-        var chunks = page.Entries.Select(entry => OutputChunk.Decode(entry.Value)).ToList();
+        var chunks = page
+            .Entries.Select(entry => status.Stamp(OutputChunk.Decode(entry.Value)))
+            .ToList();
         if (cursor.Position > 0 && chunks.FirstOrDefault()?.Writer != cursor.Writer)
         {
-            // The workflow's id has a new run, or the store was restored from a backup.
+            // The workflow was retried or has a new run, or the store was restored from a backup.
             return (status, [new(default, WorkOutputKind.Reset, 0, "")], true);
         }
 
         var items = chunks
             .SelectMany(chunk => chunk.ToItems())
-            .Where(item => item.At.Position > cursor.Position);
-        return (status, [.. items], page.Next is not null);
+            .Where(item => item.At.Position > cursor.Position)
+            .ToList();
+        if (
+            page.Next is null
+            && chunks is [.., var last]
+            && status.HasReplaced(last)
+            && (items is not [] || cursor is { IsReset: false, IsEnd: false })
+        )
+        {
+            // The last attempt has appended nothing, so it has stored no reset.
+            items.Add(new(new(last.Last, last.Writer, IsReset: true), WorkOutputKind.Reset, 0, ""));
+        }
+
+        return (status, items, page.Next is not null);
     }
 
     private async ValueTask<T> RetryAsync<T>(Func<ValueTask<T>> read, CancellationToken ct)

@@ -7,12 +7,6 @@ using Waverless.Workflows;
 
 namespace Waverless.Hosting.Outputs;
 
-/// <summary>The status of work, as far as its readers need it.</summary>
-/// <param name="App">App of the work.</param>
-/// <param name="Address">The output.</param>
-/// <param name="End">The final state. Null if the work has not ended.</param>
-internal sealed record OutputStatus(string App, OutputAddress Address, Enum? End);
-
 internal sealed class WorkOutputs(NodeSource source, OutputSignals signals) : IWorkOutputs
 {
     private AmbientCompartment? Caller =>
@@ -39,7 +33,10 @@ internal sealed class WorkOutputs(NodeSource source, OutputSignals signals) : IW
 
             return job is null
                 ? null
-                : new(job.Function.App, OutputAddress.Of(job), job.HasEnded ? job.State : null);
+                : new(job.Function.App, OutputAddress.Of(job), job.HasEnded ? job.State : null)
+                {
+                    Attempts = job.Attempts,
+                };
         }
     }
 
@@ -107,6 +104,9 @@ internal sealed class WorkOutputs(NodeSource source, OutputSignals signals) : IW
             run.StoredId,
             ct
         );
-        return new(name.App, OutputAddress.Of(run, name.Function), run.HasEnded ? run.State : null);
+        return new(name.App, OutputAddress.Of(run, name.Function), run.HasEnded ? run.State : null)
+        {
+            Rewound = run.Rewound ?? [],
+        };
     }
 }

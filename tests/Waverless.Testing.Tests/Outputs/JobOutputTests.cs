@@ -49,13 +49,28 @@ public sealed class JobOutputTests : OutputHost
 
         Assert.NotNull(Record.Exception(() => earlier!.AppendOutput("late")));
         string[] all = ["a", "b", "reset0", "a", "b", "failed"];
-        foreach (var (index, item) in (await output.FollowAsync(ct: Ct).ToListAsync(Ct)).Index())
-        {
-            Assert.Equal(string.Join(' ', all[(index + 1)..]), await ReadAsync(output, item.Id));
-        }
-
+        await AssertResumesAsync(output, all);
         Assert.Equal($"reset0 {string.Join(' ', all)}", await ReadAsync(output, "2-abc"));
         Assert.Throws<ArgumentException>(() => output.FollowAsync("2", Ct));
+    }
+
+    [Fact]
+    [ExpectsLog(Faults.Functions)]
+    public async Task A_retry_without_items_resets_the_failed_attempt_once()
+    {
+        var attempts = 0;
+        await StartJobsAsync(job =>
+        {
+            if (attempts++ == 0)
+            {
+                job.AppendOutput("a");
+                throw new InvalidOperationException("broken");
+            }
+        });
+
+        var output = await RunJobAsync();
+
+        await AssertResumesAsync(output, "a", "reset0", "succeeded");
     }
 
     [Fact]

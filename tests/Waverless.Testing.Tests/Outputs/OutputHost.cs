@@ -39,6 +39,15 @@ public abstract class OutputHost : IAsyncLifetime
                 .ToListAsync(Ct)
         );
 
+    protected static async Task AssertResumesAsync(WorkOutput output, params string[] all)
+    {
+        Assert.Equal(string.Join(' ', all), await ReadAsync(output));
+        foreach (var (index, item) in (await output.FollowAsync(ct: Ct).ToListAsync(Ct)).Index())
+        {
+            Assert.Equal(string.Join(' ', all[(index + 1)..]), await ReadAsync(output, item.Id));
+        }
+    }
+
     protected async Task StartAsync(Action<IWaverlessBuilder> add) =>
         Host = await WaverlessTestHost.StartAsync(
             waverless =>

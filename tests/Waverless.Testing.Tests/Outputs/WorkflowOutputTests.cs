@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Invocations;
 using Waverless.Outputs;
+using Waverless.Runtime;
 using Waverless.Workflows;
 
 namespace Waverless.Testing.Outputs;
@@ -151,6 +152,183 @@ public sealed class WorkflowOutputTests : OutputHost
         await Host.AdvanceAsync(TimeSpan.FromSeconds(2), Ct);
 
         Assert.Equal("pin=*** succeeded", await ReadAsync(Outputs.OfWorkflow("app/flow", id)));
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.StepRetried)]
+    public async Task A_retry_without_items_resets_its_step_once_and_a_final_failure_keeps_its_items()
+    {
+        var attempts = 0;
+        var output = await RunAsync(
+            async (flow, _) =>
+            {
+                Store.LosesResults = true;
+                await flow.Step(
+                    "retried",
+                    async () =>
+                    {
+                        if (attempts++ == 0)
+                        {
+                            await flow.AppendOutput("a");
+                            throw new InvalidOperationException("broken");
+                        }
+                    }
+                );
+                try
+                {
+                    await flow.Step(
+                        "failed",
+                        async () =>
+                        {
+                            await flow.AppendOutput("b");
+                            throw new StepFailedException("broken");
+                        }
+                    );
+                }
+                catch (StepFailedException)
+                {
+                    await flow.AppendOutput("c");
+                }
+            }
+        );
+
+        await Host.AdvanceAsync(TimeSpan.FromMinutes(5), Ct);
+
+        await AssertResumesAsync(output, "a", "reset1", "b", "c", "succeeded");
+    }
+
+    [Fact]
+    public async Task A_retried_workflow_drops_the_items_of_removed_steps_and_masks_its_new_input()
+    {
+        await StartAsync(w =>
+            w.AddWorkflow(
+                "app/flow",
+                async (WorkflowContext flow, JobOutputTests.Card card) =>
+                {
+                    await flow.AppendOutput("kept");
+                    for (var left = card.Pin % 100; left > 0; left--)
+                    {
+                        await flow.AppendOutput($"pin={card.Pin}");
+                    }
+
+                    await flow.WaitForEvent("never");
+                }
+            )
+        );
+        var id = await Flows.StartAsync(
+            "app/flow",
+            new ReadOnlyMemory<byte>([.. """{"pin":4720}"""u8]),
+            ct: Ct
+        );
+        var output = Outputs.OfWorkflow("app/flow", id);
+        await TerminateAsync(id);
+        var end = await output.FollowAsync(ct: Ct).LastAsync(Ct);
+
+        await Flows.RetryAsync("app/flow", id, 2, """{"pin":4801}"""u8.ToArray(), Ct);
+        await TerminateAsync(id);
+
+        Assert.Equal("reset0 kept pin=*** terminated", await ReadAsync(output, end.Id));
+        await AssertResumesAsync(output, "kept", "pin=***", "terminated");
+    }
+
+    [Fact]
+    public async Task A_workflow_hides_the_items_of_its_last_hundred_retries()
+    {
+        var retries = 0;
+        var output = await RunAsync(
+            async (flow, _) =>
+            {
+                for (var round = 0; round <= retries; round++)
+                {
+                    await flow.AppendOutput("kept");
+                }
+
+                await flow.AppendOutput($"{retries}");
+                await flow.WaitForEvent("never");
+            }
+        );
+        await TerminateAsync("one");
+
+        while (retries < 101)
+        {
+            await Flows.RetryAsync("app/flow", "one", (3 * retries++) + 2, ct: Ct);
+            await TerminateAsync("one");
+        }
+
+        Assert.Equal(
+            "0 101 terminated",
+            (await ReadAsync(output)).Replace("kept ", "", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task The_sensitive_result_of_a_call_is_masked_after_earlier_items()
+    {
+        await StartAsync(w =>
+            w.AddFunction(
+                    "app/work",
+                    () => new JobOutputTests.Receipt(1, "t0ken"),
+                    f => f.OnMessage()
+                )
+                .AddWorkflow(
+                    "app/flow",
+                    async (WorkflowContext flow, int _) =>
+                    {
+                        // Only a long history stays in memory between turns.
+                        for (var count = 0; count < 20; count++)
+                        {
+                            await flow.AppendOutput("t0ken");
+                        }
+
+                        await flow.Call("app/work");
+                        await flow.AppendOutput("t0ken");
+                    }
+                )
+        );
+        var id = await Flows.StartAsync("app/flow", 1, ct: Ct);
+
+        Assert.EndsWith("t0ken *** succeeded", await ReadAsync(Outputs.OfWorkflow("app/flow", id)));
+    }
+
+    [Fact]
+    [ExpectsLog(Faults.Functions)]
+    public async Task A_called_function_that_appends_fails_with_advice_even_if_the_error_is_caught()
+    {
+        await StartAsync(w =>
+            w.AddFunction(
+                    "app/work",
+                    (FunctionContext call) =>
+                        Record.Exception(() => call.AppendOutput("a")) is null,
+                    f => f.OnMessage()
+                )
+                .AddWorkflow(
+                    "app/flow",
+                    async (WorkflowContext flow, int _) =>
+                    {
+                        try
+                        {
+                            await flow.Call("app/work");
+                        }
+                        catch (StepFailedException failure)
+                        {
+                            await flow.AppendOutput(failure.Message);
+                        }
+                    }
+                )
+        );
+        var id = await Flows.StartAsync("app/flow", 1, ct: Ct);
+
+        Assert.Contains(
+            "Use flow.AppendOutput in a step",
+            await ReadAsync(Outputs.OfWorkflow("app/flow", id))
+        );
+    }
+
+    private async Task TerminateAsync(string id)
+    {
+        await Host.RunUntilIdleAsync(Ct);
+        await Flows.TerminateAsync("app/flow", id, ct: Ct);
+        await Host.RunUntilIdleAsync(Ct);
     }
 
     private async Task<WorkOutput> RunAsync(
