@@ -103,8 +103,9 @@ internal static class SearchParameters
 
     private static DateTimeOffset? TimeOf(IQueryCollection query, string name) =>
         query[name] is not [{ } text] ? null
-        : DateTimeOffset.TryParse(
+        : DateTimeOffset.TryParseExact(
             text,
+            ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd"],
             CultureInfo.InvariantCulture,
             DateTimeStyles.AssumeUniversal,
             out var time

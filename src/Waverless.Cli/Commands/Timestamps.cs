@@ -13,6 +13,17 @@ internal static class Timestamps
             HelpName = "WHEN",
         };
 
+    /// <summary>Also refuses a date in which day and month could be confused.</summary>
+    public static string? GetExactTimestamp(this CommandRun run, Option<string?> option) =>
+        run.Get(option) is { } text
+        && !Durations.TryParse(text, out _)
+        && text is not [>= '0' and <= '9', _, _, _, '-', _, _, '-', ..]
+            ? throw ToolException.Usage(
+                $"{option.Name} is '{text}'; expected a time such as 2026-12-17T09:30:00Z, or "
+                    + $"an age: {Durations.Expected}."
+            )
+            : run.GetTimestamp(option);
+
     /// <summary>Returns the time in the format of the API. Null if the option is not set.</summary>
     /// <exception cref="ToolException">The value is neither a time nor an age.</exception>
     public static string? GetTimestamp(this CommandRun run, Option<string?> option)

@@ -55,8 +55,8 @@ internal static class SearchCommand
             ("app", run.Get(ScopeOptions.App)),
             ("function", run.Get(ScopeOptions.Function)),
             ("state", run.Get(State)),
-            ("from", run.GetTimestamp(From)),
-            ("to", run.GetTimestamp(To)),
+            ("from", run.GetExactTimestamp(From)),
+            ("to", run.GetExactTimestamp(To)),
             .. (run.Get(Tag) ?? []).Select(tag => ("tag", (object?)tag)),
             .. others,
         ]);

@@ -3,6 +3,8 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
+using Waverless.Binary;
+using Waverless.Compatibility;
 using Waverless.Runtime;
 
 namespace Waverless.Outputs;
@@ -18,8 +20,11 @@ internal readonly record struct OutputText(string Text, ImmutableArray<string> S
         return new(text, []);
     }
 
-    public static OutputText Of<T>(T value, JsonTypeInfo<T> type) =>
-        new(JsonSerializer.Serialize(value, type), SensitiveValues.SensitiveNamesOf(value, type));
+    public static OutputText Of<T>(T value, JsonTypeInfo<T> type, LossPolicy losses) =>
+        new(
+            Encoding.UTF8.GetString(JsonCodec.WritePayload(value, type, losses)),
+            SensitiveValues.SensitiveNamesOf(value, type)
+        );
 
     /// <summary>Replaces sensitive fields and input values. Objects and arrays remain valid JSON.</summary>
     public string Mask(SensitiveFields? declared, Func<string, string> withoutSecrets)
@@ -38,7 +43,11 @@ internal readonly record struct OutputText(string Text, ImmutableArray<string> S
         try
         {
             using var json = JsonDocument.Parse(Encoding.UTF8.GetBytes(Text));
-            return Write(json.RootElement);
+            var masked = Write(json.RootElement);
+            using var result = JsonDocument.Parse(masked);
+            return plain == Text && JsonElement.DeepEquals(json.RootElement, result.RootElement)
+                ? Text
+                : masked;
         }
         catch (Exception invalid) when (invalid is JsonException or InvalidOperationException)
         {

@@ -26,7 +26,11 @@ public static class WorkOutputExtensions
         this FunctionContext context,
         T value,
         JsonTypeInfo<T> type
-    ) => Append(context, OutputText.Of(value, type));
+    )
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        Append(context, OutputText.Of(value, type, context.Behaviors.Losses));
+    }
 
     /// <inheritdoc cref="AppendJsonOutput{T}(FunctionContext, T, JsonTypeInfo{T})"/>
     [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
@@ -42,11 +46,11 @@ public static class WorkOutputExtensions
         Append(flow, OutputText.Of(text));
 
     /// <summary>Appends a value as JSON. See <see cref="AppendOutput(WorkflowContext, string)"/>.</summary>
-    public static Task AppendJsonOutput<T>(
-        this WorkflowContext flow,
-        T value,
-        JsonTypeInfo<T> type
-    ) => Append(flow, OutputText.Of(value, type));
+    public static Task AppendJsonOutput<T>(this WorkflowContext flow, T value, JsonTypeInfo<T> type)
+    {
+        ArgumentNullException.ThrowIfNull(flow);
+        return Append(flow, OutputText.Of(value, type, flow.Serializer.Losses));
+    }
 
     /// <inheritdoc cref="AppendJsonOutput{T}(WorkflowContext, T, JsonTypeInfo{T})"/>
     [RequiresUnreferencedCode(WebJson.ReflectionWarning)]

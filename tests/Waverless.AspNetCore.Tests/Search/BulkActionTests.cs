@@ -191,7 +191,9 @@ public sealed class BulkActionTests : IAsyncDisposable
         await StartAsync();
         const string Path = "search/jobs/bulk?action=";
         foreach (
-            var filter in "tag= app= tags=a state=x from=x limit=1 app=a&app=b tenant=a".Split(' ')
+            var filter in "tag= app= tags=a state=x to=1.2.27 limit=1 app=a&app=b tenant=a".Split(
+                ' '
+            )
         )
         {
             await SendAsync("POST", $"{Path}cancel&{filter}", 400);

@@ -113,6 +113,27 @@ public sealed class JobOutputTests : OutputHost
     }
 
     [Fact]
+    public async Task Tuples_keep_their_values_and_text_without_secrets_stays_unchanged()
+    {
+        await StartAsync(w =>
+            w.AddFunction(
+                "app/work",
+                (FunctionContext job, Card card) =>
+                {
+                    job.AppendOutput("[1, 2]");
+                    job.AppendJsonOutput((3, "x"));
+                },
+                f => f.OnMessage()
+            )
+        );
+
+        Assert.Equal(
+            """[1, 2] {"item1":3,"item2":"x"} succeeded""",
+            await ReadAsync(await RunJobAsync([.. """{"pin":4711}"""u8]))
+        );
+    }
+
+    [Fact]
     public async Task Sensitive_fields_and_inputs_are_masked()
     {
         await StartAsync(w =>

@@ -53,7 +53,11 @@ internal sealed class BulkJobs(NodeJobs jobs, IDeadLetters letters)
     {
         if (action == BulkAction.Cancel)
         {
-            return new(await jobs.CancelAsync(item.Id));
+            // A concurrent or interrupted run of this operation may have cancelled the job.
+            return new(
+                await jobs.CancelAsync(item.Id)
+                    || await jobs.FindAsync(item.Id) is { State: JobState.Cancelled }
+            );
         }
 
         // This read fails if the job's node is down, whereas its dead letter would only seem to be gone.
