@@ -5,7 +5,9 @@ using Npgsql;
 using Waverless.Apps;
 using Waverless.Hosting;
 using Waverless.Kv;
+using Waverless.Outputs;
 using Waverless.Runtime;
+using Waverless.Search;
 using Waverless.Timers;
 using Waverless.Workflows;
 
@@ -25,8 +27,13 @@ internal static class SoakLoad
     private const int ItemsPerWorkflow = 10;
     private const int ValueBytes = 6_000;
 
+    /// <summary>Outputs are rare, because they stay for a minute, however many rounds that is.</summary>
+    private const int ItemsPerOutput = 100;
+
     public static void AddFunctions(IWaverlessBuilder waverless) =>
         waverless
+            .UseDefaults("1.3")
+            .AddSearchIndex()
             .AddFunction(
                 "ledger/book",
                 BookAsync,
@@ -183,6 +190,12 @@ internal static class SoakLoad
     private static async Task FlowAsync(WorkflowContext flow, Claim claim)
     {
         await flow.Step("check", () => Task.FromResult(claim.Item));
+        flow.AddTags($"round:{claim.Round}");
+        if (claim.Item % ItemsPerOutput == 0)
+        {
+            await flow.AppendOutput($"Checked {claim.Item}");
+        }
+
         await flow.Sleep(TimeSpan.FromMilliseconds(50));
         var round = await flow.Call<int>("ledger/approve", claim);
         flow.Write(new KvBatch().Set($"done_{claim.Item}", Bytes(round)));
