@@ -310,7 +310,7 @@ internal sealed record Behaviors
     /// <summary>Whether a data folder in the content root is a finding of the node's checks.</summary>
     public bool CheckContentRoot { get; init; }
 
-    /// <summary>Whether the test host throws for failed and stuck workflows.</summary>
+    /// <summary>Whether failing steps raise alerts, and the test host throws for failed workflows.</summary>
     public bool ReportFailedWorkflows { get; init; }
 
     /// <summary>Whether the context of a cancelled invocation throws like that of an ended one.</summary>

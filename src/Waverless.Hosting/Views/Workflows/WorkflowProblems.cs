@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Hosting;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Hosting.Api;
 using Waverless.Hosting.Checks;
 using Waverless.Nodes;
@@ -11,6 +12,7 @@ namespace Waverless.Hosting.Views;
 internal sealed class WorkflowProblems(
     Node node,
     TimeProvider time,
+    Behaviors behaviors,
     IHostApplicationLifetime? host = null
 )
 {
@@ -87,13 +89,14 @@ internal sealed class WorkflowProblems(
             : new Finding(name, FindingStatus.Unavailable, "Not all workflows have been read yet.");
     }
 
-    private static List<Alert> AlertsOf(StateCounts counts) =>
+    private List<Alert> AlertsOf(StateCounts counts) =>
         [
             .. Largest(counts.Of(Stuck).Select(one => (one.Function, one.All)))
                 .Select(one => AlertOf(one, Stuck, "workflows_stuck", "are stuck")),
             .. Largest(counts.Of(Failed).Select(one => (one.Function, one.Recent)))
                 .Select(one => AlertOf(one, Failed, "workflows_failed", "failed in the last day")),
             .. Largest(counts.Failing.Select(one => (one.Key, one.Value.Count)))
+                .Where(_ => behaviors.ReportFailedWorkflows)
                 .Select(one =>
                     AlertOf(one.Function, one.Count, counts.Failing[one.Function].First)
                 ),

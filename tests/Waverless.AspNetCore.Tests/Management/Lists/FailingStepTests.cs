@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Hosts;
+using Waverless.Hosting.Views;
 using Waverless.Workflows;
 
 namespace Waverless.AspNetCore.Management;
@@ -17,7 +18,7 @@ public sealed class FailingStepTests : IDisposable
     [InlineData("1.3", true)]
     [InlineData("1.3", false)]
     [ExpectsLog(LogId.StepRetried)]
-    public async Task Every_node_shows_a_step_from_its_third_error_until_its_end(
+    public async Task From_level_1_3_every_node_shows_a_step_from_its_third_error_until_its_end(
         string level,
         bool succeeds
     )
@@ -45,6 +46,15 @@ public sealed class FailingStepTests : IDisposable
         await Eventually.HoldsAsync(() => Volatile.Read(ref _attempts) == 4);
         foreach (var client in cluster.Clients)
         {
+            if (level == "1.2")
+            {
+                await Eventually.HoldsAsync(async () =>
+                    await IsCountedAsync(cluster, 2) || await IsCountedAsync(cluster, 1)
+                );
+                Assert.Null(await FindAlertAsync(client));
+                continue;
+            }
+
             var alert = await Eventually.ReadAsync(
                 () => FindAlertAsync(client),
                 found => found is not null
@@ -66,6 +76,13 @@ public sealed class FailingStepTests : IDisposable
         await Eventually.HoldsAsync(async () => await FindAlertAsync(cluster.Clients[1]) is null);
         _proceed.Release();
     }
+
+    private static async Task<bool> IsCountedAsync(WebCluster cluster, int node) =>
+        await cluster
+            .ServicesOf(node)
+            .GetRequiredService<WorkflowProblems>()
+            .Counter.ReadAsync(TimeSpan.FromSeconds(2), default)
+            is { Failing.Count: > 0 };
 
     private static async Task<JsonNode?> FindAlertAsync(HttpClient client) =>
         JsonNode.Parse(await client.GetStringAsync("/_waverless/api/v1/overview"))!["attention"]!
