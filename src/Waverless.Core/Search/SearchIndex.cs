@@ -24,6 +24,8 @@ internal sealed class SearchIndex : IRecordIndex
 
     public KvKey EntryPrefix { get; } = Entries;
 
+    public int ListBytes => Entries.Length + HashChars;
+
     public KvKey MarkKey { get; } = Mark;
 
     /// <summary>Returns the prefix of the entries of a term.</summary>

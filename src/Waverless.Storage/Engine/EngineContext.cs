@@ -22,7 +22,18 @@ internal sealed class EngineContext
     public SharedSync SharedSync { get; }
 
     /// <summary>Set after the store has opened, and before the node commits.</summary>
-    public Kv.IRecordIndex[] Indexes { get; set; } = [];
+    public Kv.IRecordIndex[] Indexes
+    {
+        get;
+        set
+        {
+            field = value;
+            if (value is not [] && Keyspace is RocksKeyspace rocks)
+            {
+                rocks.Tails ??= new(rocks, key => Apply.IndexWriter.ListBytesOf(value, key));
+            }
+        }
+    } = [];
 
     /// <summary>Whether a thread is writing commits, or syncing them to disk.</summary>
     public bool IsWriting => Volatile.Read(ref _writes) > 0;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Waverless.Apps;
+using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
@@ -84,15 +85,35 @@ internal sealed class EngineReader(
         }
 
         fence?.ThrowIfRejected(p);
-        using var confirmed = partition.OpenConfirmed(how);
-        var page = RangeReader.Scan(
-            confirmed ?? context.Keyspace,
+
+        // A tail includes commits that the shared log has yet to confirm.
+        var tail = RangeReader.ReadTail(
+            context.Keyspace,
             partition.Keys,
             how.Area,
             range,
-            ReadTime.Of(context, partition),
             context.Limits.Kv
         );
+        if (
+            tail is not null
+            && partition.Queue?.GetUnconfirmed() is { } early
+            && !await early.Task.OrCancelledAsync(ct)
+        )
+        {
+            tail = null;
+        }
+
+        using var confirmed = partition.OpenConfirmed(how);
+        var page =
+            tail
+            ?? RangeReader.Scan(
+                confirmed ?? context.Keyspace,
+                partition.Keys,
+                how.Area,
+                range,
+                ReadTime.Of(context, partition),
+                context.Limits.Kv
+            );
         context.ThrowIfStale();
         ThrowIfDeleted(partition, how);
         return partition.Fence == fence ? page : await ScanAsync(p, range, how, ct);

@@ -16,6 +16,9 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
     /// <summary>Frees the space of deleted records when the disk is full.</summary>
     public SpaceReclaimer Reclaimer { get; } = new(database);
 
+    /// <summary>Null if the store has no index.</summary>
+    public IndexTails? Tails { get; set; }
+
     /// <inheritdoc />
     public int Get(ReadOnlySpan<byte> key, Span<byte> buffer) => _currentView.Get(key, buffer);
 
@@ -53,9 +56,12 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
         }
 
         RocksDbException? failure;
+        var (tails, isWritten) = (Tails, false);
+        tails?.BeginWrite(batch);
         try
         {
             failure = database.Write(batch.Encoded, sync);
+            isWritten = failure is null;
         }
         catch (ObjectDisposedException)
         {
@@ -64,6 +70,10 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
                 CommitRejection.Closed,
                 "the storage engine is closed"
             );
+        }
+        finally
+        {
+            tails?.EndWrite(batch, isWritten);
         }
 
         if (failure is not null)

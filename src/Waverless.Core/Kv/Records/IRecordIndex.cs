@@ -15,6 +15,9 @@ internal interface IRecordIndex : IPlugin
 
     KvKey EntryPrefix { get; }
 
+    /// <summary>Length of the prefix that the entries of one list share. Lists are read backwards.</summary>
+    int ListBytes { get; }
+
     /// <summary>The key of the <see cref="IndexMark"/>, outside <see cref="EntryPrefix"/>.</summary>
     KvKey MarkKey { get; }
 

@@ -11,6 +11,25 @@ internal readonly struct IndexWriter(
     RecordBatch batch
 )
 {
+    /// <summary>Returns the length of the list prefix of a full key. 0 if the key is no entry.</summary>
+    public static int ListBytesOf(IRecordIndex[] indexes, ReadOnlySpan<byte> key)
+    {
+        foreach (var index in indexes)
+        {
+            var bytes = PartitionKeys.PrefixBytes + index.ListBytes;
+            if (
+                key.Length >= bytes
+                && key[PartitionKeys.PrefixBytes - 1] == (byte)KeySpace.Records
+                && key[PartitionKeys.PrefixBytes..].StartsWith(index.EntryPrefix.Span)
+            )
+            {
+                return bytes;
+            }
+        }
+
+        return 0;
+    }
+
     /// <param name="index">The index.</param>
     /// <param name="commit">The commit, whose records are in the batch.</param>
     /// <param name="previous">Revision of the preceding commit.</param>

@@ -27,7 +27,8 @@ internal static class RangeReader
             return new KvPage([], range.From);
         }
 
-        using var cursor = Open(keyspace, keys, area, range);
+        var (from, to) = BoundsOf(keys, area, range);
+        using var cursor = keyspace.OpenCursor(from, to);
         var entries = new List<KvEntry>();
         var memory = default(PageMemory);
         var bytes = 0;
@@ -65,8 +66,40 @@ internal static class RangeReader
         return new KvPage(entries, null);
     }
 
-    private static KeyCursor Open(
-        IKeyspaceView keyspace,
+    /// <summary>Reads the newest entries of an index from memory. Null if a scan is needed.</summary>
+    public static KvPage? ReadTail(
+        IKeyspace keyspace,
+        PartitionKeys keys,
+        KeyArea area,
+        in KvRange range,
+        KvLimits limits
+    )
+    {
+        if (
+            !range.Reverse
+            || area != KeyArea.System
+            || keyspace is not RocksKeyspace { Tails: { } tails }
+        )
+        {
+            return null;
+        }
+
+        var (from, to) = BoundsOf(keys, area, range);
+        var limit = Math.Min(range.Limit, limits.PageEntriesMax);
+        if (limit <= 0 || tails.ReadLast(from, to, limit + 1) is not { } last)
+        {
+            return null;
+        }
+
+        var all = last.ConvertAll(record => new KvEntry(
+            new(record.Key.AsMemory(PartitionKeys.PrefixBytes)),
+            StoredValue.Bytes(record.Value).ToArray(),
+            StoredValue.Revision(record.Value)
+        ));
+        return all.Count > limit ? new KvPage(all[..limit], all[limit].Key) : new KvPage(all, null);
+    }
+
+    private static (byte[] From, byte[] To) BoundsOf(
         PartitionKeys keys,
         KeyArea area,
         in KvRange range
@@ -84,6 +117,6 @@ internal static class RangeReader
             keys.Value(to, area, range.To.Span);
         }
 
-        return keyspace.OpenCursor(from, to);
+        return (from, to);
     }
 }
