@@ -13,7 +13,7 @@ internal sealed class DeadLetters(
     IReplayRules rules
 ) : IDeadLetters
 {
-    private const int PerCommitMax = 64;
+    public const int PerCommitMax = 64;
 
     public async ValueTask<DeadLetterPage> ListAsync(
         DeadLetterQuery query,
@@ -60,7 +60,7 @@ internal sealed class DeadLetters(
         CallerContext.Leave();
         await ready.EnsureOpen().OrCancelledAsync(ct);
         using var locked = await keeper.LockAsync(ct);
-        if (await ReplayLockedAsync([id], ct) == 1)
+        if (await ReplayLockedAsync([id], ct) is [_])
         {
             return true;
         }
@@ -77,6 +77,15 @@ internal sealed class DeadLetters(
         };
     }
 
+    /// <summary>Replays letters of one local partition in one commit, and returns those replayed.</summary>
+    public async ValueTask<List<DeadLetterId>> ReplayTogetherAsync(DeadLetterId[] ids)
+    {
+        using var locked = await keeper.LockAsync(default);
+        return parts.Engine.Partitions.Contains(ids[0].Partition)
+            ? await ReplayLockedAsync(ids, default)
+            : [];
+    }
+
     public async ValueTask<int> ReplayAllAsync(
         DeadLetterQuery query,
         CancellationToken ct = default
@@ -91,7 +100,7 @@ internal sealed class DeadLetters(
             foreach (var chunk in ofPartition.Chunk(PerCommitMax))
             {
                 ct.ThrowIfCancellationRequested();
-                replayed += await ReplayLockedAsync(chunk, ct);
+                replayed += (await ReplayLockedAsync(chunk, ct)).Count;
             }
         }
 
@@ -184,7 +193,7 @@ internal sealed class DeadLetters(
                 partition,
                 query,
                 Before(ids[first]),
-                PerCommitMax,
+                ids.Length == 1 ? 1 : PerCommitMax,
                 ct
             );
             foreach (var item in page)
@@ -309,17 +318,20 @@ internal sealed class DeadLetters(
     /// Replays dead letters and parked events of one partition. The dead letters share one commit.
     /// Parked events are committed separately.
     /// </summary>
-    private async ValueTask<int> ReplayLockedAsync(DeadLetterId[] ids, CancellationToken ct)
+    private async ValueTask<List<DeadLetterId>> ReplayLockedAsync(
+        DeadLetterId[] ids,
+        CancellationToken ct
+    )
     {
-        var replayed = 0;
+        var replayed = new List<DeadLetterId>();
         var commit = new Commit();
         var dead = new List<DeadLetterId>();
-        var stored = await ReadAsync(ids, ct);
+        var stored = await ReadAsync([.. ids.Order(DeadLetterId.Order)], ct);
         foreach (var id in ids)
         {
             if (parking.TryFind(id, out var lane, out var parked))
             {
-                replayed += await ResumeAsync(id, lane, parked) ? 1 : 0;
+                replayed.AddRange(await ResumeAsync(id, lane, parked) ? [id] : []);
             }
             else if (
                 stored.GetValueOrDefault(id) is { IsUnreadable: false } letter
@@ -349,14 +361,15 @@ internal sealed class DeadLetters(
         }
 
         keeper.Removed(dead);
-        if (replayed + dead.Count > 0)
+        replayed.AddRange(dead);
+        if (replayed.Count > 0)
         {
             var app = ids[0].Partition.App;
-            parts.Metrics.Dropped(app, "replayed", replayed + dead.Count);
-            Log.DeadLettersReplayed(parts.Logger, app, replayed + dead.Count);
+            parts.Metrics.Dropped(app, "replayed", replayed.Count);
+            Log.DeadLettersReplayed(parts.Logger, app, replayed.Count);
         }
 
-        return replayed + dead.Count;
+        return replayed;
     }
 
     /// <summary>

@@ -37,9 +37,12 @@ internal readonly record struct RecordReader(
 
     /// <summary>Reads the records whose keys begin with a prefix, in the order of their keys.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
-    public async ValueTask<List<KvEntry>> ReadRecordsAsync(byte[] prefix, CancellationToken ct)
+    public ValueTask<List<KvEntry>> ReadRecordsAsync(byte[] prefix, CancellationToken ct) =>
+        ReadRangeAsync(KvRange.Prefix(new KvKey(prefix)), ct);
+
+    /// <summary>Reads all pages of a range.</summary>
+    public async ValueTask<List<KvEntry>> ReadRangeAsync(KvRange range, CancellationToken ct)
     {
-        var range = KvRange.Prefix(new KvKey(prefix));
         var found = new List<KvEntry>();
         while (true)
         {
