@@ -12,6 +12,9 @@ internal sealed record PublishedValues(
     IReadOnlyList<string> Sensitive
 )
 {
+    /// <summary>The status without the history's sensitive values. Null if the status has none.</summary>
+    public string? Masked { get; init; }
+
     /// <summary>Adds the values from before a retry or <c>ContinueAsNew</c> that still apply.</summary>
     public PublishedValues Over(PublishedValues? stored) =>
         stored is null
@@ -19,5 +22,6 @@ internal sealed record PublishedValues(
             : (Status is null ? stored : this) with
             {
                 Tags = Tags.FillFrom(stored.Tags),
+                Masked = (Status ?? stored.Status) == stored.Status ? stored.Masked : null,
             };
 }

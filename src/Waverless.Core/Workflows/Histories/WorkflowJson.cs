@@ -85,6 +85,7 @@ internal static class WorkflowJson
                 json.WriteStartObject("published");
                 Write(json, "tags", published.Tags.Text);
                 Write(json, "status", published.Status);
+                Write(json, "masked", published.Masked);
                 WriteList(json, "sensitive", published.Sensitive);
                 json.WriteEndObject();
             }
@@ -175,6 +176,9 @@ internal static class WorkflowJson
                     : null,
                 Published = json.TryGetProperty("published", out var own)
                     ? new(new(Text(own, "tags")), Text(own, "status"), Texts(own, "sensitive"))
+                    {
+                        Masked = Text(own, "masked"),
+                    }
                     : null,
                 WaitsFor = Texts(json, "waits"),
                 RefusedSteps = Texts(json, "refused"),

@@ -32,6 +32,11 @@ internal static class WorkflowMask
                 values
             )
             : default;
+        if (published is { Status: not null, Masked: { } kept })
+        {
+            status = MaskResult(Encoding.UTF8.GetBytes(kept), own, []);
+        }
+
         var secrets = new InvocationSecrets(values);
         var result = workflow.Result is { } ended
             ? InvocationResult.Completed(secrets.Mask(body), ended.ContentType)
@@ -61,6 +66,28 @@ internal static class WorkflowMask
         );
 
         string? MaskText(string? text) => text is null ? null : secrets.Mask(text);
+    }
+
+    /// <summary>Keeps the masked form of a custom status, which outlives the history.</summary>
+    public static PublishedValues Preserve(
+        PublishedValues published,
+        Func<InvocationSecrets> secretsOf
+    )
+    {
+        if (
+            published.Status is not { } json
+            || secretsOf() is var secrets && secrets.Mask(json) == json
+        )
+        {
+            return published;
+        }
+
+        var status = MaskResult(
+            Encoding.UTF8.GetBytes(published.Masked ?? json),
+            SensitiveFields.Union(null, [.. published.Sensitive]),
+            []
+        );
+        return published with { Masked = Encoding.UTF8.GetString(secrets.Mask(status).Span) };
     }
 
     /// <summary>Returns the sensitive values in the steps of a workflow.</summary>

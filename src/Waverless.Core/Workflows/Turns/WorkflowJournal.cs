@@ -121,7 +121,7 @@ internal sealed class WorkflowJournal(
     // Code that has stopped before the end of its history has outdated values.
     public PublishedValues? PublishedBy(WorkflowRun run) =>
         run.Published is { } own && run.DivergedAt == run.HeldFrom
-            ? own.Over(Status.Published)
+            ? WorkflowMask.Preserve(own.Over(Status.Published), Secrets)
             : Status.Published;
 
     public void Put(Workflow status)
