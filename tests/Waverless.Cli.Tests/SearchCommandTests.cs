@@ -36,6 +36,15 @@ public sealed class SearchCommandTests(ToolNode node) : IClassFixture<ToolNode>
         Assert.Contains("0 of 0 changed", await RunAsync("bulk retry jobs --yes"));
     }
 
+    [Theory]
+    [InlineData("search jobs --from 1.2.2027")]
+    [InlineData("bulk cancel jobs --to 01/02/2027")]
+    public async Task A_date_with_an_ambiguous_month_is_refused(string line) =>
+        Assert.Contains(
+            "expected a time such as",
+            (await node.Tool.RunAsync(line.Split(' '))).Ends(ExitCode.Usage).Error
+        );
+
     private async Task<string> RunAsync(string line) =>
         (await node.Tool.RunAsync(line.Split(' '))).Ends(ExitCode.Ok).Out;
 }

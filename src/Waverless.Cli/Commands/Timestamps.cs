@@ -18,10 +18,7 @@ internal static class Timestamps
         run.Get(option) is { } text
         && !Durations.TryParse(text, out _)
         && text is not [>= '0' and <= '9', _, _, _, '-', _, _, '-', ..]
-            ? throw ToolException.Usage(
-                $"{option.Name} is '{text}'; expected a time such as 2026-12-17T09:30:00Z, or "
-                    + $"an age: {Durations.Expected}."
-            )
+            ? throw Invalid(option, text)
             : run.GetTimestamp(option);
 
     /// <summary>Returns the time in the format of the API. Null if the option is not set.</summary>
@@ -44,10 +41,13 @@ internal static class Timestamps
                 out var time
             )
                 ? time
-            : throw ToolException.Usage(
-                $"{option.Name} is '{text}'; expected a time such as 2026-12-17T09:30:00Z, or "
-                    + $"an age: {Durations.Expected}."
-            );
+            : throw Invalid(option, text);
         return moment.UtcDateTime.ToString("O", CultureInfo.InvariantCulture);
     }
+
+    private static ToolException Invalid(Option option, string text) =>
+        ToolException.Usage(
+            $"{option.Name} is '{text}'; expected a time such as 2026-12-17T09:30:00Z, or "
+                + $"an age: {Durations.Expected}."
+        );
 }

@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
@@ -22,9 +23,6 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
 
     public NodeSearch(CommitPipeline commits, NodeReadiness ready)
         : this(new KnownNode(commits, ready)) { }
-
-    /// <summary>Receives all matches in place of a page, which saves a scan for each page.</summary>
-    public Func<object, ValueTask>? Receiver { get; init; }
 
     private CommitPipeline Commits => node.Commits;
 
@@ -58,7 +56,7 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
     {
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(search);
-        var (found, next) = await ListAsync<Job>(search, (int?)search.State, caller, ct);
+        var (found, next) = await ListAsync<Job>(search, caller, ct);
         return new(found, next);
     }
 
@@ -70,8 +68,29 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
     {
         CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(search);
-        var (found, next) = await ListAsync<Workflow>(search, (int?)search.State, caller, ct);
+        var (found, next) = await ListAsync<Workflow>(search, caller, ct);
         return new(found, next);
+    }
+
+    /// <summary>Passes on the status of each match, without a scan for each page.</summary>
+    public async ValueTask ForEachAsync(
+        WorkSearch search,
+        Func<object, ValueTask> receive,
+        CancellationToken ct
+    )
+    {
+        var filter = await OpenAsync(search, Caller, ct);
+        await Commits.Lockouts.ReadWholeAsync(search.App, filter.Tenant, ReadAsync);
+
+        async ValueTask<bool> ReadAsync()
+        {
+            await foreach (var (work, _) in MergeAsync(search, filter, PositionsPerScan, ct))
+            {
+                await receive(work.Status);
+            }
+
+            return true;
+        }
     }
 
     private static string Decode(string token, bool isJob) =>
@@ -101,7 +120,33 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
 
     private async ValueTask<(List<T>, string?)> ListAsync<T>(
         WorkSearch search,
-        int? state,
+        AmbientCompartment caller,
+        CancellationToken ct
+    )
+    {
+        var filter = await OpenAsync(search, caller, ct);
+        return await Commits.Lockouts.ReadWholeAsync(search.App, filter.Tenant, ReadAsync);
+
+        async ValueTask<(List<T>, string?)> ReadAsync()
+        {
+            var (found, last, bytes) = (new List<T>(), "", 0L);
+            await foreach (var (work, order) in MergeAsync(search, filter, search.Limit + 2, ct))
+            {
+                if (found.Count == search.Limit || bytes >= JobLimits.PageBytesMax)
+                {
+                    return (found, Base64Url.EncodeToString(Encoding.Latin1.GetBytes(last)));
+                }
+
+                found.Add((T)work.Status);
+                (last, bytes) = (order, bytes + work.ResultBytes);
+            }
+
+            return (found, null);
+        }
+    }
+
+    private async ValueTask<SearchFilter> OpenAsync(
+        WorkSearch search,
         AmbientCompartment caller,
         CancellationToken ct
     )
@@ -119,7 +164,7 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
         var after = search.After is null ? to : Decode(search.After, search is JobSearch);
         var filter = new SearchFilter(
             search is JobSearch,
-            state,
+            (int?)(search as JobSearch)?.State ?? (int?)(search as WorkflowSearch)?.State,
             TenantOf(search, caller),
             search.Tags
         )
@@ -128,13 +173,7 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
             To = string.CompareOrdinal(after, to) < 0 ? after : to,
         };
         await Commits.OpenAsync(node.Readiness, search.App, ct);
-        return string.CompareOrdinal(filter.From, filter.To) >= 0
-            ? ([], null)
-            : await Commits.Lockouts.ReadWholeAsync(
-                search.App,
-                filter.Tenant,
-                () => MergeAsync<T>(search, filter, ct)
-            );
+        return filter;
     }
 
     private string? TenantOf(WorkSearch search, AmbientCompartment caller)
@@ -152,15 +191,21 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
             ? null
             : TenantSettings.Parse(search.Tenant, tenants.IdType).Key
                 ?? throw new ArgumentException($"'{search.Tenant}' is not a valid id of a tenant.");
-        return caller.Demand(nameof(IWorkSearch), given);
+        return caller.Demand(nameof(IWorkSearch), given, "tenant");
     }
 
-    private async ValueTask<(List<T>, string?)> MergeAsync<T>(
+    private async IAsyncEnumerable<(FoundWork Work, string Order)> MergeAsync(
         WorkSearch search,
         SearchFilter filter,
-        CancellationToken ct
+        int scanSize,
+        [EnumeratorCancellation] CancellationToken ct
     )
     {
+        if (string.CompareOrdinal(filter.From, filter.To) >= 0)
+        {
+            yield break;
+        }
+
         // A partition can also return the last match of the previous page, and the first of the next.
         List<PartitionMatches> sources =
         [
@@ -175,7 +220,7 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
             from partition in PartitionsOf(app, own)
             select new PartitionMatches(new(Commits.Engine, partition), own, search.Limit + 2, ct)
             {
-                ScanSize = Receiver is null ? search.Limit + 2 : PositionsPerScan,
+                ScanSize = scanSize,
             },
         ];
         var hasIndex = Commits.Catalog.Plugins.Find<SearchIndex>() is not null;
@@ -188,7 +233,7 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
             Enqueue(source);
         }
 
-        var (found, last, bytes) = (new List<T>(), filter.To, 0L);
+        var last = filter.To;
         while (heads.TryDequeue(out var source, out var order))
         {
             ct.ThrowIfCancellationRequested();
@@ -196,28 +241,13 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
             // A job that moves is in two partitions for a moment.
             if (string.CompareOrdinal(order, last) < 0 && await source.ReadAsync() is { } work)
             {
-                if (found.Count == search.Limit || bytes >= JobLimits.PageBytesMax)
-                {
-                    return (found, Base64Url.EncodeToString(Encoding.Latin1.GetBytes(last)));
-                }
-
                 last = order;
-                if (Receiver is null)
-                {
-                    found.Add((T)work.Status);
-                    bytes += work.ResultBytes;
-                }
-                else
-                {
-                    await Receiver(work.Status);
-                }
+                yield return (work, order);
             }
 
             await source.MoveNextAsync();
             Enqueue(source);
         }
-
-        return (found, null);
 
         void Enqueue(PartitionMatches source)
         {

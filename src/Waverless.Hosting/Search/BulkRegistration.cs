@@ -21,7 +21,7 @@ internal static class BulkRegistration
         new(
             node.Commits,
             node.Readiness,
-            new(node.Jobs, node.DeadLetters),
+            new(node.Jobs, node.DeadLetters, (Waverless.Events.DeadLetters)node.OwnDeadLetters),
             new(node.Commits, node.Workflows)
         );
 }

@@ -56,6 +56,84 @@ public sealed class BulkActionTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_job_that_was_counted_as_waiting_and_has_started_is_skipped()
+    {
+        await StartAsync();
+        var first = await Jobs.EnqueueTextAsync("shop/hold", "first");
+        await Eventually.HoldsAsync(() => _runs.ContainsKey("first"));
+        var second = await Jobs.EnqueueTextAsync("shop/hold", "second");
+        await EnqueueLaterAsync();
+        var counted = await Bulk.PrepareAsync(
+            new JobSearch { State = JobState.Waiting },
+            BulkAction.Cancel
+        );
+        await Jobs.CancelAsync(first);
+        await Eventually.HoldsAsync(() => _runs.ContainsKey("second"));
+
+        Assert.Equal(counted with { Changed = 1, Skipped = 1 }, await Bulk.RunAsync(counted.Id));
+        Assert.True(
+            await Jobs.FindAsync(second) is { State: JobState.Running, IsCancelling: false }
+        );
+        await Jobs.CancelAsync(second);
+    }
+
+    [Fact]
+    public async Task Concurrent_runs_count_each_cancelled_job_as_changed()
+    {
+        await StartAsync();
+        await Task.WhenAll(Enumerable.Range(0, 40).Select(_ => EnqueueLaterAsync()));
+        var counted = await Bulk.PrepareAsync(
+            new JobSearch { State = JobState.Waiting },
+            BulkAction.Cancel
+        );
+
+        var all = await Task.WhenAll(
+            Enumerable.Range(0, 3).Select(_ => Task.Run(() => Bulk.RunAsync(counted.Id).AsTask()))
+        );
+
+        Assert.All(all, done => Assert.Equal(counted with { Changed = 40 }, done));
+    }
+
+    [Fact]
+    public async Task More_jobs_than_the_buffer_holds_are_retried_in_shared_commits()
+    {
+        await StartAsync();
+        _node.Services.GetRequiredService<BulkActions>().BufferedItems = 8;
+        var ids = await Task.WhenAll(
+            Enumerable
+                .Range(0, 20)
+                .Select(at => Jobs.EnqueueTextAsync("shop/mail", $"{at}").AsTask())
+        );
+        await Task.WhenAll(ids.Select(id => Jobs.WaitAsync(id).AsTask()));
+        _isFixed = true;
+        var counted = await Bulk.PrepareAsync(new JobSearch(), BulkAction.Retry);
+
+        Assert.Equal(counted with { Changed = 20 }, await Bulk.RunAsync(counted.Id));
+
+        await Task.WhenAll(ids.Select(id => Jobs.WaitAsync(id).AsTask()));
+        Assert.Equal(Enumerable.Repeat(2, 20), _runs.Values);
+        var items = (await ReadAsync()).Where(record => record.Key.Span.StartsWith("bulk/item/"u8));
+        Assert.Equal(3, items.DistinctBy(record => record.Number).Count());
+    }
+
+    [Fact]
+    public async Task A_copy_of_sensitive_input_stays_masked_without_its_history()
+    {
+        await StartAsync();
+        await Flows.StartAsync(
+            "shop/copy",
+            new Billing("first", "4111-1111"),
+            new WorkflowOptions { Id = "a" }
+        );
+        var ended = await Flows.WaitAsync("shop/copy", "a");
+
+        var list = await SendAsync("GET", "search/workflows");
+
+        Assert.Equal("paid by 4111-1111", ended!.ReadCustomStatus<Billing>()!.Stage);
+        Assert.Contains("{\"stage\":\"paid by ***\",\"card\":\"***\"}", $"{list}");
+    }
+
+    [Fact]
     public async Task A_job_that_fails_again_is_not_retried_twice_after_a_kill()
     {
         await StartAsync();
@@ -186,7 +264,7 @@ public sealed class BulkActionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Invalid_filters_and_too_many_matches_are_refused()
+    public async Task Invalid_filters_are_refused()
     {
         await StartAsync();
         const string Path = "search/jobs/bulk?action=";
@@ -200,11 +278,6 @@ public sealed class BulkActionTests : IAsyncDisposable
         }
 
         await SendAsync("POST", Path + "terminate", 400);
-        _node.Services.GetRequiredService<BulkActions>().MatchesMax = 1;
-        await EnqueueLaterAsync();
-        await SendAsync("POST", Path + "cancel");
-        await EnqueueLaterAsync();
-        await SendAsync("POST", Path + "cancel", 400);
     }
 
     /// <summary>Repeats an operation without its progress, as after a kill just after the changes.</summary>
@@ -258,6 +331,28 @@ public sealed class BulkActionTests : IAsyncDisposable
                     "shop/mail",
                     (string name) => Run(name, fails: true),
                     f => f.OnMessage().Retry(attempts: 1)
+                )
+                .AddFunction(
+                    "shop/hold",
+                    (string name, CancellationToken ct) =>
+                    {
+                        Run(name);
+                        return Task.Delay(Timeout.Infinite, ct);
+                    },
+                    f => f.OnMessage().Concurrency(1)
+                )
+                .AddWorkflow<Billing>(
+                    "shop/copy",
+                    (flow, input) =>
+                    {
+                        if (input.Stage == "first")
+                        {
+                            flow.SetCustomStatus(new Billing($"paid by {input.Card}", "5500"));
+                            flow.ContinueAsNew(new Billing("second", ""));
+                        }
+
+                        return Task.CompletedTask;
+                    }
                 )
                 .AddWorkflow<string, bool>(
                     Flow,

@@ -233,9 +233,10 @@ public sealed class SearchIndexTests : IDisposable
 
         Assert.Equal([$"{1:x32}.desk"], await node.IdsAsync(new JobSearch()));
         Assert.Equal([$"{1:x32}"], await node.IdsAsync(new WorkflowSearch()));
-        await Assert.ThrowsAsync<InvalidOperationException>(() =>
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() =>
             node.IdsAsync(new JobSearch { Tenant = "hooli" })
         );
+        Assert.EndsWith("Omit the tenant.", refusal.Message);
         await Assert.ThrowsAnyAsync<ArgumentException>(() =>
             node.IdsAsync(new JobSearch { After = "?" })
         );

@@ -145,7 +145,10 @@ internal sealed class NodeJobs(
         );
     }
 
-    public async ValueTask<bool> CancelAsync(string id, CancellationToken ct = default)
+    public ValueTask<bool> CancelAsync(string id, CancellationToken ct = default) =>
+        CancelAsync(id, onlyIfWaiting: false, ct);
+
+    public async ValueTask<bool> CancelAsync(string id, bool onlyIfWaiting, CancellationToken ct)
     {
         CallerContext.Leave();
         if (!JobId.TryParse(id, out var parsed))
@@ -158,7 +161,10 @@ internal sealed class NodeJobs(
         {
             var (job, number, home) = await ReadAsync(parsed, parsed.Home, ct);
             parsed = parsed with { Home = home };
-            if (job is null or { HasEnded: true })
+            if (
+                job is null or { HasEnded: true }
+                || (onlyIfWaiting && job.State != JobState.Waiting)
+            )
             {
                 return false;
             }

@@ -11,11 +11,10 @@ namespace Waverless.Search;
 /// <remarks>Each change is conditional on the counted item, so a batch can be repeated.</remarks>
 internal sealed class BulkActions(Func<BulkServices> create) : IBulkActions
 {
-    public const int ItemsMax = 100_000;
     public const int BatchItemsMax = 200;
 
-    /// <summary>Only tests lower the limit.</summary>
-    public int MatchesMax { get; set; } = ItemsMax;
+    /// <summary>Number of items in memory at a time. Only tests lower the number.</summary>
+    public int BufferedItems { get; set; } = 100_000;
 
     private BulkServices Services => field ??= create();
 
@@ -54,56 +53,43 @@ internal sealed class BulkActions(Func<BulkServices> create) : IBulkActions
 
         var caller = Caller;
         var tenant = search.Tenant ?? FairnessKeys.Of(caller);
-        var found = await SelectAsync(
+        var operation = new BulkOperation
+        {
+            Id = Services.Jobs.NewKey(),
+            Action = action,
+            IsForWorkflows = search is WorkflowSearch,
+            Tenant = tenant,
+            CreatedAt = Commits.Now,
+        };
+        var plan = new BulkPlan(operation, [], (search as WorkflowSearch)?.State)
+        {
+            IsForWaitingJobs = search is JobSearch { State: JobState.Waiting },
+            Owner = tenant is null
+                ? null
+                : TenantSettings.Parse(tenant, Commits.Contexts.Tenants?.IdType).Key,
+        };
+        var parts = await StoreMatchesAsync(
+            plan,
             search with
             {
                 Tenant = tenant,
                 Limit = JobQuery.PageMax,
             },
-            action,
             ct
         );
-
-        // The oldest item of each app comes first, so that retried work keeps its order.
-        found.Reverse();
-        var byApp = found
-            .OrderBy(item => item.App, StringComparer.Ordinal)
-            .Select((item, number) => item with { Number = number })
-            .GroupBy(item => item.App)
-            .ToList();
         var home =
-            byApp.FirstOrDefault()?.Key
+            parts.FirstOrDefault()?.App
             ?? Apps.FirstOrDefault()
             ?? throw new ArgumentException(
                 "No app is deployed, so nothing can match.",
                 nameof(search)
             );
-        var operation = new BulkOperation
+        operation = operation with
         {
-            Id = new JobId(Services.Jobs.NewKey(), new(home, 0)).ToString(),
-            Action = action,
-            IsForWorkflows = search is WorkflowSearch,
-            Tenant = tenant,
-            CreatedAt = Commits.Now,
-            Total = found.Count,
+            Id = new JobId(plan.Key, new(home, 0)).ToString(),
+            Total = parts.LastOrDefault()?.End ?? 0,
         };
-        var plan = new BulkPlan(
-            operation,
-            [.. byApp.Select(items => new BulkPart(items.Key, items.Last().Number + 1))],
-            (search as WorkflowSearch)?.State
-        )
-        {
-            Owner = tenant is null
-                ? null
-                : TenantSettings.Parse(tenant, Commits.Contexts.Tenants?.IdType).Key,
-        };
-        foreach (var batch in byApp.SelectMany(items => items.Chunk(BatchItemsMax)))
-        {
-            ct.ThrowIfCancellationRequested();
-            await Records.PutAsync(plan, batch, null);
-        }
-
-        await Records.PutAsync(home, plan, null);
+        await Records.PutAsync(home, plan with { Operation = operation, Parts = parts }, []);
         return operation;
     }
 
@@ -136,18 +122,37 @@ internal sealed class BulkActions(Func<BulkServices> create) : IBulkActions
 
         if (!plan.HasStarted)
         {
-            await Records.PutAsync(home, plan with { HasStarted = true }, stored);
+            await Records.PutAsync(home, plan with { HasStarted = true }, [stored]);
             return await RunBatchAsync(id, ct);
         }
 
-        var (first, part) = (done.Processed, plan.Parts.First(one => one.End > done.Processed));
-        var end = Math.Min(part.End, first + BatchItemsMax);
+        // The oldest item has the highest number and comes first, so that retried work keeps its order.
+        var end = done.Total - done.Processed;
+        var part = plan.Parts.Last(one => one.First < end);
+        var first = Math.Max(part.First, end - BatchItemsMax);
         await Commits.OpenAsync(Services.Ready, part.App, ct);
         var entries = await Records.ReadItemsAsync(plan, part.App, first, end, ct);
+        entries.Reverse();
+        var items = entries.ConvertAll(BulkRecords.ItemOf);
+        if (
+            done is { Action: BulkAction.Retry, IsForWorkflows: false }
+            && await Services.Jobs.RetryOwnAsync(items) is { Count: > 0 } retried
+        )
+        {
+            items = items.ConvertAll(item =>
+                retried.Contains(item.Number) ? item with { Outcome = BulkOutcome.Changed } : item
+            );
+            await Records.PutAsync(
+                plan,
+                [.. items.Where(item => retried.Contains(item.Number))],
+                [.. entries.Where((_, at) => retried.Contains(items[at].Number))]
+            );
+        }
+
         var outcomes = new BulkOutcome[entries.Count];
         await Concurrently.ForEachAsync(
-            entries.Index(),
-            async one => outcomes[one.Index] = await ProcessAsync(plan, one.Item)
+            Enumerable.Range(0, items.Count),
+            async at => outcomes[at] = await ProcessAsync(plan, items[at], entries[at])
         );
 
         // Erased items are missing, and count as skipped.
@@ -159,7 +164,7 @@ internal sealed class BulkActions(Func<BulkServices> create) : IBulkActions
             Failed = done.Failed + failed,
             Skipped = done.Skipped + end - first - changed - failed,
         };
-        await Records.PutAsync(home, plan with { Operation = done }, stored);
+        await Records.PutAsync(home, plan with { Operation = done }, [stored]);
         return await FindAsync(id, ct) ?? throw Missing(id);
     }
 
@@ -195,17 +200,21 @@ internal sealed class BulkActions(Func<BulkServices> create) : IBulkActions
         CallerContext.Leave();
         var (_, plan, _) = await ReadAsync(id, ct) ?? throw Missing(id);
         var found = new List<BulkFailure>();
-        foreach (var part in plan.Parts.TakeWhile(_ => found.Count < plan.Operation.Failed))
+        foreach (
+            var part in Enumerable
+                .Reverse(plan.Parts)
+                .TakeWhile(_ => found.Count < plan.Operation.Failed)
+        )
         {
             var entries = await Records.ReadItemsAsync(
                 plan,
                 part.App,
-                0,
-                plan.Operation.Processed,
+                Math.Clamp(plan.Operation.Total - plan.Operation.Processed, part.First, part.End),
+                part.End,
                 ct
             );
             found.AddRange(
-                from item in entries.Select(BulkRecords.ItemOf)
+                from item in entries.Select(BulkRecords.ItemOf).Reverse()
                 where item.Outcome?.Error is not null
                 select new BulkFailure
                 {
@@ -232,26 +241,20 @@ internal sealed class BulkActions(Func<BulkServices> create) : IBulkActions
                         or CommitRejection.TooLarge
                 };
 
-    private async ValueTask<List<BulkItem>> SelectAsync(
+    private async ValueTask<BulkPart[]> StoreMatchesAsync(
+        BulkPlan plan,
         WorkSearch search,
-        BulkAction action,
         CancellationToken ct
     )
     {
-        var items = new List<BulkItem>();
-        var source = new NodeSearch(Commits, Services.Ready) { Receiver = AddAsync };
-        if (search is JobSearch ofJobs)
-        {
-            await source.ListJobsAsync(ofJobs, ct);
-        }
-        else
-        {
-            await source.ListWorkflowsAsync((WorkflowSearch)search, ct);
-        }
-
-        return search is JobSearch && action == BulkAction.Retry
-            ? await Services.Jobs.WithLettersAsync(items, ct)
-            : items;
+        var (action, items, parts) = (
+            plan.Operation.Action,
+            new List<BulkItem>(),
+            new List<BulkPart>()
+        );
+        await new NodeSearch(Commits, Services.Ready).ForEachAsync(search, AddAsync, ct);
+        await StoreAsync();
+        return [.. parts];
 
         async ValueTask AddAsync(object status)
         {
@@ -263,21 +266,37 @@ internal sealed class BulkActions(Func<BulkServices> create) : IBulkActions
                 return;
             }
 
-            if (items.Count == MatchesMax)
+            items.Add(item);
+            if (items.Count == BufferedItems)
             {
-                throw new ArgumentException(
-                    $"The search has more than {MatchesMax} matches. Divide it by time.",
-                    nameof(search)
-                );
+                await StoreAsync();
+            }
+        }
+
+        async ValueTask StoreAsync()
+        {
+            var complete =
+                search is JobSearch && action == BulkAction.Retry
+                    ? await Services.Jobs.WithLettersAsync(items, ct)
+                    : items;
+            foreach (var ofApp in complete.GroupBy(item => item.App))
+            {
+                var first = parts.LastOrDefault()?.End ?? 0;
+                parts.Add(new(ofApp.Key, first, first + ofApp.Count()));
+                var numbered = ofApp.Select((item, at) => item with { Number = first + at });
+                foreach (var batch in numbered.Chunk(BatchItemsMax))
+                {
+                    ct.ThrowIfCancellationRequested();
+                    await Records.PutAsync(plan, batch, []);
+                }
             }
 
-            items.Add(item);
+            items.Clear();
         }
     }
 
-    private async ValueTask<BulkOutcome> ProcessAsync(BulkPlan plan, KvEntry stored)
+    private async ValueTask<BulkOutcome> ProcessAsync(BulkPlan plan, BulkItem item, KvEntry stored)
     {
-        var item = BulkRecords.ItemOf(stored);
         if (item.Outcome is { } outcome)
         {
             return outcome;
@@ -287,14 +306,14 @@ internal sealed class BulkActions(Func<BulkServices> create) : IBulkActions
         {
             outcome = plan.Operation.IsForWorkflows
                 ? await Services.Workflows.ChangeAsync(plan, item)
-                : await Services.Jobs.ChangeAsync(plan.Operation.Action, item);
+                : await Services.Jobs.ChangeAsync(plan, item);
         }
         catch (Exception failure) when (IsPermanent(failure))
         {
             outcome = new(Error: failure.Message);
         }
 
-        await Records.PutAsync(plan, [item with { Outcome = outcome }], stored);
+        await Records.PutAsync(plan, [item with { Outcome = outcome }], [stored]);
         return outcome;
     }
 

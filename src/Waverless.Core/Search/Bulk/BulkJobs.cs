@@ -1,10 +1,11 @@
 using Waverless.Events;
 using Waverless.Jobs;
+using Waverless.Kv;
 
 namespace Waverless.Search;
 
 /// <summary>Selects and changes the jobs of a bulk operation.</summary>
-internal sealed class BulkJobs(NodeJobs jobs, IDeadLetters letters)
+internal sealed class BulkJobs(NodeJobs jobs, IDeadLetters letters, DeadLetters own)
 {
     public string NewKey() => jobs.Queue.Records.NewKey();
 
@@ -49,13 +50,46 @@ internal sealed class BulkJobs(NodeJobs jobs, IDeadLetters letters)
         return items.ConvertAll(item => byKey[KeyOf(item)]);
     }
 
-    public async ValueTask<BulkOutcome> ChangeAsync(BulkAction action, BulkItem item)
+    /// <summary>Retries the jobs of this node with few commits, and returns their numbers.</summary>
+    public async ValueTask<HashSet<int>> RetryOwnAsync(IEnumerable<BulkItem> items)
     {
-        if (action == BulkAction.Cancel)
+        var (numbers, retried) = (new OrderedDictionary<DeadLetterId, int>(), new HashSet<int>());
+        try
+        {
+            foreach (var item in items)
+            {
+                if (
+                    item.Outcome is null
+                    && DeadLetterId.TryParse(item.Version, out var id)
+                    && IsOf(item, await own.FindAsync(id))
+                    && await jobs.FindAsync(item.Id) is { State: JobState.Failed }
+                )
+                {
+                    numbers[id] = item.Number;
+                }
+            }
+
+            var byPartition = numbers.Keys.GroupBy(id => id.Partition);
+            foreach (var ids in byPartition.SelectMany(all => all.Chunk(DeadLetters.PerCommitMax)))
+            {
+                retried.UnionWith((await own.ReplayTogetherAsync(ids)).Select(id => numbers[id]));
+            }
+        }
+        catch (StorageException)
+        {
+            // A commit may have been too large. The caller retries each other job, and gets its error.
+        }
+
+        return retried;
+    }
+
+    public async ValueTask<BulkOutcome> ChangeAsync(BulkPlan plan, BulkItem item)
+    {
+        if (plan.Operation.Action == BulkAction.Cancel)
         {
             // A concurrent or interrupted run of this operation may have cancelled the job.
             return new(
-                await jobs.CancelAsync(item.Id)
+                await jobs.CancelAsync(item.Id, plan.IsForWaitingJobs, default)
                     || await jobs.FindAsync(item.Id) is { State: JobState.Cancelled }
             );
         }
@@ -67,15 +101,14 @@ internal sealed class BulkJobs(NodeJobs jobs, IDeadLetters letters)
         }
 
         return DeadLetterId.TryParse(item.Version, out var id)
-            ? new(
-                await letters.FindAsync(id) is { } letter
-                    && JobTag.Of(letter.Record)?.Key == KeyOf(item)
-                    && await letters.ReplayAsync(id)
-            )
+            ? new(IsOf(item, await letters.FindAsync(id)) && await letters.ReplayAsync(id))
             : new(
                 Error: "The job has no dead letter, so its input is no longer stored. Enqueue it again."
             );
     }
+
+    private static bool IsOf(BulkItem item, DeadLetter? letter) =>
+        letter is not null && JobTag.Of(letter.Record)?.Key == KeyOf(item);
 
     private static string KeyOf(BulkItem item) => item.Id[..JobId.KeyChars];
 }

@@ -15,7 +15,7 @@ internal abstract record BulkRecord
     public string? Owner { get; init; }
 }
 
-/// <param name="Operation">The progress, which is also the number of the next item.</param>
+/// <param name="Operation">The progress. Items are processed from the highest number down.</param>
 /// <param name="Parts">The apps of the items, in the order of the items' numbers.</param>
 /// <param name="State">The state that workflows must still have. Null for any.</param>
 /// <param name="HasStarted">Whether the operation was confirmed.</param>
@@ -26,6 +26,9 @@ internal sealed record BulkPlan(
     bool HasStarted = false
 ) : BulkRecord
 {
+    /// <summary>Whether jobs that have started are skipped.</summary>
+    public bool IsForWaitingJobs { get; init; }
+
     [JsonIgnore]
     public long DeadlineMs =>
         (Operation.CreatedAt + BulkRecords.Retention).ToUnixTimeMilliseconds();
@@ -34,8 +37,8 @@ internal sealed record BulkPlan(
     public string Key => Operation.Id[..JobId.KeyChars];
 }
 
-/// <summary>The items of one app, whose numbers are below <paramref name="End"/>.</summary>
-internal sealed record BulkPart(string App, int End);
+/// <summary>Consecutive items of one app, whose numbers are below <paramref name="End"/>.</summary>
+internal sealed record BulkPart(string App, int First, int End);
 
 /// <summary>A counted job or workflow, with its stored id.</summary>
 internal sealed record BulkItem(string App, string Function, string Id) : BulkRecord
@@ -101,36 +104,21 @@ internal sealed class BulkRecords(CommitPipeline commits)
 
     public RecordReader ReaderOf(string app) => new(commits.Engine, HomeOf(app));
 
-    public async ValueTask<List<KvEntry>> ReadItemsAsync(
+    public ValueTask<List<KvEntry>> ReadItemsAsync(
         BulkPlan plan,
         string app,
         int first,
         int end,
         CancellationToken ct
-    )
-    {
-        var range = new KvRange(new(ItemKey(plan, first)), new(ItemKey(plan, end)), int.MaxValue);
-        var found = new List<KvEntry>();
-        while (true)
-        {
-            var page = await commits.Engine.ScanAsync(
-                HomeOf(app),
-                range,
-                new(0, KeyArea.System),
+    ) =>
+        ReaderOf(app)
+            .ReadRangeAsync(
+                new(new(ItemKey(plan, first)), new(ItemKey(plan, end)), int.MaxValue),
                 ct
             );
-            found.AddRange(page.Entries);
-            if (page.Next is not { } next)
-            {
-                return found;
-            }
-
-            range = range.ContinueAt(next);
-        }
-    }
 
     /// <summary>Stores a plan, unless the record that it replaces has changed.</summary>
-    public ValueTask PutAsync(string app, BulkPlan plan, KvEntry? replaced)
+    public ValueTask PutAsync(string app, BulkPlan plan, KvEntry[] replaced)
     {
         var commit = new Commit();
         var value = JsonSerializer.SerializeToUtf8Bytes(plan, BulkJson.Default.BulkPlan);
@@ -138,8 +126,8 @@ internal sealed class BulkRecords(CommitPipeline commits)
         return CommitAsync(app, commit, replaced);
     }
 
-    /// <summary>Stores items of one app, unless the record that they replace has changed.</summary>
-    public ValueTask PutAsync(BulkPlan plan, BulkItem[] items, KvEntry? replaced)
+    /// <summary>Stores items of one app, unless a record that they replace has changed.</summary>
+    public ValueTask PutAsync(BulkPlan plan, BulkItem[] items, KvEntry[] replaced)
     {
         var commit = new Commit();
         foreach (var item in items)
@@ -157,9 +145,9 @@ internal sealed class BulkRecords(CommitPipeline commits)
     private PartitionId HomeOf(string app) =>
         commits.Catalog.Apps.GetValueOrDefault(app)?.Partitions.IdOf(0) ?? new PartitionId(app, 0);
 
-    private async ValueTask CommitAsync(string app, Commit commit, KvEntry? replaced)
+    private async ValueTask CommitAsync(string app, Commit commit, KvEntry[] replaced)
     {
-        if (replaced is { } entry)
+        foreach (var entry in replaced)
         {
             commit.RequireRevision(entry.Key.Span, entry.Number, KeyArea.System);
         }

@@ -13,9 +13,7 @@ public interface IBulkActions
     /// <param name="search">Selects the jobs or workflows. Its page size does not limit the matches.</param>
     /// <param name="action">The change that <see cref="RunAsync"/> will make.</param>
     /// <param name="ct">Cancels the count.</param>
-    /// <exception cref="ArgumentException">
-    /// The search is invalid or has more than 100,000 matches, or the action would terminate jobs.
-    /// </exception>
+    /// <exception cref="ArgumentException">The search is invalid, or would terminate jobs.</exception>
     ValueTask<BulkOperation> PrepareAsync(
         WorkSearch search,
         BulkAction action,

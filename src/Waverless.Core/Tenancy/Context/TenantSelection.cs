@@ -40,10 +40,14 @@ internal static class TenantSelection
         /// <param name="given">Tenant that the caller has named, in normal form, or null.</param>
         /// <exception cref="InvalidOperationException">The tenant is missing, or differs.</exception>
         public string? Demand(string service, string? given = null) =>
+            caller.Demand(service, given, "key");
+
+        /// <summary>Also takes the word by which errors refer to the given tenant.</summary>
+        public string? Demand(string service, string? given, string noun) =>
             caller.Key is not null && (given ?? caller.Key) != caller.Key
                 ? throw new InvalidOperationException(
                     $"The code runs for the tenant '{FairnessKeys.Of(caller.Key)}', and cannot use "
-                        + $"{service} for '{FairnessKeys.Of(given)}'. Omit the key."
+                        + $"{service} for '{FairnessKeys.Of(given)}'. Omit the {noun}."
                 )
             : caller.IsAcross ? given
             : caller.Key
