@@ -39,18 +39,20 @@ internal sealed class SearchRow(int many = 1_000_000, int few = 10_000) : IRow
         foreach (var (name, search) in searches)
         {
             var errors = 0L;
-            async Task<double> Pages(BenchmarkNode node)
+            async Task<double> Pages(BenchmarkNode node, int pages = RoundPages)
             {
                 var work = node.Services.GetRequiredService<IWorkSearch>();
                 var began = Stopwatch.GetTimestamp();
-                for (var page = 0; page < RoundPages; page++)
+                for (var page = 0; page < pages; page++)
                 {
                     errors += (await work.ListJobsAsync(search)).Jobs.Count == PageJobs ? 0 : 1;
                 }
 
-                return Stopwatch.GetElapsedTime(began).TotalMilliseconds / RoundPages;
+                return Stopwatch.GetElapsedTime(began).TotalMilliseconds / pages;
             }
 
+            // Later searches find the newest entries in memory.
+            var (firstOfFew, first) = (await Pages(small, 1), await Pages(large, 1));
             var rounds = await Comparison.RunAsync(Rounds, () => Pages(large), () => Pages(small));
             lines.Add(
                 Line.From(
@@ -58,7 +60,7 @@ internal sealed class SearchRow(int many = 1_000_000, int few = 10_000) : IRow
                     "ms",
                     rounds,
                     Bar.RatioAtMost(2),
-                    $"the same search among {few:N0} jobs",
+                    $"repeated among {few:N0} jobs; the first search took {first:F0} and {firstOfFew:F0} ms",
                     errors
                 )
             );
