@@ -1,6 +1,9 @@
 using Waverless.Entities;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Outputs;
+using Waverless.Search;
+using Waverless.Workflows;
 
 namespace NativeAot;
 
@@ -28,6 +31,17 @@ internal static class Checks
             $"{packed?.Result?.Text}, {packed?.ProgressText}",
             "packed tea, tea is in the box"
         );
+
+        var workflows = services.GetRequiredService<IWorkflows>();
+        var shipping = await workflows.StartAsync("shop/ship", order, PayloadJson.Default.Order);
+        var output = services.GetRequiredService<IWorkOutputs>().OfWorkflow("shop/ship", shipping);
+        var items = await output.FollowAsync().ToListAsync();
+        passed &= Show("live output", items[0].Text, """{"amount":7,"card":"***"}""");
+
+        var search = services.GetRequiredService<IWorkSearch>();
+        var found = await search.ListWorkflowsAsync(new() { Tags = ["order:7"] });
+        var status = found.Workflows[0].ReadCustomStatus(PayloadJson.Default.Order);
+        passed &= Show("the status of a tagged workflow", status?.Item, "tea");
 
         // The request "cancel" has waited for the function that fails, and for the one that reports it.
         return passed

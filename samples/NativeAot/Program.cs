@@ -30,6 +30,7 @@ builder.Services.AddWaverless(waverless =>
         .Configure(options => options.DataFolder = data)
         // Adds the functions of Shop.cs, which are declared by attributes.
         .AddGeneratedFunctions()
+        .AddSearchIndex()
         .AddMigration<Customer>("shop")
         // WebAssembly apps work too: calls to the native Wasmtime library need no run-time code
         // generation.

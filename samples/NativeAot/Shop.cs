@@ -3,7 +3,10 @@ using System.Security.Claims;
 using Microsoft.AspNetCore.Authorization;
 using Waverless.Apps;
 using Waverless.Functions;
+using Waverless.Outputs;
 using Waverless.Runtime;
+using Waverless.Search;
+using Waverless.Workflows;
 
 namespace NativeAot;
 
@@ -57,6 +60,14 @@ internal sealed class Shop(PriceList prices)
     {
         context.ReportProgress(0.5, $"{order.Item} is in the box");
         return $"packed {order.Item}";
+    }
+
+    [Workflow]
+    public static async Task ShipAsync(WorkflowContext flow, Order order)
+    {
+        flow.AddTags($"order:{order.Id}");
+        flow.SetCustomStatus(order, PayloadJson.Default.Order);
+        await flow.AppendJsonOutput(new Payment(order.Amount, "4111"), PayloadJson.Default.Payment);
     }
 
     [HttpTrigger(HttpVerb.Post), Sends("refund")]

@@ -123,7 +123,7 @@ export function reportProgress(value: f64, message: string = ""): void {
 
 /** Appends a text to the output of a job. Has no effect outside a job. */
 export function appendOutput(item: string): void {
-  const text = bytesOf(item);
+  const text = String.UTF8.encode(item, false, String.UTF8.ErrorMode.ERROR);
   must(raw.jobOutput(text, text.byteLength));
 }
 

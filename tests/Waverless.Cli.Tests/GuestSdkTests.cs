@@ -6,6 +6,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.AspNetCore;
 using Waverless.Cli.Hosts;
+using Waverless.Jobs;
+using Waverless.Outputs;
 using Waverless.Workflows;
 
 namespace Waverless.Cli;
@@ -173,6 +175,11 @@ public sealed class GuestSdkTests : IAsyncLifetime
             );
             Assert.Equal((pair[0], pair[1]), (pair[0], seen.Out));
         }
+
+        var page = await _app.Services.GetRequiredService<IJobs>().ListAsync(ct: Ct);
+        var job = Assert.Single(page.Jobs, one => one.Function.Function == "job");
+        var output = _app.Services.GetRequiredService<IWorkOutputs>().OfJob(job.Id);
+        Assert.Equal("row 🌍", (await output.FollowAsync(ct: Ct).FirstAsync(Ct)).Text);
 
         Assert.Contains("hourly", await RunAsync("timers", "--json"));
         await PostAsync("decide", unnamed);

@@ -16,6 +16,15 @@ internal static class NodeFunctions
                 "output",
                 call =>
                 {
+                    try
+                    {
+                        call.AppendOutput("\ud83d");
+                    }
+                    catch (ArgumentException)
+                    {
+                        call.AppendOutput("refused \U0001f600");
+                    }
+
                     for (var number = 0; number < 3000; number++)
                     {
                         call.AppendOutput($"ä{number}");

@@ -134,7 +134,10 @@ export class Platform extends Writes {
   }
 
   appendOutput(text) {
-    attempt(() => context.appendOutput(toText(text)));
+    if (toText(text) !== text) {
+      throw new TypeError('The output item has half of a surrogate pair. Split text between characters.');
+    }
+    attempt(() => context.appendOutput(text));
   }
 
   fail(error) {

@@ -163,6 +163,7 @@ class Call(CallFacts):
 
     def append_output(self, text: str) -> None:
         """Appends a text to the output of a job. Has no effect outside a job."""
+        text.encode()  # Raises for a surrogate, which the codec would replace.
         if not self.has_ended:
             self._node.append_output(self._id, text)
 

@@ -13,7 +13,7 @@ using Waverless.Workflows;
 
 namespace Waverless.AspNetCore.Outputs;
 
-/// <summary>Serves output to the users who may read the status of its work.</summary>
+/// <summary>Maps and authorizes the endpoints that stream the output of jobs and workflows.</summary>
 internal sealed class OutputRoutes(FunctionRules rules)
 {
     public void Map(IEndpointRouteBuilder routes, FailureDetails details)

@@ -33,7 +33,7 @@ internal static class NodeRecords
             new JobAdoption(),
             new OutputKind(),
             new OutputLeases(writes.Commits, writes.Jobs),
-            new OutputWriters(writes.Jobs),
+            new OutputWriters(writes.Jobs, new(parts.Meters, parts.Labels)),
             new OutputChanges(parts.Engine, node.Tasks),
             new SearchKind(),
             new BulkKind(),

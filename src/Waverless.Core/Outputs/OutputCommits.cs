@@ -29,9 +29,10 @@ internal sealed class OutputCommits(
     {
         if (run.Commits.Contexts.Formats.FindBelow(FormatLevel.Mailbox) is { } older)
         {
-            // That node would neither expire nor erase the records.
+            // That node would neither expire nor erase the records. The status Unavailable would repeat
+            // the job's code without a limit.
             throw new InvocationRefusedException(
-                InvocationStatus.Unavailable,
+                InvocationStatus.Failed,
                 $"The cluster cannot store the output of '{run.Call.Address}' yet. {older.Reason}"
             );
         }

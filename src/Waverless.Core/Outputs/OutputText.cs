@@ -14,10 +14,24 @@ internal readonly record struct OutputText(string Text, ImmutableArray<string> S
 {
     private const string MaskedJson = $"\"{SensitiveFields.Mask}\"";
 
+    private static readonly UTF8Encoding StrictUtf8 = new(false, throwOnInvalidBytes: true);
+
     public static OutputText Of(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
-        return new(text, []);
+        try
+        {
+            _ = StrictUtf8.GetByteCount(text);
+            return new(text, []);
+        }
+        catch (EncoderFallbackException invalid)
+        {
+            throw new ArgumentException(
+                $"The output item has half of a surrogate pair at index {invalid.Index}. "
+                    + "Split text between characters, for example with EnumerateRunes().",
+                nameof(text)
+            );
+        }
     }
 
     public static OutputText Of<T>(T value, JsonTypeInfo<T> type, LossPolicy losses) =>
@@ -42,32 +56,54 @@ internal readonly record struct OutputText(string Text, ImmutableArray<string> S
 
         try
         {
-            using var json = JsonDocument.Parse(Encoding.UTF8.GetBytes(Text));
-            var masked = Write(json.RootElement);
-            using var result = JsonDocument.Parse(masked);
-            return plain == Text && JsonElement.DeepEquals(json.RootElement, result.RootElement)
-                ? Text
-                : masked;
+            // A secret that is itself JSON spans several tokens.
+            var masked = MaskTokens(Encoding.UTF8.GetBytes(Text), fields, withoutSecrets);
+            return withoutSecrets(masked) == masked ? masked : MaskedJson;
         }
         catch (Exception invalid) when (invalid is JsonException or InvalidOperationException)
         {
             return Sensitive.IsEmpty ? plain : MaskedJson;
         }
+    }
 
-        string Quote(string text) => $"\"{JsonEncodedText.Encode(withoutSecrets(text))}\"";
-
-        string WriteMember(JsonProperty one) =>
-            $"{Quote(one.Name)}:{(fields?.Contains(one.Name) == true ? MaskedJson : Write(one.Value))}";
-
-        string Write(JsonElement value) =>
-            value.ValueKind switch
+    private static string MaskTokens(
+        byte[] json,
+        SensitiveFields? fields,
+        Func<string, string> withoutSecrets
+    )
+    {
+        var (result, copied, isHidden) = (new StringBuilder(), 0, false);
+        for (var reader = new Utf8JsonReader(json); reader.Read(); )
+        {
+            var start = (int)reader.TokenStartIndex;
+            var isName = reader.TokenType == JsonTokenType.PropertyName;
+            var isQuoted = isName || reader.TokenType == JsonTokenType.String;
+            var text = isQuoted ? reader.GetString()! : Encoding.UTF8.GetString(reader.ValueSpan);
+            var shown = withoutSecrets(text);
+            if (isHidden || (!isQuoted && shown != text))
             {
-                JsonValueKind.Object =>
-                    $"{{{string.Join(',', value.EnumerateObject().Select(WriteMember))}}}",
-                JsonValueKind.Array =>
-                    $"[{string.Join(',', value.EnumerateArray().Select(Write))}]",
-                JsonValueKind.String => Quote(value.GetString()!),
-                _ => value.GetRawText() is var raw && withoutSecrets(raw) == raw ? raw : MaskedJson,
-            };
+                reader.Skip();
+                Replace(start, (int)reader.BytesConsumed, MaskedJson);
+            }
+            else if (shown != text)
+            {
+                Replace(
+                    start + 1,
+                    start + 1 + reader.ValueSpan.Length,
+                    JsonEncodedText.Encode(shown).Value
+                );
+            }
+
+            isHidden = isName && fields?.Contains(text) == true;
+        }
+
+        Replace(json.Length, json.Length, "");
+        return result.ToString();
+
+        void Replace(int from, int to, string replacement)
+        {
+            result.Append(Encoding.UTF8.GetString(json.AsSpan(copied..from))).Append(replacement);
+            copied = to;
+        }
     }
 }

@@ -11,7 +11,8 @@ internal sealed class OutputWriter(
     InvocationRun run,
     OutputCommits commits,
     Func<string, string> withoutSecrets,
-    BackgroundTasks tasks
+    BackgroundTasks tasks,
+    OutputMetrics metrics
 ) : IStepBuffer
 {
     public const int ItemBytesMax = 64 * 1024;
@@ -42,9 +43,9 @@ internal sealed class OutputWriter(
 
     public void Append(OutputText item)
     {
-        // Stored text must be valid UTF-8, so a lone surrogate becomes U+FFFD.
-        var utf8 = Encoding.UTF8.GetBytes(item.Mask(run.Function.Sensitive, withoutSecrets));
-        var bytes = utf8.Length + ItemOverheadBytes;
+        var text = item.Mask(run.Function.Sensitive, withoutSecrets);
+        var length = Encoding.UTF8.GetByteCount(text);
+        var bytes = length + ItemOverheadBytes;
         lock (_lock)
         {
             if (_isClosed)
@@ -52,22 +53,23 @@ internal sealed class OutputWriter(
                 throw Ended(run.Call);
             }
 
-            _failure ??=
-                utf8.Length > ItemBytesMax
+            _failure ??= Counted(
+                length > ItemBytesMax
                     ? new(
                         InvocationStatus.TooLarge,
-                        $"An output item of '{run.Call.Address}' has {utf8.Length} bytes; expected at most "
+                        $"An output item of '{run.Call.Address}' has {length} bytes; expected at most "
                             + $"{ItemBytesMax}. Divide the item."
                     )
                 : (_bytes += bytes) > OutputBytesMax ? Full(run)
                 : !run.TryHold(bytes) ? HeldMemory.Refusal(run.Call.Address.App)
-                : null;
+                : null
+            );
             if (_failure is not null)
             {
                 throw new InvocationRefusedException(_failure.Status, _failure.Message);
             }
 
-            _waiting.Enqueue((Encoding.UTF8.GetString(utf8), bytes));
+            _waiting.Enqueue((text, bytes));
             if (_writing is not null)
             {
                 return;
@@ -103,6 +105,16 @@ internal sealed class OutputWriter(
         }
     }
 
+    private InvocationRefusedException? Counted(InvocationRefusedException? failure)
+    {
+        if (failure is { Status: InvocationStatus.TooLarge })
+        {
+            metrics.RecordOverflow(run.Call.Address.App);
+        }
+
+        return failure;
+    }
+
     private async Task WriteAsync()
     {
         var writing = _writing!;
@@ -111,6 +123,7 @@ internal sealed class OutputWriter(
             try
             {
                 await commits.AppendAsync(texts, bytes);
+                metrics.RecordStored(run.Call.Address.App, bytes);
                 _ = run.TryHold(-bytes);
             }
             catch (Exception failure) when (failure is not OutOfMemoryException)
@@ -119,7 +132,7 @@ internal sealed class OutputWriter(
                 {
                     _waiting.Clear();
                     _failure ??=
-                        failure as InvocationRefusedException
+                        Counted(failure as InvocationRefusedException)
                         ?? new(
                             InvocationStatus.StorageFailed,
                             $"The output of '{run.Call.Address}' was not stored: {failure.Message}"

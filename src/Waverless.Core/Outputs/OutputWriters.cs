@@ -6,7 +6,7 @@ using Waverless.Workflows;
 namespace Waverless.Outputs;
 
 /// <summary>Gives an attempt its writer at the first item.</summary>
-internal sealed class OutputWriters(JobRuns jobs) : IPlugin
+internal sealed class OutputWriters(JobRuns jobs, OutputMetrics metrics) : IPlugin
 {
     /// <summary>Returns null unless the invocation runs a job.</summary>
     public static OutputWriter? Of(IInvocationHost host)
@@ -28,20 +28,9 @@ internal sealed class OutputWriters(JobRuns jobs) : IPlugin
             );
         }
 
-        if (JobTag.Of(run.Call.Event) is not { } job)
+        if (JobTag.Of(run.Call.Event) is not { Caller: null } job)
         {
             return null;
-        }
-
-        if (job.Caller is { } caller)
-        {
-            var refusal = new InvocationRefusedException(
-                InvocationStatus.PermissionDenied,
-                $"'{run.Call.Address}' cannot append output, because the workflow '{caller.Workflow}' has "
-                    + "called it. Use flow.AppendOutput in a step, or enqueue the function as a job."
-            );
-            run.Attach(new RefusedOutput(refusal));
-            throw refusal;
         }
 
         var tenant = run.Catalog.CompartmentOf(run.Call.Address.App, run.Call.Event!);
@@ -95,12 +84,12 @@ internal sealed class OutputWriters(JobRuns jobs) : IPlugin
     )
     {
         writer ??= Convert.ToUInt64(jobs.Records.NewKey()[^16..], 16);
-        return new(run, new(run, jobs, address, step, writer.Value), withoutSecrets, jobs.Tasks);
-    }
-
-    /// <summary>Fails the attempt, because a process does not receive the exception.</summary>
-    private sealed class RefusedOutput(InvocationRefusedException refusal) : IRunBuffer
-    {
-        public ValueTask<InvocationRefusedException?> CloseAsync() => new(refusal);
+        return new(
+            run,
+            new(run, jobs, address, step, writer.Value),
+            withoutSecrets,
+            jobs.Tasks,
+            metrics
+        );
     }
 }

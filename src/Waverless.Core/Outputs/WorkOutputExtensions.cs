@@ -15,27 +15,28 @@ namespace Waverless.Outputs;
 public static class WorkOutputExtensions
 {
     /// <summary>
-    /// Appends a text that readers receive before the function commits. Does not wait for the store. Fails
-    /// a call from a workflow. Has no effect in other invocations that are not jobs.
+    /// Appends a text that readers receive before the function commits. Does not wait for the store.
     /// </summary>
-    public static void AppendOutput(this FunctionContext context, string text) =>
+    /// <returns>False if the invocation does not run a job, and therefore has no output.</returns>
+    /// <exception cref="ArgumentException">The text contains half of a surrogate pair.</exception>
+    public static bool AppendOutput(this FunctionContext context, string text) =>
         Append(context, OutputText.Of(text));
 
     /// <summary>Appends a value as JSON. See <see cref="AppendOutput(FunctionContext, string)"/>.</summary>
-    public static void AppendJsonOutput<T>(
+    public static bool AppendJsonOutput<T>(
         this FunctionContext context,
         T value,
         JsonTypeInfo<T> type
     )
     {
         ArgumentNullException.ThrowIfNull(context);
-        Append(context, OutputText.Of(value, type, context.Behaviors.Losses));
+        return Append(context, OutputText.Of(value, type, context.Behaviors.Losses));
     }
 
     /// <inheritdoc cref="AppendJsonOutput{T}(FunctionContext, T, JsonTypeInfo{T})"/>
     [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
     [RequiresDynamicCode(WebJson.ReflectionWarning)]
-    public static void AppendJsonOutput<T>(this FunctionContext context, T value) =>
+    public static bool AppendJsonOutput<T>(this FunctionContext context, T value) =>
         context.AppendJsonOutput(value, WebJson.TypeOf<T>());
 
     /// <summary>
@@ -61,13 +62,15 @@ public static class WorkOutputExtensions
     internal static void AppendOutput(this IInvocationHost host, string text) =>
         OutputWriters.Of(host)?.Append(OutputText.Of(text));
 
-    private static void Append(FunctionContext context, OutputText item)
+    private static bool Append(FunctionContext context, OutputText item)
     {
         ArgumentNullException.ThrowIfNull(context);
         context.Gate.Begin(context.Address);
         try
         {
-            OutputWriters.Of(context.Host)?.Append(item);
+            var writer = OutputWriters.Of(context.Host);
+            writer?.Append(item);
+            return writer is not null;
         }
         finally
         {

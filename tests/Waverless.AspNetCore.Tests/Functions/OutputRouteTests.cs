@@ -5,6 +5,7 @@ using System.Security.Claims;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Hosts;
+using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Nodes;
 using Waverless.Outputs;
@@ -130,6 +131,34 @@ public sealed class OutputRouteTests
         }
 
         folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    [ExpectsLog(Faults.Functions)]
+    public async Task A_job_that_appends_beside_an_older_node_fails_and_stores_no_item()
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.UseDefaults("1.3")
+                .AddFunction(
+                    "app/job",
+                    (FunctionContext job) => job.AppendOutput("row"),
+                    f => f.OnMessage().Retry(attempts: 1)
+                )
+        );
+        var jobs = node.Services.GetRequiredService<IJobs>();
+        var gate = node.Services.GetRequiredService<ContextRule>().Formats;
+        gate.FindOldest = () => new(FormatLevel.Tagged, "Update node 2.");
+
+        var id = await jobs.EnqueueAsync("app/job");
+
+        Assert.Contains(
+            "output of 'app/job' yet. Update node 2.",
+            (await jobs.WaitAsync(id))?.Error
+        );
+        Assert.DoesNotContain(
+            "row",
+            await node.Client.GetStringAsync($"/_waverless/jobs/{id}/output")
+        );
     }
 
     private static void SignIn(WebApplication app) =>

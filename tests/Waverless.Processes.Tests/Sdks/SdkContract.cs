@@ -79,7 +79,11 @@ public abstract class SdkContract<TApp>(TApp app) : IClassFixture<TApp>
             .ToListAsync();
 
         Assert.Equal(
-            Enumerable.Range(0, 3000).Select(number => $"ä{number}").Append("succeeded"),
+            Enumerable
+                .Range(0, 3000)
+                .Select(number => $"ä{number}")
+                .Prepend("refused \U0001f600")
+                .Append("succeeded"),
             items.Select(item => item.Text)
         );
     }

@@ -66,6 +66,7 @@ public sealed class ContextApp : IAsyncLifetime
             public Task Mark(string key)
             {
                 if (key == "job") context.ReportProgress(0.5, "half");
+                context.AppendOutput(key);
                 return context.Store.SetAsync(key, context.Invocation.Event?.Kind ?? "no event");
             }
 

@@ -1,7 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Invocations;
+using Waverless.Jobs;
+using Waverless.Outputs;
 
 namespace Waverless.Scripts.CSharp.Context;
 
@@ -58,6 +61,19 @@ public sealed class ScriptContextTests(ContextApp app) : IClassFixture<ContextAp
                 () => app.Host.CallAsync("uses/read", $"\"{key}\""),
                 json => json is ['"', ..]
             );
+    }
+
+    [FullRunFact]
+    public async Task A_job_appends_output()
+    {
+        var services = app.Host.Services;
+        var id = await services
+            .GetRequiredService<IJobs>()
+            .EnqueueJsonAsync("uses/mark", "row", ct: Ct);
+
+        var items = services.GetRequiredService<IWorkOutputs>().OfJob(id).FollowAsync(ct: Ct);
+
+        Assert.Equal(["row", "succeeded"], await items.Select(item => item.Text).ToListAsync(Ct));
     }
 
     [FullRunFact]

@@ -35,6 +35,9 @@ public sealed class PooledWitPackageTests : GuestContract
         Assert.Null((await node.TryAsync("keys")).Error);
     }
 
+    [Fact]
+    public Task A_job_appends_output() => AssertJobOutputAsync();
+
     protected override async Task<GuestNode> StartAsync(string settings = "")
     {
         var node = await GuestNode.StartAsync(

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Functions;
 using Waverless.Invocations;
@@ -80,7 +81,7 @@ public sealed class JobOutputTests : OutputHost
         var appended = new TaskCompletionSource();
         await StartJobsAsync(job =>
         {
-            texts.ForEach(job.AppendOutput);
+            texts.ForEach(item => job.AppendOutput(item));
             appended.SetResult();
         });
         (Store.CanAppend, Store.LosesResults) = (appended.Task, true);
@@ -102,14 +103,47 @@ public sealed class JobOutputTests : OutputHost
         var text = new string('x', length);
         await StartJobsAsync(job =>
             Record.Exception(() =>
-                Enumerable.Repeat(text, count).ToList().ForEach(job.AppendOutput)
+                Enumerable.Repeat(text, count).ToList().ForEach(item => job.AppendOutput(item))
             )
         );
+        var meters = Host.Services.GetRequiredService<IMeterFactory>();
+        var (stored, overflows) = (0L, 0L);
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (one, _) =>
+        {
+            if (
+                one.Meter.Scope == meters
+                && one.Name is "waverless.output.stored" or "waverless.output.overflows"
+            )
+            {
+                listener.EnableMeasurementEvents(one);
+            }
+        };
+        listener.SetMeasurementEventCallback<long>(
+            (one, value, _, _) =>
+                Interlocked.Add(ref one.Unit == "By" ? ref stored : ref overflows, value)
+        );
+        listener.Start();
 
         var items = await (await RunJobAsync(fails: true)).FollowAsync(ct: Ct).ToListAsync(Ct);
 
         Assert.Equal((kept + 1, "failed"), (items.Count, items[^1].Text));
-        Assert.Contains("output", (await Jobs.ListAsync(ct: Ct)).Jobs[0].Error);
+        var failed = (await Jobs.ListAsync(ct: Ct)).Jobs[0];
+        Assert.Contains("output", failed.Error);
+        Assert.Equal((kept * (length + 32L), (long)failed.Attempts), (stored, overflows));
+    }
+
+    [Fact]
+    public async Task Half_of_a_surrogate_pair_is_refused()
+    {
+        await StartJobsAsync(job =>
+        {
+            Assert.Throws<ArgumentException>("text", () => job.AppendOutput("a\ud83d"));
+            Assert.Throws<ArgumentException>("text", () => job.AppendOutput("\ude00b"));
+            job.AppendOutput("\ud83d\ude00");
+        });
+
+        Assert.Equal("\ud83d\ude00 succeeded", await ReadAsync(await RunJobAsync()));
     }
 
     [Fact]

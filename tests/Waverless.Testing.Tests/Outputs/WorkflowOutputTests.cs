@@ -291,37 +291,30 @@ public sealed class WorkflowOutputTests : OutputHost
     }
 
     [Fact]
-    [ExpectsLog(Faults.Functions)]
-    public async Task A_called_function_that_appends_fails_with_advice_even_if_the_error_is_caught()
+    public async Task A_function_has_an_output_only_while_it_runs_as_a_job()
     {
+        var accepted = new List<bool>();
         await StartAsync(w =>
             w.AddFunction(
                     "app/work",
-                    (FunctionContext call) =>
-                        Record.Exception(() => call.AppendOutput("a")) is null,
-                    f => f.OnMessage()
+                    (FunctionContext call) => accepted.Add(call.AppendOutput("a")),
+                    f => f.Post().OnMessage()
                 )
                 .AddWorkflow(
                     "app/flow",
                     async (WorkflowContext flow, int _) =>
                     {
-                        try
-                        {
-                            await flow.Call("app/work");
-                        }
-                        catch (StepFailedException failure)
-                        {
-                            await flow.AppendOutput(failure.Message);
-                        }
+                        await flow.Call("app/work");
                     }
                 )
         );
+
+        await Host.Invoke("app/work", ct: Ct);
         var id = await Flows.StartAsync("app/flow", 1, ct: Ct);
 
-        Assert.Contains(
-            "Use flow.AppendOutput in a step",
-            await ReadAsync(Outputs.OfWorkflow("app/flow", id))
-        );
+        Assert.Equal("succeeded", await ReadAsync(Outputs.OfWorkflow("app/flow", id)));
+        Assert.Equal("a succeeded", await ReadAsync(await RunJobAsync()));
+        Assert.Equal([false, false, true], accepted);
     }
 
     private async Task TerminateAsync(string id)

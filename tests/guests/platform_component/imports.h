@@ -78,6 +78,7 @@ FROM(context, "current") void current(invocation *);
 FROM(context, "events") void all_events(events *);
 FROM(context, "secret") void secret(TEXT, result *);
 FROM(context, "progress") void progress(double, TEXT);
+FROM(context, "append-output") void append_output(TEXT, result *);
 FROM(context, "fail") void fail(int, TEXT, int, uint64_t);
 FROM(store, "get") void get(TEXT, result *);
 FROM(store, "get-many") void get_many(text *, int, result *);

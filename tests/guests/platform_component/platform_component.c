@@ -100,6 +100,7 @@ static void facts(void) {
 
 static void echo(void) {
   progress(0.5, S("half"));
+  append_output(S("half"), &(result){0});
   reply.text = given->input;
 }
 

@@ -122,6 +122,7 @@ WV_EXPORT(receive) void receive(void) {
 WV_EXPORT(job) void job(void) {
   assert(wv_current_priority() == WV_PRIORITY_LOW);
   WV_TRY(wv_report_progress(0.5, T("half")));
+  WV_TRY(wv_append_output(T("row 🌍")));
   wv_respond(wv_field(WV_INVOCATION, WV_TAG_FAIRNESS_KEY));
 }
 

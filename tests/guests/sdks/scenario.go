@@ -151,6 +151,7 @@ func job() {
 	current := wv.CurrentInvocation()
 	assert(current.Priority == wv.PriorityLow && current.App == "guest" && current.Function == "job")
 	check(wv.ReportProgress(0.5, "half"))
+	check(wv.AppendOutput("row 🌍"))
 	check(wv.Respond([]byte(current.FairnessKey)))
 }
 

@@ -93,6 +93,7 @@ export const { handler, incomingHandler } = app({
   job(call) {
     assert(call.priority === 'low' && call.request === null);
     call.reportProgress(0.5, 'half');
+    call.appendOutput('row 🌍');
     return call.fairnessKey;
   },
 

@@ -120,6 +120,7 @@ fn receive() -> Result {
 fn job() -> Result<String> {
     assert_eq!((invocation::priority(), invocation::attempt()), (Priority::Low, 1));
     report_progress(0.5, "half")?;
+    append_output("row 🌍")?;
     Ok(invocation::fairness_key().unwrap())
 }
 

@@ -95,6 +95,7 @@ export function receive(): void {
 export function job(): void {
   assert(invocation.priority() == Priority.Low && invocation.attempt() == 1);
   wv.reportProgress(0.5, "half");
+  wv.appendOutput("row 🌍");
   response.write(invocation.fairnessKey()!);
 }
 

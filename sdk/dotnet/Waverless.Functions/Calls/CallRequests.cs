@@ -1,3 +1,4 @@
+using System.Text;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Waverless.Functions.Connections;
@@ -10,6 +11,8 @@ internal sealed class CallRequests(NodeConnection node, ulong call)
 {
     /// <summary>Maximum length of a log message in characters. Longer ones are truncated.</summary>
     public const int LogCharactersMax = 16_384;
+
+    private static readonly UTF8Encoding StrictUtf8 = new(false, throwOnInvalidBytes: true);
 
     public ulong Call => call;
 
@@ -111,8 +114,12 @@ internal sealed class CallRequests(NodeConnection node, ulong call)
         );
     }
 
-    public void AppendOutput(string text) =>
+    public void AppendOutput(string text)
+    {
+        // Throws for half of a surrogate pair, which the protocol would replace.
+        _ = StrictUtf8.GetByteCount(text);
         node.Append(new OutputItem { Call = call, Text = text });
+    }
 
     private static ByteString Bytes(ReadOnlyMemory<byte> bytes) =>
         UnsafeByteOperations.UnsafeWrap(bytes);

@@ -222,6 +222,10 @@ final class CallContext implements FunctionContext {
 
     @Override
     public void appendOutput(String text) {
+        if (text.codePoints().anyMatch(point -> Character.getType(point) == Character.SURROGATE)) {
+            throw new IllegalArgumentException(
+                    "The output item has half of a surrogate pair. Split text between characters.");
+        }
         session.post(Kind.OUTPUT, new ProtoWriter().number(1, call.id()).text(2, text));
     }
 }

@@ -36,6 +36,11 @@ public final class ContractApp {
 
     @Function
     void output(FunctionContext context) {
+        try {
+            context.appendOutput("\ud83d");
+        } catch (IllegalArgumentException expected) {
+            context.appendOutput("refused \ud83d\ude00");
+        }
         for (int number = 0; number < 3000; number++) {
             context.appendOutput("\u00e4" + number);
         }

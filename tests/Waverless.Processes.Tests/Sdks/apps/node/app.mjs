@@ -12,6 +12,11 @@ const split = (text) => {
 app({
   echo: (call) => call.payload,
   output: (call) => {
+    try {
+      call.appendOutput('\ud83d');
+    } catch {
+      call.appendOutput('refused \u{1f600}');
+    }
     for (let number = 0; number < 3000; number++) call.appendOutput(`ä${number}`);
   },
   retry_later: (call) => {

@@ -14,6 +14,10 @@ async def retry_later(call: Call) -> None:
 
 @app.function
 def output(call: BlockingCall) -> None:
+    try:
+        call.append_output("\ud83d")
+    except UnicodeEncodeError:
+        call.append_output("refused \U0001f600")
     for number in range(3000):
         call.append_output(f"ä{number}")
 
