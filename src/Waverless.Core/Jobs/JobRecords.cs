@@ -303,7 +303,12 @@ internal sealed class JobRecords(
                                 next,
                                 result.Body.Span
                             ),
-                            result.Body,
+                            ScriptPeer
+                                .Of(catalog.Current, next)
+                                .Forward(
+                                    result,
+                                    SensitiveFields.Of(catalog.Current, new(home.App, function))
+                                ),
                             record
                         )
                     : null,

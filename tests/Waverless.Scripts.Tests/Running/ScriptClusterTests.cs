@@ -9,6 +9,7 @@ using Waverless.Hosting.Views;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Nodes;
+using Waverless.Scripts.Languages;
 
 namespace Waverless.Scripts.Running;
 
@@ -95,6 +96,26 @@ public sealed class ScriptClusterTests : IDisposable
             Encoding
                 .UTF8.GetString(JobMask.Apply(CatalogOf(host), job).Result!.Value.Body.Span)
                 .Trim()
+        );
+    }
+
+    [Fact]
+    public async Task A_continuation_has_the_sensitive_fields_of_the_result_that_it_receives()
+    {
+        await using var host = await ScriptTestHost.StartAsync(
+            scripts => scripts.Services.AddSingleton<IScriptLanguage>(new EchoLanguage()),
+            node => node.AddFunction("bank/issue", () => new Card("41114111"), f => f.OnMessage())
+        );
+        await host.DeployEchoAsync("a");
+        var jobs = host.Services.GetRequiredService<IJobs>();
+
+        var id = await jobs.EnqueueAsync("bank/issue", default, new() { Then = "a/echo" }, Ct);
+        var next = (await jobs.WaitAsync((await jobs.WaitAsync(id, Ct))!.ContinuedBy!, Ct))!;
+
+        Assert.Equal("41114111", next.Result!.Value.ReadJson<Card>()!.Number);
+        Assert.Equal(
+            "***",
+            JobMask.Apply(CatalogOf(host), next).Result!.Value.ReadJson<Card>()!.Number
         );
     }
 

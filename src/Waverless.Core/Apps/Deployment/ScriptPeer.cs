@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization.Metadata;
+using Waverless.Binary;
 using Waverless.Invocations;
 
 namespace Waverless.Apps;
@@ -50,6 +51,19 @@ internal readonly struct ScriptPeer(DeployedFunction? function)
         JsonTypeInfo input,
         JsonTypeInfo? output = null
     ) => Types is null ? json : Apply(json, new(value, input), output);
+
+    /// <summary>Returns a function's result as an input that names its sensitive fields.</summary>
+    public ReadOnlyMemory<byte> Forward(in InvocationResult result, SensitiveFields? declared) =>
+        Types is not null
+        && result.ContentType?.Split(';')[0] == WebJson.MediaType
+        && SensitiveFields.Union(declared, result.Head?.Sensitive ?? []) is { } fields
+            ? ScriptMarks.AddSensitive(
+                result.Body.Span,
+                from name in fields.Names
+                where name != FunctionManifest.WholePayload
+                select name == FunctionManifest.WholeResponse ? FunctionManifest.WholePayload : name
+            )
+            : result.Body;
 
     /// <summary>Declares the sensitive fields of a result on this node, for a call without JSON.</summary>
     public void Expect(JsonTypeInfo? output) => Apply(default, null, output);
