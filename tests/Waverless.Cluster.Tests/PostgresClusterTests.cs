@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace Waverless.ClusterProcesses;
 
 /// <summary>
@@ -134,6 +136,14 @@ public sealed class PostgresClusterTests
         await hosts.KillAsync(hosts.Nodes[owner]);
         await DisposableHosts.UntilWritableAsync(hosts.Nodes[0]);
         await app.DeployAsync(hosts.Nodes[0], 2);
+
+        // After the takeover, the counts lack nothing.
+        await Eventually.HoldsAsync(async () =>
+            JsonNode.Parse(
+                await hosts.Nodes[0].Http.GetStringAsync("/_waverless/api/v1/counts/jobs")
+            )!["silent"]
+                is null
+        );
         var added = await hosts.AddAsync();
         await app.AskAsync(added);
         tally.CheckAllResponded();

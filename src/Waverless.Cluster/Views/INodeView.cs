@@ -28,6 +28,9 @@ internal interface IMergedView : INodeView
     /// <summary>Whether the merged result describes the nodes that are down in its own way.</summary>
     bool ReportsDownNodes => false;
 
+    /// <summary>Whether nodes report only their partitions, so that none without any is missed.</summary>
+    bool CoversPartitions => false;
+
     /// <summary>
     /// Reports from the cluster's database, which also covers former nodes. Only the requested node reads
     /// this view, with the argument <c>node</c>. Null if there is none.

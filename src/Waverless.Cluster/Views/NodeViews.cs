@@ -296,7 +296,14 @@ internal sealed class NodeViews
             .Zip(responses)
             .Where(pair => pair.Second.Code == ViewResponse.NodeUnresponsive)
             .Select(pair => pair.First)
-            .Concat(view.ReportsDownNodes ? [] : SkippedNodes(query[NodeArgument]));
+            .Concat(
+                view.ReportsDownNodes
+                    ? []
+                    : SkippedNodes(query[NodeArgument])
+                        .Where(node =>
+                            !view.CoversPartitions || _cluster!.Owners.Map.ShardCountOf(node) > 0
+                        )
+            );
         return view.Merge(told, query, IdsOf(silent));
     }
 

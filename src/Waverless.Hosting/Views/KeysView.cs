@@ -10,6 +10,8 @@ namespace Waverless.Hosting.Views;
 internal sealed class KeysView(Node node, IStoreMaintenance maintenance)
     : MergedView<KvAppList, KvAppList>("kv", isPaged: true)
 {
+    public override bool CoversPartitions => true;
+
     protected override async ValueTask<ViewResult<KvAppList>> ReportAsync(
         ViewQuery query,
         CancellationToken ct

@@ -25,6 +25,8 @@ internal abstract class MergedView<TReport, TResponse>(string name, bool isPaged
 
     public virtual bool ReportsDownNodes => false;
 
+    public virtual bool CoversPartitions => false;
+
     public async ValueTask<ViewResponse> ReadAsync(ViewQuery query, CancellationToken ct) =>
         (isPaged ? ViewPage.Read(query, out _) : null) ?? (await ReportAsync(query, ct)).Response;
 

@@ -10,6 +10,8 @@ internal sealed class CountsView(StateCounter counter)
     /// <summary>Shorter than the time for which another node waits for the view.</summary>
     private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(8);
 
+    public override bool CoversPartitions => true;
+
     protected override async ValueTask<ViewResult<CountsInfo>> ReportAsync(
         ViewQuery query,
         CancellationToken ct

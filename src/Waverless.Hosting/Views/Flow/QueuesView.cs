@@ -18,6 +18,8 @@ internal sealed class QueuesView(Node node, TimeProvider time)
     // Each node reports this many keys, because a key's events can be spread over several nodes.
     private const int KeysMax = 100;
 
+    public override bool CoversPartitions => true;
+
     protected override ValueTask<ViewResult<QueueList>> ReportAsync(
         ViewQuery query,
         CancellationToken ct

@@ -41,6 +41,8 @@ internal sealed class WaitingView(Node node)
             ? AmbientCompartment.As(tenants.IdType).Key
             : null;
 
+    public override bool CoversPartitions => true;
+
     /// <summary>Returns the value of <c>after</c> that skips all earlier partitions.</summary>
     public static string StartOf(PartitionId partition) =>
         new Cursor(partition.Number, 0, default).ToString();

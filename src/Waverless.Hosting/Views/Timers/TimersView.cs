@@ -10,6 +10,8 @@ namespace Waverless.Hosting.Views;
 internal sealed class TimersView(Node node)
     : MergedView<TimerList, TimerList>("timers", isPaged: true)
 {
+    public override bool CoversPartitions => true;
+
     protected override async ValueTask<ViewResult<TimerList>> ReportAsync(
         ViewQuery query,
         CancellationToken ct
