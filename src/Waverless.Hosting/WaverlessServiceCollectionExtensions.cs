@@ -183,8 +183,8 @@ public static class WaverlessServiceCollectionExtensions
                     inner => new DeferredDeadLetters(inner)
                 )
         );
-        InjectedServices.Add(services);
         BulkRegistration.Add(services);
+        InjectedServices.Add(services);
         services.AddSingleton(provider => new SingletonTypes(
             ContextServices.EffectiveOf(services, provider)
         ));

@@ -33,13 +33,12 @@ internal sealed record FoundWork(
     /// <summary>Reads a status. Null if it is malformed.</summary>
     public static FoundWork? Read(PartitionId partition, KvEntry status)
     {
-        var key = Encoding.Latin1.GetString(status.Key.Span);
         if (status.Key.Span.StartsWith(JobRecords.Prefix))
         {
             return JobScan.Read(partition, status) is { } job
                 ? new(
                     job,
-                    TimeOf(job.CreatedAt) + key,
+                    TimeOf(job.CreatedAt) + Encoding.Latin1.GetString(status.Key.Span),
                     job.Function.Function,
                     (int)job.State,
                     job.Tenant,
@@ -48,15 +47,15 @@ internal sealed record FoundWork(
                 : null;
         }
 
-        if (WorkflowScan.Read(partition, status) is not { } flow)
-        {
-            return null;
-        }
+        return WorkflowScan.Read(partition, status) is { } flow ? Of(flow, status.Key.Span) : null;
+    }
 
+    public static FoundWork Of(Workflow flow, ReadOnlySpan<byte> statusKey)
+    {
         var tenant = WorkflowIds.TenantOf(flow.StoredId);
         return new(
             flow,
-            TimeOf(flow.CreatedAt) + key,
+            TimeOf(flow.CreatedAt) + Encoding.Latin1.GetString(statusKey),
             flow.Function.Function,
             (int)flow.State,
             tenant ?? flow.Context.Baggage.Compartment,

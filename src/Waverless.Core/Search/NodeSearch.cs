@@ -72,7 +72,7 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
         return new(found, next);
     }
 
-    /// <summary>Passes on the status of each match, without a scan for each page.</summary>
+    /// <summary>Passes on each match once, including workflows whose start is still queued.</summary>
     public async ValueTask ForEachAsync(
         WorkSearch search,
         Func<object, ValueTask> receive,
@@ -84,9 +84,25 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
 
         async ValueTask<bool> ReadAsync()
         {
-            await foreach (var (work, _) in MergeAsync(search, filter, PositionsPerScan, ct))
+            // A start that leaves its queue meanwhile is found by its status.
+            var queued = new HashSet<string>();
+            foreach (var (app, own) in filter.IsJob ? [] : FiltersOf(search, filter))
             {
-                await receive(work.Status);
+                await foreach (var work in QueuedStarts.FindAsync(Commits.Engine, app, own, ct))
+                {
+                    if (queued.Add(work.Position + app.Manifest.Name))
+                    {
+                        await receive(work.Status);
+                    }
+                }
+            }
+
+            await foreach (var (work, order) in MergeAsync(search, filter, PositionsPerScan, ct))
+            {
+                if (!queued.Contains(order))
+                {
+                    await receive(work.Status);
+                }
             }
 
             return true;
@@ -194,6 +210,22 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
         return caller.Demand(nameof(IWorkSearch), given, "tenant");
     }
 
+    private IEnumerable<(DeployedApp App, SearchFilter Filter)> FiltersOf(
+        WorkSearch search,
+        SearchFilter filter
+    ) =>
+        from app in Commits.Catalog.Apps.Values
+        where search.App is null || search.App == app.Manifest.Name
+        from name in NamesOf(app, search.Function)
+        select (
+            app,
+            filter with
+            {
+                Function = name,
+                HasTenantKeys = app.Manifest.Tenancy is not null,
+            }
+        );
+
     private async IAsyncEnumerable<(FoundWork Work, string Order)> MergeAsync(
         WorkSearch search,
         SearchFilter filter,
@@ -209,16 +241,14 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
         // A partition can also return the last match of the previous page, and the first of the next.
         List<PartitionMatches> sources =
         [
-            .. from app in Commits.Catalog.Apps.Values
-            where search.App is null || search.App == app.Manifest.Name
-            from name in NamesOf(app, search.Function)
-            let own = filter with
-            {
-                Function = name,
-                HasTenantKeys = app.Manifest.Tenancy is not null,
-            }
-            from partition in PartitionsOf(app, own)
-            select new PartitionMatches(new(Commits.Engine, partition), own, search.Limit + 2, ct)
+            .. from one in FiltersOf(search, filter)
+            from partition in PartitionsOf(one.App, one.Filter)
+            select new PartitionMatches(
+                new(Commits.Engine, partition),
+                one.Filter,
+                search.Limit + 2,
+                ct
+            )
             {
                 ScanSize = scanSize,
             },

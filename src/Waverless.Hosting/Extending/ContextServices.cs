@@ -7,6 +7,7 @@ using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
+using Waverless.Search;
 using Waverless.Sql;
 using Waverless.Timers;
 using Waverless.Workflows;
@@ -27,6 +28,7 @@ internal sealed class ContextServices(
         typeof(IJobs),
         typeof(IWorkflows),
         typeof(ITimers),
+        typeof(IBulkActions),
     ];
 
     private readonly ConcurrentDictionary<(ServiceDescriptor, object?), object> _singletons = new();

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Nodes;
 using Waverless.Search;
+using Waverless.Sql;
 
 namespace Waverless.Hosting;
 
@@ -12,16 +13,23 @@ internal static class BulkRegistration
         services.AddSingleton(provider =>
         {
             var source = provider.GetRequiredService<NodeSource>();
-            return new BulkActions(() => ServicesOf(source.Node));
+            return new BulkActions(() =>
+                ServicesOf(source.Node, ContextServices.FindOutbox(provider))
+            );
         });
-        services.AddSingleton<IBulkActions>(provider => provider.GetRequiredService<BulkActions>());
+        services.AddSingleton<IBulkActions>(provider => new JoinedBulkActions(
+            provider.GetRequiredService<BulkActions>(),
+            provider.GetRequiredService<NodeSource>(),
+            ContextServices.FindOutbox(provider)
+        ));
     }
 
-    private static BulkServices ServicesOf(Node node) =>
+    private static BulkServices ServicesOf(Node node, IWorkOutbox? outbox) =>
         new(
             node.Commits,
             node.Readiness,
             new(node.Jobs, node.DeadLetters, (Waverless.Events.DeadLetters)node.OwnDeadLetters),
-            new(node.Commits, node.Workflows)
+            new(node.Commits, node.Workflows),
+            outbox
         );
 }

@@ -2,6 +2,7 @@ using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Sql;
 using Waverless.Tenancy;
 using Waverless.Workflows;
 
@@ -9,7 +10,7 @@ namespace Waverless.Search;
 
 /// <summary>Stores the matches of a search, and changes them in batches.</summary>
 /// <remarks>Each change is conditional on the counted item, so a batch can be repeated.</remarks>
-internal sealed class BulkActions(Func<BulkServices> create) : IBulkActions
+internal sealed class BulkActions(Func<BulkServices> create)
 {
     public const int BatchItemsMax = 200;
 
@@ -252,6 +253,8 @@ internal sealed class BulkActions(Func<BulkServices> create) : IBulkActions
             new List<BulkItem>(),
             new List<BulkPart>()
         );
+        await Commits.OpenAsync(Services.Ready, search.App, ct);
+        await (Services.Outbox?.FlushAsync(retries: false, ct) ?? Task.CompletedTask);
         await new NodeSearch(Commits, Services.Ready).ForEachAsync(search, AddAsync, ct);
         await StoreAsync();
         return [.. parts];
@@ -346,5 +349,6 @@ internal sealed record BulkServices(
     CommitPipeline Commits,
     NodeReadiness Ready,
     BulkJobs Jobs,
-    BulkWorkflows Workflows
+    BulkWorkflows Workflows,
+    IWorkOutbox? Outbox
 );

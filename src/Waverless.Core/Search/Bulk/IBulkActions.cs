@@ -5,10 +5,13 @@ namespace Waverless.Search;
 /// <summary>Retries, cancels or terminates all jobs or workflows that match a search. Thread-safe.</summary>
 /// <remarks>
 /// Available through dependency injection. Operations are stored for 7 days. A tenant sees only its own.
-/// The changes are not part of a calling function's transaction.
+/// In a transaction, preparing or running an operation throws <see cref="InvalidOperationException"/>.
 /// </remarks>
 public interface IBulkActions
 {
+    /// <summary>Returns a service whose changes remain if the caller's transaction fails.</summary>
+    IBulkActions OutsideTransaction();
+
     /// <summary>Counts and stores the matches to which an action applies, without changing them.</summary>
     /// <param name="search">Selects the jobs or workflows. Its page size does not limit the matches.</param>
     /// <param name="action">The change that <see cref="RunAsync"/> will make.</param>

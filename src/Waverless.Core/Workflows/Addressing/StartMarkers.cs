@@ -19,12 +19,20 @@ internal sealed partial class StartMarkers(
     Func<bool> isUnderstood
 ) : IArrivalRule
 {
+    public const string Prefix = "workflow-start/";
+
     /// <summary>The message that only deletes outdated markers.</summary>
     public static WorkflowInput Check { get; } = new(WorkflowInputKind.Wake, Name: "markers");
 
     /// <summary>Returns the key of a marker. A plain start must not replace that of a restart.</summary>
     public static byte[] KeyOf(string function, string id, bool restarts) =>
-        Encoding.UTF8.GetBytes($"workflow-start/{function}/{id}/{(restarts ? "again" : "")}");
+        Encoding.UTF8.GetBytes($"{Prefix}{function}/{id}/{(restarts ? "again" : "")}");
+
+    /// <summary>Returns the workflow of a key. Null if the key is not that of a start.</summary>
+    public static (string Function, string Id)? Parse(ReadOnlySpan<byte> key) =>
+        Encoding.UTF8.GetString(key).Split('/') is [_, var function, .. var id, "" or "again"]
+            ? (function, string.Join('/', id))
+            : null;
 
     /// <summary>Returns the key that stores the last termination that names its run.</summary>
     public static byte[] TerminationOf(string function, string id) =>

@@ -138,7 +138,12 @@ internal sealed class WorkflowLocation(
                 || Status is null or { WasStopped: true }
                 || Status.EndedAt?.ToUnixTimeMilliseconds() < start.CreatedMs
             )
-            && DateTimeOffset.FromUnixTimeMilliseconds(start.CreatedMs) is var sent
+            && DateTimeOffset.FromUnixTimeMilliseconds(
+                Status is null && WorkflowInput.Of(start) is { Step: not 0 and var chosen }
+                    ? chosen
+                    : start.CreatedMs
+            )
+                is var sent
             ? WorkflowRecords.Starting(function, id, Status?.Restarted(sent).CreatedAt ?? sent) with
             {
                 Key = start.PartitionKey,

@@ -362,7 +362,10 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
                         is { Kind: WorkflowInputKind.Announce, Step: not 0, Restarts: false },
             }
             : await location.RestartedAsync(turn.StopRules.RestartTimeOf(turn), turn.StoppingToken);
-        run = run.WithKey(turn.Call.PartitionKey, turn.Host.Function);
+        run = run.WithKey(turn.Call.PartitionKey, turn.Host.Function) with
+        {
+            Context = WorkTags.In(turn.Event.Context.Baggage).Over(run.Context),
+        };
         if (
             await turn.Host.TryCommitAsync(location.Directory, location.Assign(claim, run))
             && location.IsLeftBehindBy(run)

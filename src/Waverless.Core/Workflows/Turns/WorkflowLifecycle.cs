@@ -234,7 +234,7 @@ internal sealed class WorkflowLifecycle(
     public void Announce()
     {
         var (input, createdAt) = (turn.Input, journal.Status.CreatedAt);
-        var tagged = WorkTags.In(turn.Call.Context.Baggage).Over(journal.Status.Context);
+        var tagged = WorkTags.In(turn.Event.Context.Baggage).Over(journal.Status.Context);
         journal.Status = journal.Status with { Context = tagged };
         journal.Put(journal.Status with { WaitsFor = ["start"], IsReserved = input.Step != 0 });
 
