@@ -3,7 +3,6 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Waverless.EntityFrameworkCore.Support;
-using Waverless.Hosting;
 using Waverless.Jobs;
 using Waverless.OutboxNode;
 using static Waverless.EntityFrameworkCore.Support.Shop;

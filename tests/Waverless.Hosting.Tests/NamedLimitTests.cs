@@ -6,7 +6,6 @@ using Waverless.Flow;
 using Waverless.Functions;
 using Waverless.Hosting.Support;
 using Waverless.Invocations;
-using Waverless.Sql;
 using Waverless.Workflows;
 
 namespace Waverless.Hosting;

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Apps;
 using Waverless.Kv;
 using Waverless.Nodes;
 

@@ -1,5 +1,4 @@
 using Waverless.Flow;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Outputs;
 using Waverless.Tenancy;

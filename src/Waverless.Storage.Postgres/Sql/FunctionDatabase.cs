@@ -1,8 +1,6 @@
 using System.Data;
 using System.Data.Common;
-using System.Diagnostics.CodeAnalysis;
 using Npgsql;
-using Waverless.Events;
 using Waverless.Hosting.Threads;
 using Waverless.Invocations;
 using Waverless.Kv.Logs;

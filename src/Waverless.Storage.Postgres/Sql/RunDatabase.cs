@@ -7,7 +7,6 @@ using Waverless.Kv.Logs;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 using Waverless.Sql;
-using Waverless.Storage.Postgres.Connections;
 using Waverless.Workflows;
 
 namespace Waverless.Storage.Postgres.Sql;

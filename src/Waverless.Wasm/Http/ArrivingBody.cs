@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
 using Waverless.Invocations;
-using Waverless.Runtime;
 using Waverless.Wasm.Instances;
 
 namespace Waverless.Wasm.Http;

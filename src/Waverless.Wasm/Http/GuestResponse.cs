@@ -3,7 +3,6 @@ using System.Diagnostics.CodeAnalysis;
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Invocations;
-using Waverless.Runtime;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Platform;
 

@@ -1,5 +1,4 @@
 using Waverless.Invocations;
-using Waverless.Runtime;
 using Waverless.Wasm.Instances;
 
 namespace Waverless.Wasm.Outbound;

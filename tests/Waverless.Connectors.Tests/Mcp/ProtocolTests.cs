@@ -8,7 +8,6 @@ using Waverless.Hosting;
 using Waverless.Jobs;
 using Waverless.Mcp;
 using Waverless.Runtime;
-using Waverless.Tenancy;
 using Waverless.Tools;
 using Waverless.Workflows;
 

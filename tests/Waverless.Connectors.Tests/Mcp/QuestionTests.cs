@@ -5,7 +5,6 @@ using ModelContextProtocol.Extensions.Tasks;
 using ModelContextProtocol.Protocol;
 using Waverless.Connectors.Support;
 using Waverless.Flow;
-using Waverless.Hosting;
 using Waverless.Mcp;
 using Waverless.Tools;
 using Waverless.Workflows;

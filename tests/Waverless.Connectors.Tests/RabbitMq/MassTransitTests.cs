@@ -6,7 +6,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Connectors.Guides;
 using Waverless.Connectors.Support;
 using Waverless.Events;
-using Waverless.Hosting;
 using Waverless.RabbitMQ;
 using Waverless.Runtime;
 

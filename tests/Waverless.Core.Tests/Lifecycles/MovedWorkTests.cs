@@ -1,5 +1,4 @@
 using Waverless.Binary;
-using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;

@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Binary;
 using Waverless.Compatibility;
-using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
-using Waverless.Hosting;
 using Waverless.Kv.Logs;
 using Waverless.Sql;
 

@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
-using Waverless.Apps;
 using Waverless.AspNetCore.Problems;
 using Waverless.Hosting.Api;
 using Waverless.Tenancy;

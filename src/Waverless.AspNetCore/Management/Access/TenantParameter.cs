@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using Waverless.Apps;
 using Waverless.AspNetCore.Problems;
 using Waverless.Hosting.Views;
 using Waverless.Tenancy;

@@ -1,4 +1,3 @@
-using Waverless.Kv;
 using Waverless.Kv.Messages;
 
 namespace Waverless.Workflows;

@@ -12,7 +12,6 @@ using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Nodes;
 using Waverless.Permissions;
-using Waverless.Repartitioning;
 using Waverless.Runtime;
 using Waverless.Tenancy;
 using Waverless.Workflows;

@@ -3,7 +3,6 @@ using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.AspNetCore.Hosts;
-using Waverless.History;
 using Waverless.Kv;
 using Waverless.Nodes;
 using Waverless.Timers;

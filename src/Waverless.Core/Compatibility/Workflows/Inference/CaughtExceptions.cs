@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Waverless.Workflows;
 
 namespace Waverless.Compatibility;
 
