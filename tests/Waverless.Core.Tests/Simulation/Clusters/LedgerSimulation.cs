@@ -2,6 +2,7 @@ using System.Globalization;
 using Waverless.Cluster;
 using Waverless.Cluster.Deployment;
 using Waverless.Cluster.Membership;
+using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Scheduling;
 using Waverless.Simulation.Databases;
@@ -177,6 +178,13 @@ internal sealed class LedgerSimulation
     /// <summary>Waits until no inbox or outbox on any node contains events.</summary>
     private async Task DrainAsync()
     {
+        // The backlog does not count outboxes, whose deliveries can wait for a scaled timeout.
+        for (var seconds = 0; await HasOutgoingAsync(); seconds++)
+        {
+            Assert.True(seconds < 600, "an outbox has events 10 minutes after the last fault");
+            await _sim.Loop.DelayAsync(1);
+        }
+
         var quiet = 0;
         Assert.True(
             await _sim.Loop.UntilAsync(
@@ -192,6 +200,43 @@ internal sealed class LedgerSimulation
             ),
             "events wait 10 minutes after the last fault"
         );
+    }
+
+    private async Task<bool> HasOutgoingAsync()
+    {
+        foreach (var node in _sim.Nodes.Values)
+        {
+            foreach (
+                var partition in node
+                    .Engine.Partitions.Where(node.Node.Cluster!.Owners.IsServed)
+                    .ToList()
+            )
+            {
+                try
+                {
+                    if (
+                        await node.Engine.ReadEventsAsync(
+                            partition,
+                            new("", EventState.Outbox),
+                            default,
+                            1,
+                            default
+                        )
+                        is [_]
+                    )
+                    {
+                        return true;
+                    }
+                }
+                catch (StorageException)
+                {
+                    // The partition is changing its owner.
+                    return true;
+                }
+            }
+        }
+
+        return false;
     }
 
     private async Task CheckAsync()
