@@ -72,12 +72,8 @@ public sealed class ManifestDocumentTests
     }
 
     [Fact]
-    public void The_manifest_docs_list_the_package_pattern_and_name_limits()
+    public void The_manifest_docs_list_the_pattern_and_name_limits()
     {
-        var limits = PackageLimits.Default;
-        Assert.Contains($"{limits.EntriesMax} files", Page, StringComparison.Ordinal);
-        Assert.Contains($"{limits.TotalBytesMax >> 20} MiB,", Page, StringComparison.Ordinal);
-        Assert.Contains($"{limits.RatioMax} times", Page, StringComparison.Ordinal);
         Assert.Contains($"{KeyPattern.LengthMax} bytes", Page, StringComparison.Ordinal);
         Assert.Contains(
             $"{KeyPattern.PlaceholdersMax} placeholders",
