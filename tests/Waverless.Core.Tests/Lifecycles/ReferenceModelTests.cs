@@ -128,9 +128,24 @@ public sealed class ReferenceModelTests
                     .Select(one => (one, random.Next(8) == 0 ? random.Next(1, 8) : 0));
             foreach (var (operations, crashAt) in rounds)
             {
+                // A reply of the clean-up that this cancellation starts would race with the cancellation.
+                var holdsCleanUp = CancelsAgain(operations) && !model.Paused.Contains("clean");
+                await (
+                    holdsCleanUp
+                        ? CompareAsync([new(Verb.Pause, "clean", 1)], 0)
+                        : Task.CompletedTask
+                );
                 await CompareAsync(operations, crashAt);
+                await (
+                    holdsCleanUp ? CompareAsync([new(Verb.Pause, "clean")], 0) : Task.CompletedTask
+                );
             }
         });
+
+        bool CancelsAgain(Operation[] operations) =>
+            operations[0] is { Verb: Verb.Cancel, Target: var id }
+            && model.Find(id) is { HasCancellation: true }
+            && model.Paused.Contains("order");
 
         async Task CompareAsync(Operation[] operations, int crashAt)
         {
@@ -139,10 +154,7 @@ public sealed class ReferenceModelTests
             var wasHeld = model.IsHeld;
 
             // After a crash, a further cancellation can also take a later reply of a paused clean-up along.
-            var cancelsAgain =
-                operations[0] is { Verb: Verb.Cancel, Target: var id }
-                && model.Find(id) is { HasCancellation: true }
-                && model.Paused.Contains("order");
+            var cancelsAgain = CancelsAgain(operations);
             foreach (var operation in operations)
             {
                 var label = $"{operation.Target}.{log.Count}";
