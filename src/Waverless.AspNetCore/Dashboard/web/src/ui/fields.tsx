@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { Button } from './basics';
 
 interface Common {
@@ -12,7 +12,8 @@ const typingPauseMs = 250;
 /** Text filter that is applied when the user stops typing. */
 export function SearchField({ label, value, onChange, hint }: Common & { hint?: string }) {
   const [text, setText] = useState(value);
-  useEffect(() => setText(value), [value]);
+  // A deferred effect would erase text that is typed before the first paint.
+  useLayoutEffect(() => setText(value), [value]);
   useEffect(() => {
     if (text === value) {
       return undefined;

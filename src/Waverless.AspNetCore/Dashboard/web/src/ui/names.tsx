@@ -1,4 +1,4 @@
-import { useEffect, useId, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useId, useState } from 'preact/hooks';
 import { get } from '../api/client';
 import type { AppList, FunctionList } from '../api/types';
 
@@ -41,7 +41,7 @@ function NameField({ label, value, onChange, find }: Props & { label: string; fi
   const [offered, setOffered] = useState<string[]>([]);
   const [isAsked, setAsked] = useState(false);
   const list = useId();
-  useEffect(() => setText(value), [value]);
+  useLayoutEffect(() => setText(value), [value]);
   useEffect(() => {
     if (!isAsked) {
       return undefined;
