@@ -22,7 +22,7 @@ public sealed class SearchTests(Site site)
         var (first, other) = (await EnqueueAsync("invoice:55"), await EnqueueAsync("invoice:56"));
         await EnqueueAsync("invoice:55");
         await tab.Field("Tags").FillAsync("invoice:55");
-        await tab.Page.WaitForURLAsync(url => url.Contains("tag=", StringComparison.Ordinal));
+        await Eventually.HoldsAsync(() => tab.Page.Url.Contains("tag="));
         await tab.Field("Created from").FillAsync("2020-01-01T00:00");
         await tab.SeeAsync(first);
 

@@ -45,7 +45,7 @@ public sealed class TenantTests(Site site)
         await tab.Field("Index").SelectOptionAsync("City,Weight");
         await tab.Field("City equals").FillAsync("Oslo");
         await tab.Field("Weight from").FillAsync("9.6");
-        await tab.Page.WaitForURLAsync(url => url.Contains("from=9.6"));
+        await Eventually.HoldsAsync(() => tab.Page.Url.Contains("from=9.6"));
         await Row(tab, "acme")
             .GetByText("parcel_2")
             .WaitForAsync(new() { State = WaitForSelectorState.Detached });
