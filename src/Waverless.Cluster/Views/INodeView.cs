@@ -28,7 +28,7 @@ internal interface IMergedView : INodeView
     /// <summary>Whether the merged result describes the nodes that are down in its own way.</summary>
     bool ReportsDownNodes => false;
 
-    /// <summary>Whether nodes report only their partitions, so that none without any is missed.</summary>
+    /// <summary>Whether the view is complete without the nodes that own no partition.</summary>
     bool CoversPartitions => false;
 
     /// <summary>

@@ -26,6 +26,8 @@ internal sealed record SearchFilter(
         (State ?? work.State) == work.State
         && (Function ?? work.Function) == work.Function
         && (Tenant is null || Tenant == ((HasTenantKeys ? work.Key : null) ?? work.Tenant))
+        && string.CompareOrdinal(work.Position, From) >= 0
+        && string.CompareOrdinal(work.Position, To) < 0
         && Tags.All(work.Tags.Contains);
 }
 
@@ -125,7 +127,6 @@ internal sealed class PartitionMatches(
                 if (
                     FoundWork.Read(store.Home, status) is { } work
                     && filter.Matches(work)
-                    && string.CompareOrdinal(work.Position, filter.From) >= 0
                     && string.CompareOrdinal(work.Position, below) < 0
                     && newest.Add(work.Position)
                     && newest.Count > ScanSize

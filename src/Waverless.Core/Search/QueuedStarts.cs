@@ -26,7 +26,10 @@ internal static class QueuedStarts
                 )
             )
             {
-                if (StartMarkers.Parse(marker.Key.Span) is not var (function, id))
+                if (
+                    StartMarkers.Parse(marker.Key.Span) is not var (function, id)
+                    || (filter.Function ?? function) != function
+                )
                 {
                     continue;
                 }
@@ -41,8 +44,6 @@ internal static class QueuedStarts
                     await location.OrQueuedAsync(ct) is { } run
                     && FoundWork.Of(run, WorkflowKeys.StatusOf(function, id)) is var work
                     && filter.Matches(work)
-                    && string.CompareOrdinal(work.Position, filter.From) >= 0
-                    && string.CompareOrdinal(work.Position, filter.To) < 0
                 )
                 {
                     yield return work;
