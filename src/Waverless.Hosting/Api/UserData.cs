@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Unicode;
+using Waverless.Binary;
 
 namespace Waverless.Hosting.Api;
 

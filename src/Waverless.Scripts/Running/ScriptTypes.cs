@@ -74,9 +74,7 @@ internal sealed class ScriptTypes(AppPackage package, UntypedResults? untyped) :
         {
             foreach (var name in SensitiveValues.SensitiveNamesOf(value, type))
             {
-                names = names.Add(
-                    name == FunctionManifest.WholeResponse ? FunctionManifest.WholePayload : name
-                );
+                names = names.Add(ScriptPeer.AsInput(name));
             }
 
             json = IsTyped ? ScriptValues.ToScript(json, value, type) : json;

@@ -100,11 +100,43 @@ public sealed class ScriptClusterTests : IDisposable
     }
 
     [Fact]
-    public async Task A_continuation_has_the_sensitive_fields_of_the_result_that_it_receives()
+    public async Task A_continuation_receives_sensitive_text_unchanged_and_hides_it()
+    {
+        const string Text = "4111 \"é\"\n4111";
+        await using var host = await ScriptTestHost.StartAsync(
+            scripts => scripts.Services.AddSingleton<IScriptLanguage>(new EchoLanguage()),
+            node =>
+                node.AddFunction(
+                    "bank/issue",
+                    () => Text,
+                    f => f.OnMessage().Sensitive("$response")
+                )
+        );
+        await host.DeployEchoAsync("a");
+        var jobs = host.Services.GetRequiredService<IJobs>();
+
+        var id = await jobs.EnqueueAsync("bank/issue", default, new() { Then = "a/echo" }, Ct);
+        var next = (await jobs.WaitAsync((await jobs.WaitAsync(id, Ct))!.ContinuedBy!, Ct))!;
+
+        Assert.Equal(Text, next.Result!.Value.ReadJson<string>());
+        Assert.Equal(["$payload"], SensitiveFields.Of(CatalogOf(host), next.Function)!.Names);
+    }
+
+    [Theory]
+    [InlineData("application/json")]
+    [InlineData("application/vnd.card+json")]
+    public async Task A_continuation_has_the_sensitive_fields_of_the_result_that_it_receives(
+        string type
+    )
     {
         await using var host = await ScriptTestHost.StartAsync(
             scripts => scripts.Services.AddSingleton<IScriptLanguage>(new EchoLanguage()),
-            node => node.AddFunction("bank/issue", () => new Card("41114111"), f => f.OnMessage())
+            node =>
+                node.AddFunction(
+                    "bank/issue",
+                    () => new Card("41114111"),
+                    f => f.OnMessage().ContentType(type)
+                )
         );
         await host.DeployEchoAsync("a");
         var jobs = host.Services.GetRequiredService<IJobs>();

@@ -1,5 +1,8 @@
 using System.Collections.Immutable;
+using System.Text.Encodings.Web;
+using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using System.Text.Unicode;
 using Waverless.Binary;
 using Waverless.Invocations;
 
@@ -53,17 +56,39 @@ internal readonly struct ScriptPeer(DeployedFunction? function)
     ) => Types is null ? json : Apply(json, new(value, input), output);
 
     /// <summary>Returns a function's result as an input that names its sensitive fields.</summary>
-    public ReadOnlyMemory<byte> Forward(in InvocationResult result, SensitiveFields? declared) =>
-        Types is not null
-        && result.ContentType?.Split(';')[0] == WebJson.MediaType
-        && SensitiveFields.Union(declared, result.Head?.Sensitive ?? []) is { } fields
-            ? ScriptMarks.AddSensitive(
-                result.Body.Span,
-                from name in fields.Names
-                where name != FunctionManifest.WholePayload
-                select name == FunctionManifest.WholeResponse ? FunctionManifest.WholePayload : name
-            )
-            : result.Body;
+    public ReadOnlyMemory<byte> Forward(in InvocationResult result, SensitiveFields? declared)
+    {
+        var body = result.Body.Span;
+        if (
+            Types is null
+            || SensitiveFields.Union(declared, result.Head?.Sensitive ?? []) is not { } fields
+            || fields.Names.All(name => name == FunctionManifest.WholePayload)
+            || body.IsEmpty
+            || !Utf8.IsValid(body)
+        )
+        {
+            return result.Body;
+        }
+
+        // A message has no media type, so the script reads any text other than JSON as a string.
+        return ScriptMarks.AddSensitive(
+            JsonSyntax.IsValid(body, int.MaxValue)
+                ? body
+                :
+                [
+                    (byte)'"',
+                    .. JsonEncodedText
+                        .Encode(body, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)
+                        .EncodedUtf8Bytes,
+                    (byte)'"',
+                ],
+            fields.Names.Where(name => name != FunctionManifest.WholePayload).Select(AsInput)
+        );
+    }
+
+    /// <summary>Returns the name that a sensitive field of a result has in an input.</summary>
+    public static string AsInput(string name) =>
+        name == FunctionManifest.WholeResponse ? FunctionManifest.WholePayload : name;
 
     /// <summary>Declares the sensitive fields of a result on this node, for a call without JSON.</summary>
     public void Expect(JsonTypeInfo? output) => Apply(default, null, output);

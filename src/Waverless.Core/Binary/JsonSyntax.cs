@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Waverless.Hosting;
+namespace Waverless.Binary;
 
 /// <summary>Recognizes JSON in data that has no media type.</summary>
 internal static class JsonSyntax
