@@ -1,7 +1,6 @@
 using System.Data;
 using System.Data.Common;
 using Npgsql;
-using Waverless.Hosting.Threads;
 using Waverless.Invocations;
 using Waverless.Kv.Logs;
 using Waverless.Runtime;
