@@ -19,7 +19,10 @@ public sealed class KillTests(Databases databases)
     ];
     private static readonly string[] Stages = ["ordered", "packed", "shipped", "billed", "filed"];
 
-    [FullRunTheory, InlineData("sqlite"), InlineData("mariadb")]
+    public static TheoryData<string> Providers =>
+        DeepRun.IsSelected ? ["sqlite", "mariadb"] : ["sqlite"];
+
+    [FullRunTheory, MemberData(nameof(Providers))]
     public async Task Each_committed_order_passes_each_stage_once(string provider)
     {
         Requires.Unix("exit codes of signals");
