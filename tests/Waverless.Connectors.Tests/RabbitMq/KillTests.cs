@@ -1,4 +1,7 @@
+using System.Collections.Concurrent;
 using Npgsql;
+using RabbitMQ.Client;
+using RabbitMQ.Client.Events;
 using Waverless.Connectors.Support;
 using Waverless.SampleProcesses;
 
@@ -54,11 +57,22 @@ public sealed class KillTests
                 });
             }
 
-            var published = new Dictionary<string, int>();
-            while (published.Count < sent)
+            var published = new ConcurrentDictionary<string, int>();
+            var consumer = new AsyncEventingBasicConsumer(channel);
+            consumer.ReceivedAsync += (_, message) =>
             {
-                var message = await channel.ReceiveAsync("crash-out");
                 published[message.BasicProperties.MessageId!] = int.Parse(message.Body.Span);
+                return Task.CompletedTask;
+            };
+            await channel.BasicConsumeAsync(
+                "crash-out",
+                autoAck: true,
+                consumer,
+                TestContext.Current.CancellationToken
+            );
+            while (published.Count is var count && count < sent)
+            {
+                await Eventually.HoldsAsync(() => published.Count > count, () => host.Output);
             }
 
             var rows = await QueryAsync("SELECT number FROM booked ORDER BY position");
