@@ -60,9 +60,12 @@ internal sealed record Options(string? JsonFile, IReadOnlyList<string> Only, boo
 
     /// <summary>Returns the selected benchmarks, in the order of the command line.</summary>
     public IEnumerable<IRow> Select(IReadOnlyList<IRow> rows) =>
-        Only.DefaultIfEmpty("")
-            .SelectMany(part =>
-                rows.Where(row => row.Name.Contains(part, StringComparison.OrdinalIgnoreCase))
-            )
-            .Distinct();
+        Only.DefaultIfEmpty("").SelectMany(part => Matching(rows, part)).Distinct();
+
+    /// <summary>Returns a value of <c>--only</c> that selects no row, or null.</summary>
+    public string? FindUnknown(IReadOnlyList<IRow> rows) =>
+        Only.FirstOrDefault(part => !Matching(rows, part).Any());
+
+    private static IEnumerable<IRow> Matching(IReadOnlyList<IRow> rows, string part) =>
+        rows.Where(row => row.Name.Contains(part, StringComparison.OrdinalIgnoreCase));
 }

@@ -146,4 +146,12 @@ IRow[] rows =
     new HelloRow("Node", "node_words", "node"),
     new HelloRow("Python", "python_words", "python3"),
 ];
+if (options.FindUnknown(rows) is { } unknown)
+{
+    await Console.Error.WriteLineAsync(
+        $"No row has '{unknown}' in its name. Rows: {string.Join(' ', rows.Select(row => row.Name))}"
+    );
+    return 2;
+}
+
 return await Run.AllAsync(rows, options);
