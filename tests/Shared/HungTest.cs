@@ -22,7 +22,7 @@ internal sealed class HungTestAttribute : BeforeAfterTestAttribute
             out var minutes
         )
             ? minutes
-            : DeepRun.Choose(6, 20)
+            : DeepRun.Choose(6, 60)
     );
 
     private readonly ConcurrentDictionary<string, Timer> _running = new();
