@@ -145,6 +145,7 @@ public sealed class CancelledHandlerTests
     }
 
     [DeepRunFact]
+    [Alone]
     public async Task An_endless_loop_ends_and_is_compensated()
     {
         await using var s = new ScriptedFlow();
