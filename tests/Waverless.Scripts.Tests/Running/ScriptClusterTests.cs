@@ -99,16 +99,16 @@ public sealed class ScriptClusterTests : IDisposable
         );
     }
 
-    [Fact]
-    public async Task A_continuation_receives_sensitive_text_unchanged_and_hides_it()
+    [Theory, InlineData(1), InlineData(1_000_000)]
+    public async Task A_continuation_receives_sensitive_text_unchanged_and_hides_it(int quotes)
     {
-        const string Text = "4111 \"é\"\n4111";
+        var text = "4111 é\n" + new string('"', quotes);
         await using var host = await ScriptTestHost.StartAsync(
             scripts => scripts.Services.AddSingleton<IScriptLanguage>(new EchoLanguage()),
             node =>
                 node.AddFunction(
                     "bank/issue",
-                    () => Text,
+                    () => text,
                     f => f.OnMessage().Sensitive("$response")
                 )
         );
@@ -118,7 +118,9 @@ public sealed class ScriptClusterTests : IDisposable
         var id = await jobs.EnqueueAsync("bank/issue", default, new() { Then = "a/echo" }, Ct);
         var next = (await jobs.WaitAsync((await jobs.WaitAsync(id, Ct))!.ContinuedBy!, Ct))!;
 
-        Assert.Equal(Text, next.Result!.Value.ReadJson<string>());
+        Assert.True(next.State == JobState.Succeeded, next.Error);
+        // The status keeps no large result.
+        Assert.Equal(quotes == 1 ? text : null, next.Result?.ReadJson<string>());
         Assert.Equal(["$payload"], SensitiveFields.Of(CatalogOf(host), next.Function)!.Names);
     }
 

@@ -62,7 +62,6 @@ internal readonly struct ScriptPeer(DeployedFunction? function)
         if (
             Types is null
             || SensitiveFields.Union(declared, result.Head?.Sensitive ?? []) is not { } fields
-            || fields.Names.All(name => name == FunctionManifest.WholePayload)
             || body.IsEmpty
             || !Utf8.IsValid(body)
         )
@@ -70,20 +69,22 @@ internal readonly struct ScriptPeer(DeployedFunction? function)
             return result.Body;
         }
 
-        // A message has no media type, so the script reads any text other than JSON as a string.
-        return ScriptMarks.AddSensitive(
-            JsonSyntax.IsValid(body, int.MaxValue)
-                ? body
-                :
-                [
-                    (byte)'"',
-                    .. JsonEncodedText
-                        .Encode(body, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)
-                        .EncodedUtf8Bytes,
-                    (byte)'"',
-                ],
-            fields.Names.Where(name => name != FunctionManifest.WholePayload).Select(AsInput)
-        );
+        var names = fields
+            .Names.Where(name => name != FunctionManifest.WholePayload)
+            .Select(AsInput);
+        if (JsonSyntax.IsValid(body, int.MaxValue))
+        {
+            return ScriptMarks.AddSensitive(body, names);
+        }
+
+        if (!names.Contains(FunctionManifest.WholePayload))
+        {
+            return result.Body;
+        }
+
+        // Only JSON can have marks. The script reads other text as a string anyway.
+        var text = JsonEncodedText.Encode(body, JavaScriptEncoder.UnsafeRelaxedJsonEscaping);
+        return ScriptMarks.AddSensitive([(byte)'"', .. text.EncodedUtf8Bytes, (byte)'"'], names);
     }
 
     /// <summary>Returns the name that a sensitive field of a result has in an input.</summary>
