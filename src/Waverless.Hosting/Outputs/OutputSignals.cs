@@ -28,41 +28,40 @@ internal sealed class OutputSignals(NodeSource source, IServiceProvider services
     /// <summary>Registers a reader of a job's key or a workflow's stored id.</summary>
     public Topic Subscribe(string id)
     {
+        // A watch can begin after the host has disposed its services.
+        var views = services.GetRequiredService<NodeViews>();
         var hash = OutputChanges.TopicOf(id);
         lock (_lock)
         {
             var topic = _topics[hash] = _topics.GetValueOrDefault(hash) ?? new(this, hash);
             topic.Readers++;
-            WatchNewNodes();
+            WatchNewNodes(views);
             return topic;
         }
     }
 
-    private void WatchNewNodes()
+    private void WatchNewNodes(NodeViews views)
     {
         foreach (var id in Nodes.Where(_watched.Add))
         {
             // BackgroundTasks would count the wait as work, so a test host would never be idle.
             TaskScheduler.Default.StartDetached(() =>
             {
-                Node.Health.Observe(WatchAsync(id), "the readers of output");
+                Node.Health.Observe(WatchAsync(views, id), "the readers of output");
                 return Task.CompletedTask;
             });
         }
     }
 
-    private async Task WatchAsync(NodeId id)
+    private async Task WatchAsync(NodeViews views, NodeId id)
     {
         var (node, last) = (Node, default(OutputChangesView.Changes));
-        var views = node.Foundation.Tasks.IsStopping
-            ? null
-            : services.GetRequiredService<NodeViews>();
         var versions = VersionsOf(node);
         await new BackgroundLoop(node.Parts.Delays, BatchDelay).RunAsync(async () =>
         {
             last = node.Foundation.Tasks.IsStopping
                 ? null
-                : await OutputChangesView.WaitAsync(views!, id, last);
+                : await OutputChangesView.WaitAsync(views, id, last);
             (var earlier, versions) = (versions, VersionsOf(node));
             lock (_lock)
             {
@@ -87,7 +86,7 @@ internal sealed class OutputSignals(NodeSource source, IServiceProvider services
                     return Round.Done;
                 }
 
-                WatchNewNodes();
+                WatchNewNodes(views);
                 return last is null ? Round.After(RetryDelay) : Round.Later;
             }
         });
