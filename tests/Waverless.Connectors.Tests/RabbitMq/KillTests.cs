@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text;
 using Npgsql;
 using RabbitMQ.Client;
 using RabbitMQ.Client.Events;
@@ -57,11 +58,13 @@ public sealed class KillTests
                 });
             }
 
-            var published = new ConcurrentDictionary<string, int>();
+            // The consumer hides exceptions, so messages are parsed later.
+            var published = new ConcurrentDictionary<(string? Id, string Body), bool>();
             var consumer = new AsyncEventingBasicConsumer(channel);
             consumer.ReceivedAsync += (_, message) =>
             {
-                published[message.BasicProperties.MessageId!] = int.Parse(message.Body.Span);
+                var body = Encoding.UTF8.GetString(message.Body.Span);
+                published[(message.BasicProperties.MessageId, body)] = true;
                 return Task.CompletedTask;
             };
             await channel.BasicConsumeAsync(
@@ -81,7 +84,14 @@ public sealed class KillTests
                 rows.GroupBy(number => number % Keys),
                 own => Assert.Equal(own.Order(), own)
             );
-            Assert.Equal(Enumerable.Range(0, sent), published.Values.Order());
+            Assert.Equal(
+                sent,
+                published.Keys.Select(one => one.Id).OfType<string>().Distinct().Count()
+            );
+            Assert.Equal(
+                Enumerable.Range(0, sent),
+                published.Keys.Select(one => int.Parse(one.Body, provider: null)).Order()
+            );
         }
         finally
         {
