@@ -193,6 +193,7 @@ public sealed class ClusterLockTests
 
     [DeepRunTheory]
     [MemberData(nameof(Seeds))]
+    [ExpectsLog(LogId.SuspicionRefuted)]
     public void No_update_under_a_lock_is_lost_when_random_nodes_crash(int seed)
     {
         var sim = new ClusterSim(seed) { Moves = true };
