@@ -41,7 +41,7 @@ internal interface IWorkflowHost
     /// <summary>Revision of the commit that contains the event of the invocation.</summary>
     ulong EventRevision { get; }
 
-    /// <summary>The event of the invocation and its lane. Null if another node owns the event.</summary>
+    /// <summary>The event and its lane. Null after the invocation, or if another node owns it.</summary>
     (FunctionLane Lane, PendingEvent Event)? Source { get; }
 
     /// <summary>Name to which the event was sent, which can be a former name.</summary>

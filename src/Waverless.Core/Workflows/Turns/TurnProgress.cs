@@ -1,5 +1,6 @@
 using Waverless.Diagnostics;
 using Waverless.Events;
+using Waverless.Invocations;
 
 namespace Waverless.Workflows;
 
@@ -306,11 +307,9 @@ internal sealed class TurnProgress(
     /// <summary>Completes a waiting message with the next checkpoint.</summary>
     public void Complete(PendingEvent message)
     {
-        turn.Outbox.Batch.Commit.Complete(
-            turn.Host.Source!.Value.Lane.Utf8Function,
-            message.State,
-            message.Position
-        );
+        var (lane, _) =
+            turn.Host.Source ?? throw new ObjectDisposedException(nameof(IInvocationHost));
+        turn.Outbox.Batch.Commit.Complete(lane.Utf8Function, message.State, message.Position);
         _completed.Add(message);
     }
 

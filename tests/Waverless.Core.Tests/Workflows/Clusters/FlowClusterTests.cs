@@ -30,6 +30,12 @@ public sealed class FlowClusterTests(ITestOutputHelper output)
     public void Events_resume_after_the_release_of_their_shard_has_failed() =>
         Assert.Null(Difference(34, Disturbed(34, hasDatabase: true).Run()));
 
+    /// <summary>With this seed, an invocation ends after its turn has taken a waiting message.</summary>
+    [DeepRunFact]
+    [ExpectsLog(Faults.Clock | Faults.Database | Faults.Peers | Faults.Store, LogId.NotAdmitted)]
+    public void A_turn_that_outlives_its_invocation_logs_no_exception() =>
+        Assert.Null(Difference(967428690, Disturbed(967428690, hasDatabase: true).Run()));
+
     /// <summary>With this seed, a node replies to a workflow before it has read that app's layout.</summary>
     [DeepRunFact]
     [ExpectsLog(Faults.Clock | Faults.Peers | Faults.Store)]
