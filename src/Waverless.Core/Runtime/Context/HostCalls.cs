@@ -206,10 +206,7 @@ internal static class HostCalls
     public static HostUse UseHost(this FunctionContext context) =>
         context.Gate.TryBegin()
             ? new HostUse(context)
-            : throw new ObjectDisposedException(
-                nameof(IInvocationHost),
-                CallGate.Ended(context.Address).Message
-            );
+            : throw ClosedHost.CreateException(CallGate.Ended(context.Address).Message);
 
     /// <summary>
     /// Waits for earlier reads and writes. Then registers an operation that can run concurrently with

@@ -428,11 +428,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         {
             // The function stopped because its token was cancelled. The invocation has already ended.
         }
-        catch (Exception e)
-            when (e
-                    is InvocationRefusedException
-                        or ObjectDisposedException { ObjectName: nameof(IInvocationHost) }
-            )
+        catch (Exception e) when (e is InvocationRefusedException || ClosedHost.IsCauseOf(e))
         {
             // The node has refused an operation, because it stops or the partition has moved.
         }

@@ -307,8 +307,7 @@ internal sealed class TurnProgress(
     /// <summary>Completes a waiting message with the next checkpoint.</summary>
     public void Complete(PendingEvent message)
     {
-        var (lane, _) =
-            turn.Host.Source ?? throw new ObjectDisposedException(nameof(IInvocationHost));
+        var (lane, _) = turn.Host.Source ?? throw ClosedHost.CreateException();
         turn.Outbox.Batch.Commit.Complete(lane.Utf8Function, message.State, message.Position);
         _completed.Add(message);
     }

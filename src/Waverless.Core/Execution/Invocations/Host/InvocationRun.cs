@@ -455,7 +455,7 @@ internal sealed class InvocationRun : IDisposable
     {
         if (HasEnded)
         {
-            throw Closed();
+            throw ClosedHost.CreateException();
         }
     }
 
@@ -468,12 +468,6 @@ internal sealed class InvocationRun : IDisposable
         Transaction = null;
         _held.Close(Contention.Memory, Call.Address.App);
     }
-
-    private static ObjectDisposedException Closed() =>
-        new(
-            nameof(IInvocationHost),
-            "The invocation has ended, and its host can no longer be used."
-        );
 
     private static T Publish<T>(ref T? slot, T created)
         where T : class => Interlocked.CompareExchange(ref slot, created, null) ?? created;
