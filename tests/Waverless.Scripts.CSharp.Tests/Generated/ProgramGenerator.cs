@@ -53,7 +53,7 @@ internal sealed partial class ProgramGenerator(int seed)
     private static readonly string[] Bits = Split(
         """
         #T & #T ¦ #T | #T ¦ #T ^ #T ¦ ~#T ¦ #T << #i ¦ #T >> #i ¦ #T >>> #k ¦ #T << #k ¦ #T >> #k
-        Opaque(`T.RotateLeft(#T, #i)) ¦ Opaque(`T.RotateRight(#T, #k))
+        `T.RotateLeft(#T, #i) ¦ `T.RotateRight(#T, #k)
         `T.PopCount(#T) ¦ `T.LeadingZeroCount(#T)
         """
     );

@@ -11,6 +11,13 @@ public sealed class RandomProgramTests
 {
     private const int Methods = 30;
 
+    /// <summary>Turns off the JIT's optimizer for the expected results. The IL stays the same.</summary>
+    /// <remarks>
+    /// The optimizer of .NET 10 lets a division in a loop throw before earlier assignments. On x64, it
+    /// also compares a rotated value with 0 by a flag that the rotation does not set.
+    /// </remarks>
+    private const string Unoptimized = "[assembly: System.Diagnostics.Debuggable(true, true)]";
+
     private static MetadataReference[] References => field ??= ReadReferences();
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -60,17 +67,16 @@ public sealed class RandomProgramTests
             {{string.Join('\n', methods)}}
             }
             """;
-        var library = Compile(seed, harness, source);
 
         // The compiler in the sandbox is slow, so most programs are deployed as libraries.
         await host.DeployAsync(
             "random",
             seed % 20 == 0
                 ? Script.CSharp(source).WithFile("harness.cs", harness)
-                : Script.Library(library)
+                : Script.Library(Compile(seed, harness, source))
         );
         var context = new AssemblyLoadContext(null, isCollectible: true);
-        using var stream = new MemoryStream(library);
+        using var stream = new MemoryStream(Compile(seed, Unoptimized, harness, source));
         var run = context.LoadFromStream(stream).GetType("Harness")!.GetMethod("Run")!;
         for (var i = 0; i < Methods; i++)
         {

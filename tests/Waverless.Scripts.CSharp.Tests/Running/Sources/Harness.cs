@@ -4,7 +4,6 @@ global using System.Linq;
 global using System.Threading.Tasks;
 using System.Globalization;
 using System.Numerics;
-using System.Runtime.CompilerServices;
 
 /// <summary>The fixed part of a random program. The other part has <c>Methods</c>.</summary>
 public static partial class Harness
@@ -120,10 +119,6 @@ public static partial class Harness
     private static string Cut(string text) => text.Length > 20 ? text[^20..] : text;
 
     private static T Same<T>(T value) => value;
-
-    // On x64, the JIT of .NET 10 compares a rotated value with 0 by a flag that the rotation does not set.
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private static T Opaque<T>(T value) => value;
 
     private static T Square<T>(T value)
         where T : INumber<T> => value * value;
