@@ -292,6 +292,47 @@ public sealed class FunctionRowTests(Databases databases)
         await shop.Database.ExpectAsync("row 0", "row 1", "row 2", "job 0", "job 1", "job 2");
     }
 
+    [Fact]
+    public async Task A_step_that_blocks_for_the_lock_of_a_parallel_step_lets_that_step_commit()
+    {
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var locked = new ManualResetEventSlim();
+        await using var shop = await StartAsync(
+            databases,
+            "sqlite",
+            waverless =>
+                waverless.AddWorkflow(
+                    "shop/flow",
+                    (WorkflowContext flow, int _) =>
+                        Task.WhenAll(
+                            flow.Step(
+                                "holds",
+                                async () =>
+                                {
+                                    await started.Task;
+                                    Save(flow.Services.GetRequiredService<ShopDb>(), "first");
+                                    locked.Set();
+                                }
+                            ),
+                            flow.Step(
+                                "blocks",
+                                () =>
+                                {
+                                    started.TrySetResult();
+                                    locked.Wait(Ct);
+                                    Save(flow.Services.GetRequiredService<ShopDb>(), "second");
+                                    return Task.CompletedTask;
+                                }
+                            )
+                        )
+                )
+        );
+
+        await shop.Get<IWorkflows>().StartAsync("shop/flow", 0, ct: Ct);
+
+        await shop.Database.ExpectAsync("first", "second");
+    }
+
     [Theory]
     [InlineData("sqlite", false), InlineData("postgres", false), InlineData("postgres", true)]
     public async Task A_step_that_changes_the_context_of_its_workflow_fails_with_advice(

@@ -116,6 +116,9 @@ internal sealed record Behaviors
     /// <summary>Whether new workflows run only declared clean-up, and wait after a bug.</summary>
     public bool ScopedWorkflows { get; init; }
 
+    /// <summary>Whether a step that may block for the rows of another starts on its own thread.</summary>
+    public bool SeparateParallelSteps { get; init; }
+
     /// <summary>Whether timers wait for their runs, end their events, and survive an equal set.</summary>
     public bool StrictTimers { get; init; }
 

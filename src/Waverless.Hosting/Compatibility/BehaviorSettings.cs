@@ -135,6 +135,7 @@ internal static class BehaviorSettings
             CheckContentRoot = from13,
             ReportFailedWorkflows = from13,
             ScopedWorkflows = from13 && set.StrictCancellation != false,
+            SeparateParallelSteps = from13,
             CompareAllKeyCopies = from13,
         };
     }

@@ -96,22 +96,67 @@ public sealed class WorkflowSqlTests : IAsyncDisposable
         Assert.True(await listener.WaitAsync(TimeSpan.FromSeconds(30), Ct));
     }
 
-    [Fact]
-    public async Task More_steps_than_connections_can_run_at_the_same_time()
+    [Theory, InlineData(null), InlineData("1.3")]
+    public async Task More_steps_than_connections_can_run_at_the_same_time(string? level)
     {
-        var workflow = await RunAsync(async flow =>
-        {
-            await Task.WhenAll(
-                Enumerable
-                    .Range(0, 80)
-                    .Select(i =>
-                        flow.Step(i % 2 == 0 ? "same" : $"{i}", () => InsertAsync(flow, i))
-                    )
-            );
-            return await flow.Step("count", CountAsync);
-        });
+        var workflow = await RunAsync(
+            async flow =>
+            {
+                await Task.WhenAll(
+                    Enumerable
+                        .Range(0, 80)
+                        .Select(i =>
+                            flow.Step(i % 2 == 0 ? "same" : $"{i}", () => InsertAsync(flow, i))
+                        )
+                );
+                return await flow.Step("count", CountAsync);
+            },
+            level
+        );
 
         Assert.Equal(("80", null), (workflow.Result?.Text, workflow.Error));
+    }
+
+    [Theory, InlineData("new"), InlineData("known")]
+    public async Task A_step_that_blocks_for_the_row_of_a_parallel_step_lets_that_step_commit(
+        string name
+    )
+    {
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var locked = new ManualResetEventSlim();
+        async Task HoldAsync(WorkflowContext flow)
+        {
+            await started.Task;
+            await InsertAsync(flow, 2);
+            locked.Set();
+        }
+
+        Task<int> Block(WorkflowContext flow)
+        {
+            started.TrySetResult();
+            locked.Wait(Ct);
+            var sql = flow.Services.GetRequiredService<NpgsqlTransaction>();
+            using var insert = new NpgsqlCommand(
+                "INSERT INTO orders VALUES (2, 'tea'), (3, 'tea') ON CONFLICT DO NOTHING",
+                sql.Connection,
+                sql
+            );
+            return Task.FromResult(insert.ExecuteNonQuery());
+        }
+
+        var workflow = await RunAsync(
+            async flow =>
+            {
+                await flow.Step("known", () => InsertAsync(flow, 1));
+                var holds = flow.Step("holds", () => HoldAsync(flow));
+                var blocks = flow.Step(name, () => Block(flow));
+                await Task.WhenAll(holds, blocks);
+                return await blocks;
+            },
+            level: "1.3"
+        );
+
+        Assert.Equal(("1", 3), (workflow.Result?.Text, await CountAsync()));
     }
 
     [Fact]
@@ -175,19 +220,30 @@ public sealed class WorkflowSqlTests : IAsyncDisposable
 
     private Task<long> CountAsync() => SqlDatabase.CountAsync(_database, "orders");
 
-    private Task<PostgresHost> StartAsync(Func<WorkflowContext, Task<long>> code) =>
+    private Task<PostgresHost> StartAsync(
+        Func<WorkflowContext, Task<long>> code,
+        string? level = null
+    ) =>
         PostgresHost.StartAsync(
             _database,
             waverless =>
                 waverless
                     .AddWorkflow(Function, (WorkflowContext flow, string _) => code(flow))
-                    .Configure(options => options.DrainTimeout = TimeSpan.FromMilliseconds(100))
+                    .Configure(options =>
+                        (options.Defaults, options.DrainTimeout) = (
+                            level,
+                            TimeSpan.FromMilliseconds(100)
+                        )
+                    )
         );
 
-    private async Task<Workflow> RunAsync(Func<WorkflowContext, Task<long>> code)
+    private async Task<Workflow> RunAsync(
+        Func<WorkflowContext, Task<long>> code,
+        string? level = null
+    )
     {
         await SqlDatabase.RunAsync(_database, SqlDatabase.Tables);
-        _host = await StartAsync(code);
+        _host = await StartAsync(code, level);
         var id = await WorkflowsOf(_host).StartAsync(Function, ct: Ct);
         return (await WorkflowsOf(_host).WaitAsync(Function, id, Ct))!;
     }

@@ -168,6 +168,9 @@ internal sealed class StepAttempt : IDisposable
 
     public bool IsAbandoned { get; set; }
 
+    /// <summary>Whether another step can hold database locks that only the turn releases.</summary>
+    public bool MayWaitForTurn { get; init; }
+
     /// <summary>Null if the host has no middleware.</summary>
     public StepMiddleware? Middleware { get; set; }
 

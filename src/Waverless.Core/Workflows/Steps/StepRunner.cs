@@ -26,10 +26,15 @@ internal sealed class StepRunner(
 
     public StepLimits Limits => field ??= new(turn, run.Open, steps);
 
+    private bool SeparatesSteps =>
+        turn.Host.Behaviors.SeparateParallelSteps
+        && turn.Function.Resources.Environment.HasTransactions;
+
     /// <summary>Starts the steps that are ready.</summary>
     public void StartSteps()
     {
         _lastStart = Task.CompletedTask;
+        var mayHoldRows = steps.Count > 0;
         while (run.Open.TakeReadyStep() is { } step)
         {
             if (step.Declaration is { } declaration)
@@ -51,6 +56,7 @@ internal sealed class StepRunner(
             var attempt = new StepAttempt(turn.Function.Resources.InterruptToken)
             {
                 Permit = permit,
+                MayWaitForTurn = mayHoldRows && SeparatesSteps,
             };
             steps.Add(step.Number, attempt);
             if (turn.InterruptRules.InterruptsSteps(run))
@@ -77,6 +83,7 @@ internal sealed class StepRunner(
 
             var usesSql = definition.UsesSql(step.Item.Name);
             attempt.Ended = ExecuteAsync(step, scope, usesSql, attempt);
+            mayHoldRows |= !attempt.Ended.IsCompleted || scope.HasWrites;
             if (!usesSql && scope.Transaction is { IsQueued: false })
             {
                 // The step that was just started holds a database connection. Start no more steps for
@@ -290,6 +297,7 @@ internal sealed class StepRunner(
         // A step with SQL has waited for its connection, and must not use the state of the turn here.
         if (
             step.Timeout is null
+            && !attempt.MayWaitForTurn
             && (
                 usesSql
                 || (
@@ -302,8 +310,8 @@ internal sealed class StepRunner(
             return await Start();
         }
 
-        // Code that blocks its thread must not keep the turn from receiving a timeout or an event. The steps
-        // therefore start on another thread, but still one at a time.
+        // Code that blocks its thread must not keep the turn from receiving a timeout or an event, or from
+        // committing another step. The steps therefore start on another thread, but still one at a time.
         var started = new TaskCompletionSource();
         if (!usesSql)
         {
