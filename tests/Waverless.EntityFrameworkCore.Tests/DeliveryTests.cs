@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.EntityFrameworkCore.Relational;
@@ -6,6 +7,7 @@ using Waverless.Hosting;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.OutboxNode;
+using Waverless.Outputs;
 using Waverless.Runtime;
 using Waverless.Tenancy;
 using static Waverless.EntityFrameworkCore.Support.Shop;
@@ -194,6 +196,35 @@ public sealed class DeliveryTests(Databases databases)
         );
     }
 
+    [Fact]
+    [ExpectsLog(Faults.Store)]
+    public async Task A_job_that_gets_its_result_from_the_inbox_keeps_the_output_of_its_run()
+    {
+        var runs = 0;
+        await using var shop = await StartAsync(
+            databases,
+            "sqlite",
+            waverless =>
+                waverless
+                    .DecorateStorage((inner, _) => new FirstResultRejected(inner))
+                    .AddFunction(
+                        "shop/import",
+                        (FunctionContext job, string text, ShopDb db) =>
+                        {
+                            job.AppendOutput($"run {++runs}");
+                            return db.WriteAsync(text);
+                        },
+                        f => f.OnMessage()
+                    )
+        );
+
+        var id = await shop.Jobs.EnqueueTextAsync("shop/import", "row", null, Ct);
+        var items = await shop.Get<IWorkOutputs>().OfJob(id).FollowAsync(ct: Ct).ToListAsync(Ct);
+
+        Assert.Equal(["run 1", "succeeded"], items.Select(item => item.Text));
+        await shop.Database.ExpectAsync("row");
+    }
+
     private static void AddOld(IWaverlessBuilder waverless) =>
         waverless.AddFunction(
             "shop/old",
@@ -220,5 +251,21 @@ public sealed class DeliveryTests(Databases databases)
 
         await transaction.CommitAsync(Ct);
         return id;
+    }
+
+    /// <summary>Rejects the first result of a run whose rows have committed.</summary>
+    private sealed class FirstResultRejected(IStorageEngine inner) : DelegatingStorageEngine(inner)
+    {
+        private bool _hasRejected;
+
+        public override ValueTask<CommitResult> CommitAsync(
+            PartitionId p,
+            Commit commit,
+            CancellationToken ct
+        ) =>
+            commit.Encoded.IndexOf(Encoding.UTF8.GetBytes(StoreRecords.Settled)) >= 0
+            && !Interlocked.Exchange(ref _hasRejected, true)
+                ? new(CommitResult.Rejected(CommitRejection.Unavailable, "planned"))
+                : base.CommitAsync(p, commit, ct);
     }
 }

@@ -84,6 +84,9 @@ public sealed record Job
 
     internal WorkTags OwnTags { get; init; }
 
+    /// <summary>Whether the atomic run that gave the result has appended the last items of output.</summary>
+    internal bool KeepsOutput { get; init; }
+
     /// <summary>
     /// Identifies the user whose HTTP request created the job. Only this user can read the job over
     /// HTTP. Null if the job was not created by a user's request.

@@ -41,6 +41,11 @@ internal static class JobJson
                 json.WriteBoolean("cancelling", true);
             }
 
+            if (job.KeepsOutput)
+            {
+                json.WriteBoolean("output", true);
+            }
+
             if (job.Result is { } result)
             {
                 Write(json, "type", ResponseHead.Join(result.ContentType, result.Head));
@@ -79,6 +84,7 @@ internal static class JobJson
                 OwnTags = new(Text(json, "tags")),
                 Progress = json.TryGetProperty("progress", out var part) ? part.GetDouble() : null,
                 IsCancelling = json.TryGetProperty("cancelling", out _),
+                KeepsOutput = json.TryGetProperty("output", out _),
                 Result = json.TryGetProperty("result", out var body)
                     ? ResultOf(body.GetBytesFromBase64(), Text(json, "type"))
                     : null,

@@ -99,6 +99,7 @@ internal sealed class JobRecords(
             pending.Job!,
             elapsed,
             pending.JobRun?.Progress,
+            keepsOutput: false,
             result
         );
         return null;
@@ -248,6 +249,7 @@ internal sealed class JobRecords(
         JobTag tag,
         TimeSpan elapsed,
         (double Value, string? Text)? progress,
+        bool keepsOutput,
         in InvocationResult result
     )
     {
@@ -275,6 +277,7 @@ internal sealed class JobRecords(
                 Attempts = record.Attempt + 1,
                 Progress = progress?.Value,
                 ProgressText = progress?.Text,
+                KeepsOutput = keepsOutput,
                 Error = error,
                 StackTrace = null,
                 StartedAt = now - elapsed,

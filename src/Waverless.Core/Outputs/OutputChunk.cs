@@ -9,13 +9,15 @@ namespace Waverless.Outputs;
 /// <param name="Step">See <see cref="WorkOutputItem.Step"/>.</param>
 /// <param name="HasReset">Whether a reset precedes the texts.</param>
 /// <param name="Texts">The appended items.</param>
+/// <param name="IsAtomic">Whether the run commits its own result. False if the field is absent.</param>
 internal sealed record OutputChunk(
     uint After,
     ulong Writer,
     int Attempt,
     long Step,
     bool HasReset,
-    IReadOnlyList<string> Texts
+    IReadOnlyList<string> Texts,
+    bool IsAtomic
 )
 {
     public uint Last => After + (uint)Texts.Count + (HasReset ? 1u : 0);
@@ -29,7 +31,8 @@ internal sealed record OutputChunk(
                 reader.ReadInt32(),
                 reader.ReadInt64(),
                 reader.ReadBoolean(),
-                reader.ReadList(reader.ReadString)
+                reader.ReadList(reader.ReadString),
+                reader.BaseStream.ReadByte() == 1
             )
         );
 
@@ -42,6 +45,7 @@ internal sealed record OutputChunk(
             writer.Write(Step);
             writer.Write(HasReset);
             writer.WriteList(Texts, writer.Write);
+            writer.Write(IsAtomic);
         });
 
     public IEnumerable<WorkOutputItem> ToItems()

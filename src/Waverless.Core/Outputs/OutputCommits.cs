@@ -141,7 +141,15 @@ internal sealed class OutputCommits(
         }
 
         var resets = discards || (chunks > 0 && current != writer);
-        var chunk = new OutputChunk(count, writer, run.Call.Attempt, step, resets, texts);
+        var chunk = new OutputChunk(
+            count,
+            writer,
+            run.Call.Attempt,
+            step,
+            resets,
+            texts,
+            run.IsAtomic
+        );
         commit.Put(address.ChunkOf(chunk.Last), chunk.Encode(), KeyArea.System);
         commit.Put(address.Head, Encode(total, chunk.Last), KeyArea.System);
         commit.Put(

@@ -20,6 +20,9 @@ internal sealed class DatabaseCommit(
     /// <summary>The context that has begun the transaction.</summary>
     public FunctionContext? Owner { get; init; }
 
+    /// <inheritdoc cref="ISharedTransaction.IsOfEarlierRun"/>
+    public bool IsOfEarlierRun => shared.IsOfEarlierRun;
+
     /// <summary>
     /// Whether the invocation must also commit to its partition. If true, the function's database
     /// transaction becomes part of that commit. If false, the transaction commits separately.

@@ -17,6 +17,8 @@ internal sealed class SettledRows(RowInbox inbox, Receipt receipt)
 
     public bool IsChecked => true;
 
+    public bool IsOfEarlierRun => true;
+
     public bool IsIndependent { get; set; }
 
     public ValueTask<bool> CompleteAsync(bool mayDefer = false) => new(true);

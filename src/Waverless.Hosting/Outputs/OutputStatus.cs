@@ -13,6 +13,9 @@ internal sealed record OutputStatus(string App, OutputAddress Address, Enum? End
     /// <summary>Attempts of a job. 0 for a workflow.</summary>
     public int Attempts { get; init; }
 
+    /// <inheritdoc cref="Job.KeepsOutput"/>
+    public bool KeepsOutput { get; init; }
+
     /// <summary>Steps that retries have removed from a workflow.</summary>
     public StepRange[] Rewound { get; init; } = [];
 
@@ -31,7 +34,10 @@ internal sealed record OutputStatus(string App, OutputAddress Address, Enum? End
     /// <summary>Returns whether a job has ended with another attempt than that of a chunk.</summary>
     /// <remarks>A replayed job counts from 1 again, and can be cancelled before its next attempt.</remarks>
     public bool HasReplaced(OutputChunk chunk) =>
-        End is JobState.Succeeded
-            ? Attempts != chunk.Attempt
-            : End is JobState && Attempts > chunk.Attempt;
+        End switch
+        {
+            JobState.Succeeded => chunk.IsAtomic ? !KeepsOutput : Attempts != chunk.Attempt,
+            JobState => Attempts > chunk.Attempt,
+            _ => false,
+        };
 }

@@ -35,6 +35,7 @@ internal sealed class WorkOutputs(NodeSource source, OutputSignals signals) : IW
                 : new(job.Function.App, OutputAddress.Of(job), job.HasEnded ? job.State : null)
                 {
                     Attempts = job.Attempts,
+                    KeepsOutput = job.KeepsOutput,
                 };
         }
     }

@@ -1,5 +1,7 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
+using Waverless.Flow;
 using Waverless.Functions;
 using Waverless.Invocations;
 using Waverless.Outputs;
@@ -55,23 +57,53 @@ public sealed class JobOutputTests : OutputHost
         Assert.Throws<ArgumentException>(() => output.FollowAsync("2", Ct));
     }
 
-    [Fact]
+    [Theory, InlineData(CommitMode.Atomic), InlineData(CommitMode.Immediate)]
+    public async Task A_job_that_succeeds_keeps_its_items(CommitMode mode)
+    {
+        await StartJobsAsync(job => job.AppendOutput("a"), mode);
+
+        await AssertResumesAsync(await RunJobAsync(), "a", "succeeded");
+    }
+
+    [Theory, InlineData(CommitMode.Atomic), InlineData(CommitMode.Immediate)]
     [ExpectsLog(Faults.Functions)]
-    public async Task A_retry_without_items_resets_the_failed_attempt_once()
+    public async Task A_retry_without_items_resets_the_failed_attempt_once(CommitMode mode)
     {
         var attempts = 0;
+        await StartJobsAsync(
+            job =>
+            {
+                if (attempts++ == 0)
+                {
+                    job.AppendOutput("a");
+                    throw new InvalidOperationException("broken");
+                }
+            },
+            mode
+        );
+
+        var output = await RunJobAsync();
+
+        await AssertResumesAsync(output, "a", "reset0", "succeeded");
+    }
+
+    [Fact]
+    public async Task A_repeat_without_items_resets_a_throttled_run_of_the_same_attempt()
+    {
+        var runs = 0;
         await StartJobsAsync(job =>
         {
-            if (attempts++ == 0)
+            if (runs++ == 0)
             {
                 job.AppendOutput("a");
-                throw new InvalidOperationException("broken");
+                throw new RetryLaterException(TimeSpan.FromSeconds(1));
             }
         });
 
         var output = await RunJobAsync();
 
         await AssertResumesAsync(output, "a", "reset0", "succeeded");
+        Assert.Equal(1, (await Jobs.ListAsync(ct: Ct)).Jobs[0].Attempts);
     }
 
     [Fact]
@@ -225,8 +257,13 @@ public sealed class JobOutputTests : OutputHost
         Assert.Equal(0, await CountRecordsAsync());
     }
 
-    private Task StartJobsAsync(Action<FunctionContext> work) =>
-        StartAsync(w => w.AddFunction("app/work", work, f => f.OnMessage().Retry(attempts: 2)));
+    private Task StartJobsAsync(
+        Action<FunctionContext> work,
+        CommitMode mode = CommitMode.Atomic
+    ) =>
+        StartAsync(w =>
+            w.AddFunction("app/work", work, f => f.OnMessage().Retry(attempts: 2).Commit(mode))
+        );
 
     internal sealed record Card([Sensitive] int Pin);
 

@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Sql;
 
 namespace Waverless.Jobs;
 
@@ -17,6 +18,10 @@ internal sealed class InvocationJob(InvocationRun run, JobRuns jobs, JobRecords 
     public JobTag? Ended { get; set; }
 
     public bool NeedsCommit => Ended is not null;
+
+    private bool KeepsOutput =>
+        run.Find<IRunBuffer>() is not null
+        || run.Find<DatabaseCommit>() is { IsOfEarlierRun: true };
 
     public void ReportProgress(double value, string? text)
     {
@@ -69,6 +74,7 @@ internal sealed class InvocationJob(InvocationRun run, JobRuns jobs, JobRecords 
             tag,
             TimeSpan.FromMicroseconds(run.MicrosSinceBegin),
             _progress?.Last,
+            KeepsOutput,
             HideIfSecret(result)
         );
     }
