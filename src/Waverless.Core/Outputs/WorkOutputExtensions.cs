@@ -59,8 +59,22 @@ public static class WorkOutputExtensions
     public static Task AppendJsonOutput<T>(this WorkflowContext flow, T value) =>
         flow.AppendJsonOutput(value, WebJson.TypeOf<T>());
 
-    internal static void AppendOutput(this IInvocationHost host, string text) =>
-        OutputWriters.Of(host)?.Append(OutputText.Of(text));
+    /// <summary>
+    /// Appends a text for a function of a custom runtime. See
+    /// <see cref="AppendOutput(FunctionContext, string)"/>.
+    /// </summary>
+    public static bool AppendOutput(this IInvocationHost host, string text)
+    {
+        ArgumentNullException.ThrowIfNull(host);
+        return host is IOutputGate gate ? gate.Append(text) : Append(host, OutputText.Of(text));
+    }
+
+    private static bool Append(IInvocationHost host, OutputText item)
+    {
+        var writer = OutputWriters.Of(host);
+        writer?.Append(item);
+        return writer is not null;
+    }
 
     private static bool Append(FunctionContext context, OutputText item)
     {
@@ -68,9 +82,7 @@ public static class WorkOutputExtensions
         context.Gate.Begin(context.Address);
         try
         {
-            var writer = OutputWriters.Of(context.Host);
-            writer?.Append(item);
-            return writer is not null;
+            return Append(context.Host, item);
         }
         finally
         {

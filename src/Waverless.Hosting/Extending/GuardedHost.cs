@@ -4,6 +4,7 @@ using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Outputs;
 using Waverless.Runtime.Managed;
 
 namespace Waverless.Hosting.Extending;
@@ -16,7 +17,7 @@ internal sealed class GuardedHost(
     IInvocationHost inner,
     FunctionAddress address,
     CancellationToken ending
-) : IInvocationHost
+) : IInvocationHost, IOutputGate
 {
     private CallGate _gate;
 
@@ -101,6 +102,19 @@ internal sealed class GuardedHost(
 
     public void ReportProgress(double value, string? text) =>
         IfOpen(() => inner.ReportProgress(value, text));
+
+    bool IOutputGate.Append(string text)
+    {
+        _gate.Begin(address);
+        try
+        {
+            return inner.AppendOutput(text);
+        }
+        finally
+        {
+            _gate.End();
+        }
+    }
 
     public T Wait<T>(ValueTask<T> call) => inner.Wait(call);
 

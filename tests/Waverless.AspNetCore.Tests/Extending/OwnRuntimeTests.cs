@@ -9,6 +9,7 @@ using Waverless.AspNetCore.Hosts;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Outputs;
 using Waverless.Runtime;
 using static Waverless.AspNetCore.Extending.OwnRuntime;
 
@@ -32,6 +33,30 @@ public sealed class OwnRuntimeTests
             "\"runtime\":\"own\"",
             await node.Client.GetStringAsync("/_waverless/api/v1/apps")
         );
+    }
+
+    [Fact]
+    public async Task A_runtime_appends_output_only_while_it_runs_a_job()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        IInvocationHost? last = null;
+        var runtime = new OwnRuntime
+        {
+            Run = (_, host) =>
+            {
+                last = host;
+                return new(Say($"{host.AppendOutput("a")}"));
+            },
+        };
+        await using var node = await runtime.ServeAsync("fns: {f: {rpc: , messages: }}");
+
+        Assert.Equal("False", (await CallAsync(node.Services)).Text);
+        var id = await node.Services.GetRequiredService<IJobs>().EnqueueAsync("app/f", ct: ct);
+        var output = node.Services.GetRequiredService<IWorkOutputs>().OfJob(id);
+        var items = await output.FollowAsync(ct: ct).ToListAsync(ct);
+
+        Assert.Equal(["a", "succeeded"], items.Select(item => item.Text));
+        Assert.Throws<InvalidOperationException>(() => last!.AppendOutput("late"));
     }
 
     [Theory]
