@@ -311,7 +311,8 @@ internal sealed class StepRunner(
         }
 
         // Code that blocks its thread must not keep the turn from receiving a timeout or an event, or from
-        // committing another step. The steps therefore start on another thread, but still one at a time.
+        // committing another step. The steps therefore start on another thread. Steps without SQL that
+        // became ready together still start one at a time.
         var started = new TaskCompletionSource();
         if (!usesSql)
         {
