@@ -33,6 +33,11 @@ internal sealed class OutputWriters(JobRuns jobs, OutputMetrics metrics) : IPlug
             return null;
         }
 
+        if (run.HasEnded)
+        {
+            throw OutputWriter.Ended(run.Call);
+        }
+
         var tenant = run.Catalog.CompartmentOf(run.Call.Address.App, run.Call.Event!);
         return run.Attach(
             In(run).Create(run, new(tenant, "", job.Key, 0), 0, null, run.Log.WithoutSecrets)

@@ -59,6 +59,28 @@ public sealed class OwnRuntimeTests
         Assert.Throws<InvalidOperationException>(() => last!.AppendOutput("late"));
     }
 
+    [Fact]
+    public async Task A_runtime_that_enforces_deadlines_cannot_begin_output_after_its_job()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        IInvocationHost? last = null;
+        var runtime = new OwnRuntime
+        {
+            Traits = Usual with { EnforcesDeadlines = true },
+            Run = (_, host) =>
+            {
+                last = host;
+                return new(Say("ok"));
+            },
+        };
+        await using var node = await runtime.ServeAsync("fns: {f: {messages: }}");
+        var jobs = node.Services.GetRequiredService<IJobs>();
+        await jobs.WaitAsync(await jobs.EnqueueAsync("app/f", ct: ct), ct);
+        await Eventually.HoldsAsync(() => ((InvocationHost)last!).Run.HasEnded);
+
+        Assert.Throws<InvocationRefusedException>(() => last!.AppendOutput("late"));
+    }
+
     [Theory]
     [InlineData("app.own", "'own' and 'other' both claim 'app.own'")]
     [InlineData("app.py", "'process' and 'other' both claim 'app.py'")]
