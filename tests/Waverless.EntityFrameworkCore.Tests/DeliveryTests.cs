@@ -3,6 +3,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.EntityFrameworkCore.Relational;
 using Waverless.EntityFrameworkCore.Support;
+using Waverless.Flow;
 using Waverless.Hosting;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -196,9 +197,11 @@ public sealed class DeliveryTests(Databases databases)
         );
     }
 
-    [Fact]
+    [Theory, InlineData(true), InlineData(false)]
     [ExpectsLog(Faults.Store)]
-    public async Task A_job_that_gets_its_result_from_the_inbox_keeps_the_output_of_its_run()
+    public async Task A_job_with_a_result_from_the_inbox_keeps_only_the_output_of_that_run(
+        bool appends
+    )
     {
         var runs = 0;
         await using var shop = await StartAsync(
@@ -211,8 +214,14 @@ public sealed class DeliveryTests(Databases databases)
                         "shop/import",
                         (FunctionContext job, string text, ShopDb db) =>
                         {
-                            job.AppendOutput($"run {++runs}");
-                            return db.WriteAsync(text);
+                            if (++runs == 1 || appends)
+                            {
+                                job.AppendOutput($"run{runs}");
+                            }
+
+                            return runs == 1
+                                ? throw new RetryLaterException(TimeSpan.Zero)
+                                : db.WriteAsync(text);
                         },
                         f => f.OnMessage()
                     )
@@ -221,7 +230,14 @@ public sealed class DeliveryTests(Databases databases)
         var id = await shop.Jobs.EnqueueTextAsync("shop/import", "row", null, Ct);
         var items = await shop.Get<IWorkOutputs>().OfJob(id).FollowAsync(ct: Ct).ToListAsync(Ct);
 
-        Assert.Equal(["run 1", "succeeded"], items.Select(item => item.Text));
+        Assert.Equal(
+            appends ? "run1 reset run2 succeeded" : "run1 reset succeeded",
+            string.Join(
+                ' ',
+                items.Select(item => item.Kind == WorkOutputKind.Reset ? "reset" : item.Text)
+            )
+        );
+        Assert.Equal(2, runs);
         await shop.Database.ExpectAsync("row");
     }
 

@@ -17,6 +17,9 @@ internal sealed class RowInbox(
     RowRelay relay
 ) : IRunInterceptor, IStepReceipts
 {
+    /// <summary>First byte of a receipt's unused fingerprint if its run has appended output.</summary>
+    private const byte HasOutput = 1;
+
     public bool AppliesTo(DeployedFunction function) =>
         function is { Commit: CommitMode.Atomic, Manifest.IsWorkflow: false };
 
@@ -60,8 +63,12 @@ internal sealed class RowInbox(
             );
         }
 
-        rest.Host.Join(new SettledRows(this, found.Receipt), () => default);
-        return found.Result;
+        var rows = new SettledRows(this, found.Receipt)
+        {
+            HasEarlierOutput = found.Response.Fingerprint.Span[0] == HasOutput,
+        };
+        rest.Host.Join(rows, () => default);
+        return found.Response.ToResult(0);
     }
 
     public async ValueTask<StepReceipt?> FindAsync(
@@ -70,7 +77,7 @@ internal sealed class RowInbox(
         CancellationToken ct
     ) =>
         await FindAsync(turn, [Encoding.UTF8.GetBytes(step)], ct) is { } found
-            ? new(found.Result.Body.ToArray(), new SettledRows(this, found.Receipt))
+            ? new(found.Response.Body.ToArray(), new SettledRows(this, found.Receipt))
             : null;
 
     /// <summary>Stores the result of a run in its transaction. A plain call gets no receipt.</summary>
@@ -100,11 +107,9 @@ internal sealed class RowInbox(
             name => new Receipt(IdOf(function, name), StoreRecords.NewId())
         );
         var isRead = step is not null || run.KeepsResult || !run.Call.IsEventTriggered;
-        var stored = StoredResponse.Of(
-            new byte[StoredResponse.FingerprintBytes],
-            result,
-            isRead ? int.MaxValue : 0
-        );
+        var marks = new byte[StoredResponse.FingerprintBytes];
+        marks[0] = run.Find<IRunBuffer>() is null ? default : HasOutput;
+        var stored = StoredResponse.Of(marks, result, isRead ? int.MaxValue : 0);
         var store = await records.EnsureIdAsync(address.App, StoreRecords.Store, default);
         await database.Inbox.InsertAsync(
             on,
@@ -213,7 +218,7 @@ internal sealed class RowInbox(
             {
                 return new(
                     receipt,
-                    StoredResponse.Decode(result)?.ToResult(0)
+                    StoredResponse.Decode(result)
                         ?? throw new InvalidDataException($"The row '{id}' is damaged.")
                 );
             }
@@ -224,5 +229,5 @@ internal sealed class RowInbox(
         return null;
     }
 
-    private sealed record Found(Receipt Receipt, InvocationResult Result);
+    private sealed record Found(Receipt Receipt, StoredResponse Response);
 }

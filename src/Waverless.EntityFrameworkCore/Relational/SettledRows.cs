@@ -17,7 +17,7 @@ internal sealed class SettledRows(RowInbox inbox, Receipt receipt)
 
     public bool IsChecked => true;
 
-    public bool IsOfEarlierRun => true;
+    public bool HasEarlierOutput { get; init; }
 
     public bool IsIndependent { get; set; }
 

@@ -21,7 +21,7 @@ internal sealed class InvocationJob(InvocationRun run, JobRuns jobs, JobRecords 
 
     private bool KeepsOutput =>
         run.Find<IRunBuffer>() is not null
-        || run.Find<DatabaseCommit>() is { IsOfEarlierRun: true };
+        || run.Find<DatabaseCommit>() is { HasEarlierOutput: true };
 
     public void ReportProgress(double value, string? text)
     {
