@@ -20,9 +20,6 @@ internal sealed class DatabaseCommit(
     /// <summary>The context that has begun the transaction.</summary>
     public FunctionContext? Owner { get; init; }
 
-    /// <inheritdoc cref="ISharedTransaction.HasEarlierOutput"/>
-    public bool HasEarlierOutput => shared.HasEarlierOutput;
-
     /// <summary>
     /// Whether the invocation must also commit to its partition. If true, the function's database
     /// transaction becomes part of that commit. If false, the transaction commits separately.

@@ -19,9 +19,6 @@ internal interface ISharedTransaction : IExternalTransaction
     /// <summary>Called when the transaction has committed with a staged commit. Must not throw.</summary>
     Action? OnStaged { get; set; }
 
-    /// <summary>Whether an earlier run has committed the rows, and has appended output.</summary>
-    bool HasEarlierOutput => false;
-
     /// <summary>Receives the result of the run before <see cref="CompleteAsync"/>.</summary>
     /// <param name="result">The result.</param>
     /// <param name="step">Identifies a step among those of its function. Null for a function.</param>

@@ -5,6 +5,7 @@ using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
 using Waverless.Kv;
+using Waverless.Outputs;
 using Waverless.Sql;
 
 namespace Waverless.EntityFrameworkCore.Relational;
@@ -63,11 +64,12 @@ internal sealed class RowInbox(
             );
         }
 
-        var rows = new SettledRows(this, found.Receipt)
+        if (found.Response.Fingerprint.Span[0] == HasOutput)
         {
-            HasEarlierOutput = found.Response.Fingerprint.Span[0] == HasOutput,
-        };
-        rest.Host.Join(rows, () => default);
+            _ = run.Attach(EarlierOutput.Instance);
+        }
+
+        rest.Host.Join(new SettledRows(this, found.Receipt), () => default);
         return found.Response.ToResult(0);
     }
 

@@ -17,8 +17,6 @@ internal sealed class SettledRows(RowInbox inbox, Receipt receipt)
 
     public bool IsChecked => true;
 
-    public bool HasEarlierOutput { get; init; }
-
     public bool IsIndependent { get; set; }
 
     public ValueTask<bool> CompleteAsync(bool mayDefer = false) => new(true);

@@ -3,7 +3,7 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Sql;
+using Waverless.Outputs;
 
 namespace Waverless.Jobs;
 
@@ -20,8 +20,7 @@ internal sealed class InvocationJob(InvocationRun run, JobRuns jobs, JobRecords 
     public bool NeedsCommit => Ended is not null;
 
     private bool KeepsOutput =>
-        run.Find<IRunBuffer>() is not null
-        || run.Find<DatabaseCommit>() is { HasEarlierOutput: true };
+        run.Find<IRunBuffer>() is not null || run.Find<EarlierOutput>() is not null;
 
     public void ReportProgress(double value, string? text)
     {
