@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
 using Waverless.Dashboard.Hosts;
 
@@ -60,7 +61,11 @@ public sealed class TenantTests(Site site)
     [ExpectsLog(Faults.Functions)]
     public async Task The_page_of_a_tenant_pauses_it_and_leads_to_its_work_and_data()
     {
-        await using var node = await LiveCluster.StartAsync(1, configure: Depot.AddTo);
+        await using var node = await LiveCluster.StartAsync(
+            1,
+            configure: waverless =>
+                Depot.AddTo(waverless.AddFunction("unused/read", () => "", f => f.Reads("note")))
+        );
         await Depot.FillAsync(node.Services);
         await using var tab = await site.OpenAsync("tenants", node.Address);
         await tab.Link(Depot.Odd).ClickAsync();
@@ -72,6 +77,8 @@ public sealed class TenantTests(Site site)
         await tab.AssertAccessibleAsync();
         await tab.PictureAsync("tenant");
 
+        await tab.Link("depot").WaitForAsync();
+        Assert.Equal(0, await tab.Link("unused").CountAsync());
         await tab.Link("depot").ClickAsync();
         await tab.Link("Tour").ClickAsync();
         await tab.SeeAsync("Friday");

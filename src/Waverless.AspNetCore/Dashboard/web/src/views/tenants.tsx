@@ -145,17 +145,21 @@ const usageColumns: Column<TenantUsage>[] = [
 /** Loads only once, because the node reads all keys of the tenant. */
 function Storage() {
   const { data, error, reload } = useOwn<TenantUsageList>('tenants/usage', 0);
+  // The route also lists the apps that only other tenants use.
+  const apps = data?.apps.filter((one) => one.keys > 0) ?? [];
   return (
     <Panel title="Data">
       {data === null ? (
         <Missing error={error} retry={reload} />
-      ) : (
+      ) : apps.length > 0 ? (
         <Table
           caption="Usage by app"
           columns={usageColumns}
-          rows={data.apps}
+          rows={apps}
           rowKey={({ app }) => app}
         />
+      ) : (
+        <Empty title="The tenant has no keys" />
       )}
     </Panel>
   );
