@@ -116,7 +116,7 @@ internal sealed record Behaviors
     /// <summary>Whether new workflows run only declared clean-up, and wait after a bug.</summary>
     public bool ScopedWorkflows { get; init; }
 
-    /// <summary>Whether a step that may block for the rows of another starts on its own thread.</summary>
+    /// <summary>Whether a step that may block for the rows of another starts on another thread.</summary>
     public bool SeparateParallelSteps { get; init; }
 
     /// <summary>Whether timers wait for their runs, end their events, and survive an equal set.</summary>
