@@ -18,10 +18,10 @@ public sealed class CrashTests(ITestOutputHelper output) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Killing_the_node_loses_no_acknowledged_write_and_no_triggered_event()
     {
-        var rounds = CrashSettings.Get("WAVERLESS_CRASH_ROUNDS", DeepRun.Choose(2, 6));
+        var rounds = CrashSettings.Get("WAVERLESS_CRASH_ROUNDS", 6);
         var seed = TestSeed.Value;
         output.WriteLine($"{rounds} rounds, seed {seed}");
         var random = new Random(seed);

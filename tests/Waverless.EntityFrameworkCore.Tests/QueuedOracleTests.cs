@@ -9,13 +9,13 @@ public sealed class QueuedOracleTests(Databases databases)
 {
     private static readonly string[] Places = ["StagedCommitted", "StagedReserved", "StagedLogged"];
 
-    [FullRunFact]
+    [DeepRunFact]
     public async Task Queued_and_awaited_statements_give_the_same_rows_keys_and_dead_letters()
     {
         Requires.Unix("exit codes of signals");
         var random = new Random(TestSeed.Value);
         var kills = Enumerable
-            .Range(0, DeepRun.Choose(1, 6))
+            .Range(0, 6)
             .Select(kill => $"{Places[kill % 3]}:{random.Next(1, kill % 3 == 2 ? 3 : 40)}");
 
         var results = await Task.WhenAll(RunAsync("awaited", []), RunAsync("queued", [.. kills]));

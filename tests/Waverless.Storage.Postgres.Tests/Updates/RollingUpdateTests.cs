@@ -28,7 +28,7 @@ public sealed class RollingUpdateTests : IAsyncDisposable
         }
     }
 
-    [FullRunFact]
+    [DeepRunFact]
     [Alone]
     public async Task An_update_and_a_rollback_under_load_fail_no_call_and_leave_no_dead_letter()
     {

@@ -108,7 +108,7 @@ public sealed class DeadlineScaleTests
         );
     }
 
-    [FullRunTheory]
+    [DeepRunTheory]
     [InlineData(false)]
     [InlineData(true)]
     [ExpectsLog(Faults.Database | Faults.Peers | Faults.Store, LogId.NotAdmitted)]
