@@ -113,12 +113,26 @@ public sealed class ReferenceModelTests
         }
     }
 
+    [FullRunFact]
+    public void Replies_to_a_terminated_run_do_not_change_the_clean_up_of_the_next_run() =>
+        SimSeeds.Run(
+            quick: 4,
+            full: 40,
+            seed =>
+                Run(
+                    seed,
+                    "Hold 1; Start w0 + Signal w0; Terminate w0 + Restart w0 + Signal w0; Pause order 1; "
+                        + "Hold; Cancel w0; Pause order"
+                )
+        );
+
     /// <summary>Runs a script, or else random operations. With an even seed, the app has keys.</summary>
     private static void Run(int seed, string? script = null)
     {
         var (sim, random, model) = (new Sim(seed), new Random(seed), new LifecycleModel());
         var node = new LifecycleNode(sim, isKeyed: seed % 2 == 0);
         List<string> log = [];
+        HashSet<string> terminated = [];
         sim.Run(async () =>
         {
             await node.BootAsync();
@@ -129,7 +143,8 @@ public sealed class ReferenceModelTests
             foreach (var (operations, crashAt) in rounds)
             {
                 // A reply of the clean-up that this cancellation starts would race with the cancellation.
-                var holdsCleanUp = CancelsAgain(operations) && !model.Paused.Contains("clean");
+                var holdsCleanUp =
+                    CancelsInSeveralTurns(operations) && !model.Paused.Contains("clean");
                 await (
                     holdsCleanUp
                         ? CompareAsync([new(Verb.Pause, "clean", 1)], 0)
@@ -142,9 +157,10 @@ public sealed class ReferenceModelTests
             }
         });
 
-        bool CancelsAgain(Operation[] operations) =>
+        // A further cancellation and a reply to a terminated run each get a turn despite the pause.
+        bool CancelsInSeveralTurns(Operation[] operations) =>
             operations[0] is { Verb: Verb.Cancel, Target: var id }
-            && model.Find(id) is { HasCancellation: true }
+            && (model.Find(id) is { HasCancellation: true } || terminated.Contains(id))
             && model.Paused.Contains("order");
 
         async Task CompareAsync(Operation[] operations, int crashAt)
@@ -153,8 +169,11 @@ public sealed class ReferenceModelTests
                 actual = [];
             var wasHeld = model.IsHeld;
 
-            // After a crash, a further cancellation can also take a later reply of a paused clean-up along.
-            var cancelsAgain = CancelsAgain(operations);
+            // After a crash, such a turn can also take a later reply of a paused clean-up along.
+            var hasSeveralTurns = CancelsInSeveralTurns(operations);
+            terminated.UnionWith(
+                operations.Where(one => one.Verb == Verb.Terminate).Select(one => one.Target)
+            );
             foreach (var operation in operations)
             {
                 var label = $"{operation.Target}.{log.Count}";
@@ -163,7 +182,7 @@ public sealed class ReferenceModelTests
             }
 
             // The tables leave open whether an attempt that is both unwanted and interrupted runs again.
-            crashAt = wasHeld || model.IsHeld || cancelsAgain ? 0 : crashAt;
+            crashAt = wasHeld || model.IsHeld || hasSeveralTurns ? 0 : crashAt;
             log.Add(
                 string.Join<Operation>(" + ", operations)
                     + (crashAt > 0 ? $", crash at {crashAt}" : "")
