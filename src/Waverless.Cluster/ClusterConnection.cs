@@ -131,7 +131,7 @@ internal sealed class ClusterConnection : IClusterConnection
             Apps = Apps,
         };
         var values = new EventValues(parts.Engine, Owners);
-        Placer = new EventPlacer(Picker, Peers, _nodeLoss, values, time, bootId);
+        Placer = new EventPlacer(Picker, Peers, _nodeLoss, values, catalog, time, bootId);
         RemoteFunctions = Apps is null ? null : new RemoteFunctions(Apps, Placer);
         var exchanges = new RemoteExchanges(Peers, time);
         Router = new CallRouter(Picker, calls, exchanges, new RetryBudget(time), gate, time, spans)

@@ -26,6 +26,7 @@ internal sealed class EventPlacer(
     PeerClient peers,
     NodeLossNotifier nodeLoss,
     EventValues values,
+    AppCatalog catalog,
     TimeProvider time,
     ulong bootId
 ) : IEventPlacer
@@ -133,6 +134,7 @@ internal sealed class EventPlacer(
     )
     {
         request.Run = Interlocked.Increment(ref _lastRun);
+        request.LayoutEpoch = catalog.GateOf(request.App).Epoch;
         var timeout = functionTimeout + CallLimits.EventGrace;
         using var absence = nodeLoss.Watch(node, ct);
         try

@@ -70,13 +70,23 @@ internal sealed class EventRequests(
 
         try
         {
-            return PeerCodec.Reply(await RunAsync(from, function, wire, pending, patience, ct));
+            return HasLayout(function.App, wire.LayoutEpoch)
+                ? PeerCodec.Reply(await RunAsync(from, function, wire, pending, patience, ct))
+                : PeerCodec.Refuse(
+                    Refusal.Types.Code.NotReady,
+                    $"This node has not read the current layout of app '{wire.App}'."
+                );
         }
         finally
         {
             function.App.Leave();
         }
     }
+
+    /// <summary>Returns whether this node selects the same partitions as the event's owner.</summary>
+    /// <remarks>While its gate is closed, the app can have a layout that is only declared.</remarks>
+    private static bool HasLayout(DeployedApp app, uint ownerEpoch) =>
+        app.LayoutGate.IsOpen && (!app.LayoutGate.IsChanging || app.Partitions.Epoch >= ownerEpoch);
 
     private async ValueTask<RunReply> RunAsync(
         NodeId from,

@@ -61,6 +61,11 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
 
     public ValueTask<KvRead> GetAsync(KvKey key, IBufferWriter<byte> into, CancellationToken ct)
     {
+        if (run.Commits.FindUnreadLayout(key.Span) is { } gate)
+        {
+            return gate.ThenAsync((key, into), (of, token) => GetAsync(of.key, of.into, token), ct);
+        }
+
         var filter = run.ReadFilter;
         into = filter?.Wrap(into) ?? into;
         var reading = new InvocationReads(run).GetAsync(ToStored(key), into, ct);
@@ -80,12 +85,22 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
         Action<int>? onRead,
         CancellationToken ct
     ) =>
-        !run.MapsKeys()
-            ? new InvocationReads(run).GetManyAsync(keys, onRead, ct)
-            : RunKeys.GetManyAsync(run, keys, onRead, ct);
+        run.Commits.FindUnreadLayout(keys) is { } gate
+            ? gate.ThenAsync(
+                (keys, onRead),
+                (of, token) => GetManyAsync(of.keys, of.onRead, token),
+                ct
+            )
+        : !run.MapsKeys() ? new InvocationReads(run).GetManyAsync(keys, onRead, ct)
+        : RunKeys.GetManyAsync(run, keys, onRead, ct);
 
     public ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct)
     {
+        if (run.Commits.FindUnreadLayout(range.From.Span) is { } gate)
+        {
+            return gate.ThenAsync(range, ScanAsync, ct);
+        }
+
         var page = new InvocationReads(run).ScanAsync(range, ct);
         return run.ReadFilter is { } filter
             ? filter.FilterAsync(page, run.Function.App.Traits.Kind, this, ct)
@@ -107,10 +122,14 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
     ) => new InvocationReads(run).GetDetachedAsync(partition, key, into, ct);
 
     public ValueTask<CommitResult> CommitAsync(KvBatch batch, CancellationToken ct) =>
-        new InvocationWrites(run).CommitAsync(batch, ct);
+        run.Commits.FindUnreadLayout(batch) is { } gate
+            ? gate.ThenAsync(batch, CommitAsync, ct)
+            : new InvocationWrites(run).CommitAsync(batch, ct);
 
     public ValueTask<KvBlobReader?> OpenBlobReadAsync(KvKey key, CancellationToken ct) =>
-        Blobs.OpenReadAsync(ToStored(key), ct);
+        run.Commits.FindUnreadLayout(key.Span) is { } gate
+            ? gate.ThenAsync(key, OpenBlobReadAsync, ct)
+            : Blobs.OpenReadAsync(ToStored(key), ct);
 
     public ValueTask<KvBlobWriter> OpenBlobWriteAsync(KvKey key, CancellationToken ct) =>
         Blobs.OpenWriteAsync(key, ct);
@@ -138,6 +157,15 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
 
     public ValueTask<LockGrant> LockAsync(KvKey key, LockMode mode, CancellationToken ct)
     {
+        if (run.Commits.FindUnreadLayout(key.Span) is { } gate)
+        {
+            return gate.ThenAsync(
+                (key, mode),
+                (of, token) => LockAsync(of.key, of.mode, token),
+                ct
+            );
+        }
+
         var function = run.Function;
         var needed = mode == LockMode.Write ? KeyOperations.Set : KeyOperations.Get;
         key = run.ToStored(key, isWrite: mode == LockMode.Write);
