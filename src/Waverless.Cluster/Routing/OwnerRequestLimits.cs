@@ -13,7 +13,13 @@ internal static class OwnerRequestLimits
     /// <summary>Delay before the second attempt. It doubles for each further attempt.</summary>
     public static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(20);
 
-    public static readonly Backoff RetryDelays = Backoff.From(InitialRetryDelay);
+    /// <summary>
+    /// Delays between attempts. They have a maximum, because a wait for a new owner restarts the attempts.
+    /// </summary>
+    public static readonly Backoff RetryDelays = new(
+        InitialRetryDelay,
+        InitialRetryDelay * (1 << (TriesMax - 2))
+    );
 
     /// <summary>Delay between attempts while waiting for the new owner.</summary>
     public static readonly TimeSpan TakeoverRetryDelay = TimeSpan.FromMilliseconds(100);
