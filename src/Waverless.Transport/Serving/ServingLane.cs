@@ -23,6 +23,7 @@ internal sealed class ServingLane : IFrameSink
     private readonly Stack<ServedRequest> _pool = new();
     private readonly Session _session;
     private readonly LaneWriter _writer;
+    private bool _isClosed;
 
     public ServingLane(Session session, WireChannel channel)
     {
@@ -53,6 +54,7 @@ internal sealed class ServingLane : IFrameSink
         _writer.Close();
         lock (_gate)
         {
+            _isClosed = true;
             foreach (var request in _running.Values)
             {
                 Cancel(request);
@@ -154,6 +156,11 @@ internal sealed class ServingLane : IFrameSink
                 lock (_gate)
                 {
                     _running.Add(request.Id, request);
+                    // Close has missed this request, and an ended session checks no timeouts.
+                    if (_isClosed)
+                    {
+                        Cancel(request);
+                    }
                 }
 
                 request.Await(reply);
