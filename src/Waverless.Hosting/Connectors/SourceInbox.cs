@@ -35,6 +35,7 @@ public sealed class SourceInbox
         _services = services;
         _logger = services.GetRequiredService<NodeLoggers>().CreateLogger("Waverless.Connectors");
         _erased = new(_source, _node, services.GetRequiredService<IErasedTenantRule>(), _logger);
+        Health = new(_node.Health, _source, TimeProvider.System);
     }
 
     /// <summary>Whether the host has called <c>UseTenants</c>, so that messages can have a tenant.</summary>
@@ -62,6 +63,8 @@ public sealed class SourceInbox
     /// <summary>Whether <see cref="Aborted"/> is about to be cancelled.</summary>
     internal bool IsClosing { get; set; }
 
+    internal SourceHealth Health { get; }
+
     /// <summary>Shows a problem in the log, and in health until the next call.</summary>
     /// <param name="reason">The problem and its fix. Null if the problem has ended.</param>
     public void ReportProblem(string? reason)
@@ -79,10 +82,11 @@ public sealed class SourceInbox
     }
 
     /// <summary>Ends the failure that health shows. Call it when the source is ready to receive.</summary>
+    /// <remarks>If the last run has failed within a minute of this call, the new run must last a minute.</remarks>
     public void ReportConnected()
     {
         _lastFailure = null;
-        _node.Health.Clear(ConnectorWork.Source, _source);
+        Health.Succeed();
     }
 
     /// <summary>Stores messages, and returns when they survive a power failure.</summary>
@@ -152,7 +156,7 @@ public sealed class SourceInbox
 
     internal void ReportFailure(string reason)
     {
-        _node.Health.Fail(ConnectorWork.Source, _source, reason);
+        Health.Fail(reason);
         if (Interlocked.Exchange(ref _lastFailure, reason) != reason)
         {
             ConnectorWork.LogSourceFailed(_logger, _source.Name, reason);
@@ -190,7 +194,7 @@ public sealed class SourceInbox
             messages = arrivals.ConvertAll(one => converter.Convert(one.Received));
         }
 
-        _node.Health.Clear(ConnectorWork.Source, _source);
+        Health.Succeed();
     }
 
     private async Task<string?> TryCommitAsync(List<Message> messages, CancellationToken ct)

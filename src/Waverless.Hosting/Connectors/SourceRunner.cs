@@ -68,7 +68,7 @@ internal sealed class SourceRunner(NodeSource nodes, IServiceProvider services) 
         {
             if (IsHeld(connector))
             {
-                Node.Health.Clear(ConnectorWork.Source, connector);
+                inbox.Health.Hold();
                 return Round.After(PollInterval);
             }
 
@@ -116,7 +116,11 @@ internal sealed class SourceRunner(NodeSource nodes, IServiceProvider services) 
         async Task CancelWhenHeldAsync()
         {
             var loop = new BackgroundLoop(TimeProvider.System, PollInterval, watch.Token);
-            await loop.RunAsync(() => new(IsHeld(connector) ? Round.Done : Round.Later));
+            await loop.RunAsync(() =>
+            {
+                inbox.Health.Continue();
+                return new(IsHeld(connector) ? Round.Done : Round.Later);
+            });
             await run.CancelAsync();
 
             // A node that is not ready must leave its messages to the other nodes.

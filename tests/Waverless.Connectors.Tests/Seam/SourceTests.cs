@@ -196,6 +196,24 @@ public sealed class SourceTests
         await Eventually.ReadAsync(host.ReadProblemsAsync, text => text is "");
     }
 
+    [FullRunFact]
+    [ExpectsLog(LogId.SourceFailed)]
+    public async Task A_source_that_stores_a_message_and_fails_in_each_run_shows_in_health()
+    {
+        var source = new Source(async inbox =>
+        {
+            inbox.ReportConnected();
+            await inbox.StoreAsync([new() { Payload = "tea"u8.ToArray() }]);
+            throw new IOException("unreadable message");
+        });
+        await using var host = await WebHost.StartAsync(waverless => Add(waverless, source));
+
+        await Eventually.ReadAsync(
+            host.ReadProblemsAsync,
+            text => text.Contains("unreadable message")
+        );
+    }
+
     [Fact]
     public async Task A_host_whose_commits_can_be_lost_does_not_start()
     {
