@@ -136,10 +136,7 @@ public sealed class BrokerTests(RabbitServer server) : IClassFixture<RabbitServe
         await using var channel = await server.OpenAsync();
         await channel.DeclareAsync(_queue);
         await channel.SendAsync(_queue, new string('x', (1024 * 1024) + 1), "large");
-        var nested = Enumerable
-            .Range(0, 1_100)
-            .Aggregate<int, object>(1, (inner, _) => new List<object> { inner });
-        await channel.SendAsync(_queue, "small", null, ("nested", nested));
+        await channel.SendAsync(_queue, "small");
 
         await using var host = await StartAsync();
 

@@ -35,6 +35,25 @@ public sealed class FormatTests
         Assert.Contains(message.Trace.TraceId.ToString(), Trace);
     }
 
+    [Fact]
+    public void A_header_can_be_nested_deeper_than_the_default_limit_of_JSON()
+    {
+        const int Depth = 1_100;
+        var nested = Enumerable
+            .Range(0, Depth)
+            .Aggregate<int, object>(1, (inner, _) => new List<object> { inner });
+
+        var message = Receive(
+            Content,
+            new() { Headers = new Dictionary<string, object?> { ["nested"] = nested } }
+        );
+
+        Assert.Equal(
+            $"{new string('[', Depth)}\"1\"{new string(']', Depth)}",
+            message.Headers["nested"]
+        );
+    }
+
     [Theory]
     [InlineData(Wrapped, Transit, typeof(Bill), true)]
     [InlineData(Event, Cloud, typeof(Computed), false)]
