@@ -147,7 +147,6 @@ internal sealed class CodeModel(ModelCase model, bool isChild) : Synchronization
         {
             (IsReleasing, _releasedAt) = (false, ++Inputs);
             CancelRun();
-            Interrupted.Add(Scope);
         }
     }
 
@@ -256,7 +255,7 @@ internal sealed class CodeModel(ModelCase model, bool isChild) : Synchronization
             && (
                 !_isCancelled
                 || (
-                    isChild && Interrupted.All(one => one.HasLost)
+                    isChild && _releasedAt != Inputs && Interrupted.All(one => one.HasLost)
                         ? model.Applies(UninterruptedChild)
                         : !model.Applies(ReturnAfterCancellation)
                 )
