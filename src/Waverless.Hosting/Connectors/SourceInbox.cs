@@ -82,7 +82,7 @@ public sealed class SourceInbox
     }
 
     /// <summary>Ends the failure that health shows. Call it when the source is ready to receive.</summary>
-    /// <remarks>If the last run has failed within a minute of this call, the new run must last a minute.</remarks>
+    /// <remarks>After a run that failed within a minute of connecting, it ends a minute later.</remarks>
     public void ReportConnected()
     {
         _lastFailure = null;
