@@ -49,7 +49,7 @@ internal sealed partial class Differences(string file)
 
     [GeneratedRegex(
         @"^(\S+) (both|binary|source) (\S+) (\S+) ([1-9]\d*|hangs|varies) "
-            + @"(correction|wording|addition|conversion): \S"
+            + @"(correction|wording|addition|conversion|(?<= varies )race): \S"
     )]
     private static partial Regex Line();
 }
