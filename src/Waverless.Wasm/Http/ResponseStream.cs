@@ -10,14 +10,17 @@ internal sealed class ResponseStream : IWaitReason, IDisposable
     private static readonly TimeSpan StallTimeout = TimeSpan.FromMilliseconds(100);
 
     private readonly GuestContext _guest;
-    private readonly WaitCancellation _ended;
+
+    // Has no timer, which could fire early: a cancelled write closes the connection, and before the
+    // deadline that would look like a failure of the client.
+    private readonly CancellationTokenSource _ended;
 
     internal ResponseStream(GuestContext guest)
     {
         _guest = guest;
         guest.Call.CanRunAgain = false;
         guest.Call.Request!.QuickCaller?.StartMonitoring();
-        _ended = WaitCancellation.Of(guest.Call.Deadline, guest.App.Time, guest.Cancellation);
+        _ended = CancellationTokenSource.CreateLinkedTokenSource(guest.Cancellation);
     }
 
     /// <summary>Sends a part. The part's memory is free again when this method returns or throws.</summary>
@@ -35,10 +38,12 @@ internal sealed class ResponseStream : IWaitReason, IDisposable
         {
             // Otherwise, the guest and a client that uploads everything first would wait for each other.
             var input = GuestInput.Of(_guest);
-            if (input.IsArriving && !ClientWait.Briefly(_guest, sending, StallTimeout))
+            if (input.IsArriving && !ClientWait.Briefly(_guest, sending, StallWait()))
             {
                 input.ReadAhead(until: sending);
             }
+
+            ClientWait.For(_guest, sending);
         }
         catch
         {
@@ -67,20 +72,20 @@ internal sealed class ResponseStream : IWaitReason, IDisposable
         await _guest.Call.Request!.Sink!.WriteAsync(type, head, part, _ended.Token);
     }
 
-    private GuestFaultException FailureOf(Task sending)
-    {
-        // The timer can fire early, and a cancelled write closes the connection, which cancels the call.
-        var call = _guest.Call;
-        var isLate = call.Deadline.Remaining(_guest.App.Time) < StallTimeout;
-        return sending.Exception?.InnerException switch
+    private TimeSpan StallWait() =>
+        _guest.Call.Deadline.Remaining(_guest.App.Time) is var left && left < StallTimeout
+            ? left
+            : StallTimeout;
+
+    private GuestFaultException FailureOf(Task sending) =>
+        sending.Exception?.InnerException switch
         {
             InvocationRefusedException refused => new(refused.Status, refused.Message),
             { } other and not IOException => new(InvocationStatus.Failed, other.Message),
-            _ when isLate => new(
-                InvocationStatus.TimedOut,
-                $"{call.Address} did not end by its deadline.{call.WaitReasonText}"
+            _ when _guest.IsInterrupted(out var status, out var message) => new(status, message),
+            _ => new(
+                InvocationStatus.Cancelled,
+                $"The caller of {_guest.Call.Address} has disconnected."
             ),
-            _ => new(InvocationStatus.Cancelled, $"The caller of {call.Address} has disconnected."),
         };
-    }
 }

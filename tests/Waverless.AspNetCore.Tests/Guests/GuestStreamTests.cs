@@ -133,6 +133,20 @@ public sealed class GuestStreamTests
     }
 
     [FullRunFact]
+    public async Task A_timer_that_fires_early_does_not_blame_a_stalled_client()
+    {
+        await using var node = await WebNode.StartAsync(
+            _ => { },
+            build: host => host.Services.AddSingleton<TimeProvider>(new EarlyTimers())
+        );
+        await node.Client.DeployAsync(Manifest);
+
+        using var request = new RawRequest(node.Address, "/app/hasty?fill=2000000000");
+
+        Assert.Equal("TimedOut", await OutcomeAsync(node));
+    }
+
+    [FullRunFact]
     public async Task A_failure_has_its_status_until_the_response_starts_and_then_aborts_it()
     {
         await using var node = await WebGuest.StartAsync(Manifest);
@@ -203,5 +217,22 @@ public sealed class GuestStreamTests
     {
         using var entry = await node.Client.GetAsync(await node.Client.FindInvocationAsync());
         return (await entry.JsonAsync()).GetProperty("outcome").GetString();
+    }
+
+    /// <summary>Real timers can fire a few milliseconds early. These fire after half of their time.</summary>
+    private sealed class EarlyTimers : TimeProvider
+    {
+        public override ITimer CreateTimer(
+            TimerCallback callback,
+            object? state,
+            TimeSpan dueTime,
+            TimeSpan period
+        ) =>
+            base.CreateTimer(
+                callback,
+                state,
+                dueTime > TimeSpan.Zero ? dueTime / 2 : dueTime,
+                period
+            );
     }
 }
