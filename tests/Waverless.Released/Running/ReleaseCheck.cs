@@ -14,7 +14,8 @@ internal sealed class ReleaseCheck(
 {
     private const string Update = "update";
 
-    private static readonly TimeSpan HangTimeout = TimeSpan.FromSeconds(15);
+    // Includes the start of the test process, which can take 15 s beside the samples of another release.
+    private static readonly TimeSpan HangTimeout = TimeSpan.FromMinutes(1);
 
     // Samples start whole clusters. With those of several releases at once, they exceed their time limits.
     private static readonly SemaphoreSlim SamplesTurn = new(1);
