@@ -96,8 +96,7 @@ internal sealed class Hosts(string? database, string log) : IDisposable
             var problem =
                 $"Host {host + 1} returned {status} instead of {expected} for {path} '{body}': {response}";
             return status == expected ? null
-                : status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout
-                    ? problem
+                : CanRepeat(status) ? problem
                 : throw new CheckException(problem);
         });
         return response;
@@ -113,6 +112,11 @@ internal sealed class Hosts(string? database, string log) : IDisposable
         _client.Dispose();
         _folder.Delete(recursive: true);
     }
+
+    // A call can be lost with a stopping owner, whose keys no other host takes over from its disk.
+    private bool CanRepeat(HttpStatusCode status) =>
+        status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout
+        || (status is HttpStatusCode.BadGateway && database is null);
 
     private string Url(int host) => $"http://127.0.0.1:{_ports[host] + 1}";
 
