@@ -59,17 +59,20 @@ public sealed class GivingWayTests
         Assert.Equal(1, _bank.RunsOf("oldest"));
     }
 
+    // With `row:#`, each run takes another row. It could get the same row again before the waiter does.
     [FullRunTheory]
-    [InlineData("row:1 set:older wait:newer lock:a", "lock:a set:newer row:1")]
-    [InlineData("lock:a set:older wait:newer row:1", "row:1 set:newer lock:a")]
+    [InlineData("row:1 set:older wait:newer lock:a", "lock:a set:newer row:1", 2)]
+    [InlineData("lock:a set:older wait:1 row:1", "row:# set:# lock:a", 2)]
+    [InlineData("lock:a set:older wait:1 row:1 wait:2 row:2", "row:# set:# lock:a", 3)]
     public async Task The_newer_of_two_steps_runs_again_without_using_an_attempt(
         string older,
-        string newer
+        string newer,
+        int runs
     )
     {
         await RunStepsAsync(older, newer);
 
-        Assert.Equal((1, 2), (_bank.RunsOf("older"), _bank.RunsOf("newer")));
+        Assert.Equal((1, runs), (_bank.RunsOf("older"), _bank.RunsOf("newer")));
     }
 
     // The server finds a cycle that has only rows, and selects the step.
