@@ -80,6 +80,15 @@ public sealed class ReferenceModelTests
     )]
     [InlineData("Pause order 1; Signal* w1; Rename; Wait 1; Start w1; Pause order; Wait 1")]
     [InlineData("Start* w1 1; Signal w1; Restart* w1; Wait 1")]
+    [InlineData(
+        "Start w0; Cancel w0; Pause order 1; Restart w0 1; Signal w0; Repartition 3; Pause order; Wait 1"
+    )]
+    [InlineData(
+        "Start w0; Cancel w0; Pause order 1; Restart w0 1; Signal* w0; Repartition 3; Wait 1; Pause order"
+    )]
+    [InlineData(
+        "Start w0; Cancel w0; Pause order 1; Signal* w0; Wait 1; Restart w0 1; Pause order; Wait 1"
+    )]
     public void A_rare_sequence_follows_the_tables_with_and_without_keys(string script)
     {
         Run(seed: 1, script);

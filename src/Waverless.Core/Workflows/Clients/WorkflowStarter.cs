@@ -219,13 +219,16 @@ internal sealed class WorkflowStarter(
         run = run with { Context = tagged.Lasting.Named(start.Options.FairnessKey).For(run.Key) };
         List<Message> messages = [start];
         var isDelayed = start.Options.Delay > TimeSpan.Zero;
-        if (isDelayed || run.WaitsFor is [WorkflowRecords.Restarting])
+        var isRestart = run.WaitsFor is [WorkflowRecords.Restarting];
+        if (isDelayed || isRestart)
         {
             run = run with { IsReserved = true };
             messages[0] = start with { Request = WorkflowMessage.StartOf(run.CreatedAt).Encode() };
-            if (isDelayed && home != location.Directory)
+            if (isDelayed && (isRestart || home != location.Directory))
             {
                 // Lists show a workflow when its first message has stored the status in its partition.
+                // That message also follows all those to the ended run. Revisions cannot tell the messages
+                // of the two runs apart after a repartitioning.
                 messages.Add(
                     WorkflowMessage
                         .Control(
