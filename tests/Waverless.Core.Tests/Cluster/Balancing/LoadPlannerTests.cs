@@ -31,6 +31,7 @@ public sealed class LoadPlannerTests
         {
             Assert.InRange(peak, BalanceLimits.StartRatio - 0.05, 1.2);
             Assert.True(model.Peak < peak, $"The peak went from {peak} to {model.Peak}.");
+            Assert.Equal(0, model.Run(minutes: 15));
         }
     }
 
