@@ -59,9 +59,9 @@ public static class WaverlessEndpointRouteBuilderExtensions
         NodeStartupLog.Register(services);
         HostTelemetry.Start(services, ServerSpans.Add);
         var options = HttpSettings.Read(services, configure);
-        services
-            .GetService<RequestSettings>()
-            ?.UseMapped(new WebFramework(), options.StrictBinding, options.BackupFolder);
+        var requests = services.GetService<RequestSettings>();
+        requests?.UseMapped(new WebFramework(), options.StrictBinding, options.BackupFolder);
+        requests?.TrustsUnknownUsers = LoopbackRules.TrustsUnknownUsers(options);
         var routes = endpoints.MapGroup("");
         var node = new NodeAccess(services);
         FunctionRoutes.Map(endpoints, routes, node, options);

@@ -73,15 +73,16 @@ public sealed class WaverlessHttpOptions
     public string? MetricsPolicy { get; set; }
 
     /// <summary>
-    /// Role granted to management requests from this machine that have no API key. The role does
-    /// not apply to ordinary HTTP calls to functions.
+    /// Role granted to management requests from this machine that have no API key. On Linux, they must
+    /// come from the host's own user or from root. The role does not apply to ordinary HTTP calls to
+    /// functions.
     /// </summary>
     /// <value>Default: <see cref="ManagementRole.View"/>.</value>
     public ManagementRole LoopbackRole { get; set; } = ManagementRole.View;
 
     /// <summary>
-    /// Whether management requests from this machine need a key too. Set this to true behind a
-    /// reverse proxy on the same machine, because all requests of the proxy come from this machine.
+    /// Whether management requests from this machine need a key too. Set this to true in production,
+    /// because a reverse proxy on the same machine can count as a local caller.
     /// </summary>
     /// <value>Default: false.</value>
     public bool RequireApiKeyOnLoopback { get; set; }

@@ -22,6 +22,7 @@ internal sealed class NodeChecks(
     IEnumerable<IFunctionRuntime> runtimes,
     IOptions<WaverlessOptions> options,
     SettingsCheck settingsCheck,
+    RequestSettings requests,
     TimeProvider time,
     IHostEnvironment? environment = null,
     IConfiguration? configuration = null
@@ -29,6 +30,18 @@ internal sealed class NodeChecks(
 {
     /// <summary>Maximum number of tasks, nodes or settings that a finding names.</summary>
     private const int NamedMax = 10;
+
+    private static readonly Finding UnknownUsers = new(
+        "local callers",
+        FindingStatus.Warning,
+        "This system does not tell the node which user has opened a local connection."
+    )
+    {
+        Impact =
+            "All users of this machine need no key for management. Neither do the visitors of a proxy "
+            + "on this machine that adds no forwarding header.",
+        Fix = "Set 'Waverless:Http:RequireApiKeyOnLoopback' to true, and configure an API key.",
+    };
 
     public IEnumerable<Finding> RunAll()
     {
@@ -48,6 +61,11 @@ internal sealed class NodeChecks(
                 Impact = "Calls of these functions fail, and their events become dead letters.",
                 Fix = "Remove the cause, and replay the dead letters.",
             };
+        }
+
+        if (requests.TrustsUnknownUsers)
+        {
+            yield return UnknownUsers;
         }
 
         yield return CheckCgroups();

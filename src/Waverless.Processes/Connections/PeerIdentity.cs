@@ -1,33 +1,51 @@
 using System.Buffers.Binary;
+using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 
 namespace Waverless.Processes.Connections;
 
 /// <summary>
-/// Reads the identity of the process at the other end of a UNIX socket from the kernel.
+/// Reads the identity of the process at the other end of a local connection from the kernel.
 /// </summary>
 internal static partial class PeerIdentity
 {
     // SOL_SOCKET and SO_PEERCRED of Linux. The result, a struct ucred, contains pid, uid and gid.
     private const int SocketLevel = 1;
     private const int PeerCredentials = 17;
+    private const uint Root = 0;
 
     /// <summary>
     /// Returns whether the other process runs as the same user as this process. Always true on
     /// systems other than Linux.
     /// </summary>
-    public static bool IsSameUser(Socket socket)
+    public static bool IsSameUser(Socket socket) =>
+        !OperatingSystem.IsLinux() || UserOf(socket) == EffectiveUser();
+
+    /// <summary>Returns whether the other end of a socket belongs to this process's user or to root.</summary>
+    /// <returns>
+    /// Null if the system cannot tell. False also if the other end is closed or on another system.
+    /// </returns>
+    public static bool? IsSameUserOrRoot(Socket socket)
     {
-        if (!OperatingSystem.IsLinux())
+        var canTell =
+            socket.AddressFamily == AddressFamily.Unix
+                ? OperatingSystem.IsLinux()
+                : TcpSocketOwners.IsSupported;
+        if (!canTell)
         {
-            return true;
+            return null;
         }
 
-        Span<byte> credentials = stackalloc byte[12];
-        var count = socket.GetRawSocketOption(SocketLevel, PeerCredentials, credentials);
-        return count == credentials.Length
-            && BinaryPrimitives.ReadUInt32LittleEndian(credentials[4..]) == EffectiveUser();
+        try
+        {
+            var user = UserOf(socket);
+            return user == Root || user == EffectiveUser();
+        }
+        catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
+        {
+            return false;
+        }
     }
 
     /// <summary>
@@ -43,9 +61,23 @@ internal static partial class PeerIdentity
             : 0;
     }
 
+    [LibraryImport("libc", EntryPoint = "geteuid")]
+    public static partial uint EffectiveUser();
+
+    private static uint? UserOf(Socket socket)
+    {
+        if (socket is { LocalEndPoint: IPEndPoint here, RemoteEndPoint: IPEndPoint there })
+        {
+            return TcpSocketOwners.Find(there, here);
+        }
+
+        Span<byte> credentials = stackalloc byte[12];
+        var count = socket.GetRawSocketOption(SocketLevel, PeerCredentials, credentials);
+        return count == credentials.Length
+            ? BinaryPrimitives.ReadUInt32LittleEndian(credentials[4..])
+            : null;
+    }
+
     [LibraryImport("libc", EntryPoint = "getsid")]
     private static partial int GetSession(int process);
-
-    [LibraryImport("libc", EntryPoint = "geteuid")]
-    private static partial uint EffectiveUser();
 }

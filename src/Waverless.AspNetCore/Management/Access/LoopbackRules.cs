@@ -1,12 +1,14 @@
 using System.Net;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Waverless.AspNetCore.Problems;
+using Waverless.Processes.Connections;
 
 namespace Waverless.AspNetCore.Management;
 
 /// <summary>
-/// Protects the management routes on localhost from malicious web pages. A page could otherwise reach
-/// the routes by posting a form or through DNS rebinding.
+/// Decides which callers count as local. Protects the management routes on localhost from proxies, from other
+/// users, and from web pages that post a form or use DNS rebinding.
 /// </summary>
 internal static class LoopbackRules
 {
@@ -77,41 +79,64 @@ internal static class LoopbackRules
     /// <param name="request">The request.</param>
     /// <param name="what">Name of the feature that is not served, for the message.</param>
     /// <param name="evenHere">Whether requests from this machine need a key as well.</param>
-    public static Problem NoKey(HttpRequest request, string what, bool evenHere) =>
-        !evenHere && IsDirect(request)
-            ? new Problem(
+    public static Problem NoKey(HttpRequest request, string what, bool evenHere)
+    {
+        if (evenHere)
+        {
+            return NoKey($"{what} requires an API key, but none is configured.");
+        }
+
+        if (!IsDirect(request))
+        {
+            return NoKey(
+                $"{what} is available only on this machine while no API key is configured."
+            );
+        }
+
+        return IsLoopbackHost(request.Host.Host)
+            ? NoKey(
+                $"{what} is available only to the host's own user and to root while no API key is "
+                    + "configured."
+            )
+            : new Problem(
                 StatusTable.HostRejected,
                 $"The Host header names '{request.Host.Host}'; "
                     + "expected localhost or an address of this machine."
-            )
-            : NoKey(what, evenHere);
+            );
+    }
 
-    private static Problem NoKey(string what, bool evenHere) =>
+    private static Problem NoKey(string reason) =>
         new(
             StatusTable.NoKeyConfigured,
-            (
-                evenHere
-                    ? $"{what} requires an API key, but none is configured. Set "
-                    : $"{what} is available only on this machine while no API key is configured. "
-                        + "Set "
-            )
-                + HttpSettings.NameOf("ApiKeys:0", "KEY")
-                + ", or call MapWaverless(options => options.ApiKeys.Add(KEY))."
+            $"{reason} Set {HttpSettings.NameOf("ApiKeys:0", "KEY")}, or call "
+                + "MapWaverless(options => options.ApiKeys.Add(KEY))."
         );
 
     /// <summary>
-    /// Returns whether the request was made on this machine. A request through a local proxy does not
-    /// count as local. A forwarding header or a public name in the Host header indicates such a
-    /// proxy.
+    /// Returns whether the host's own user or root has made the request on this machine. Headers can only
+    /// show that a request is not local, because a proxy need not add any.
     /// </summary>
     public static bool IsLocal(HttpRequest request) =>
-        IsLoopbackHost(request.Host.Host) && IsDirect(request);
+        IsLoopbackHost(request.Host.Host)
+        && IsDirect(request)
+        && !HasOtherUser(request.HttpContext);
+
+    /// <summary>Returns whether only headers decide which callers need no key.</summary>
+    /// <remarks>Call this at the start, when no request can have used up the file descriptors.</remarks>
+    public static bool TrustsUnknownUsers(WaverlessHttpOptions options) =>
+        !options.RequireApiKeyOnLoopback
+        && (options.MapManagement || options is { MapMetrics: true, AllowAnonymousMetrics: false })
+        && !TcpSocketOwners.IsSupported;
+
+    // Middleware can replace the addresses of the connection, but not those of its socket.
+    private static bool HasOtherUser(HttpContext context) =>
+        context.Features.Get<IConnectionSocketFeature>()?.Socket is { } socket
+        && PeerIdentity.IsSameUserOrRoot(socket) == false;
 
     /// <summary>
     /// Returns whether the connection comes from this machine and shows no sign of a proxy. A
     /// connection without an IP address, such as a Unix socket, counts as local. An HTTP/1.0 request
-    /// counts as proxied, because by default nginx forwards requests as HTTP/1.0 and adds no
-    /// forwarding header.
+    /// counts as proxied, because nginx before 1.29.7 uses that version by default.
     /// </summary>
     private static bool IsDirect(HttpRequest request) =>
         (request.HttpContext.Connection.RemoteIpAddress is not { } remote || IsLoopback(remote))
