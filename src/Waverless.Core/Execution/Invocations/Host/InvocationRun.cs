@@ -110,8 +110,12 @@ internal sealed class InvocationRun : IDisposable
         Time.GetElapsedTime(Call.StartTimestamp) - IdleTime - (Holds?.Waited ?? TimeSpan.Zero);
 
     public bool IsLong =>
-        Node.Transactions.LongRun is { } limit
-        && (RunTime >= limit || Attempt.Rerun?.CommitRight is { HasExpired: true });
+        Node.Transactions.LongRun is { } limit && (RunTime >= limit || IsLongOnStoppedClock);
+
+    // Several short runs can outlast one commit right, so its expiry counts only if no time can be measured.
+    private bool IsLongOnStoppedClock =>
+        Attempt.Rerun?.CommitRight is { HasExpired: true }
+        && Time.GetTimestamp() == Call.StartTimestamp;
 
     /// <summary>Null if reads return stored values as they are, and no numbers for own writes.</summary>
     public IReadFilter? ReadFilter => _function.Plan.Find<IReadFilter>();
