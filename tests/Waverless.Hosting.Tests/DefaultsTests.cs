@@ -1,3 +1,5 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -48,7 +50,31 @@ public sealed class DefaultsTests
     }
 
     [Fact]
-    public void A_new_level_adds_no_compatibility_option() => Assert.Equal(55, Options.Count);
+    public void There_is_no_level_or_option_after_1_3()
+    {
+        Assert.Equal(DefaultsLevel.V13, Enum.GetValues<DefaultsLevel>().Max());
+        Assert.Equal(55, Options.Count);
+    }
+
+    /// <summary>A change is a correction at every level, or new API that the user calls.</summary>
+    [Fact]
+    public void Behaviors_gains_no_member()
+    {
+        var members = typeof(Behaviors)
+            .GetMembers(
+                BindingFlags.Public
+                    | BindingFlags.NonPublic
+                    | BindingFlags.Instance
+                    | BindingFlags.Static
+                    | BindingFlags.DeclaredOnly
+            )
+            .Where(member => !member.IsDefined(typeof(CompilerGeneratedAttribute)))
+            .Where(member => member is not MethodBase { IsSpecialName: true })
+            .Select(member => member.Name);
+        var released = File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "behaviors.txt"));
+
+        Assert.Equal(released, members.Order(StringComparer.Ordinal));
+    }
 
     [Theory]
     [InlineData("1.0", false)]

@@ -4,6 +4,7 @@ namespace Waverless.Compatibility;
 /// The behaviors that <c>Waverless:Defaults</c> and the compatibility options select. The initial values are
 /// those of a host without these settings.
 /// </summary>
+/// <remarks>Level 1.3 is the last, so this type gets no further members.</remarks>
 internal sealed record Behaviors
 {
     public DefaultsLevel Level { get; init; }
