@@ -46,7 +46,8 @@ internal static class NodeFactory
         CheckDatabaseSettings(services, options);
         services.GetRequiredService<SettingsCheck>().CheckKeys();
         services.GetRequiredService<MemberRuleClaim>();
-        services.GetRequiredService<Behaviors>().Traps.SuggestLevel();
+        var behaviors = services.GetRequiredService<Behaviors>();
+        behaviors.Traps.SuggestLevel();
         var cluster = CreateCluster(services);
         NodeMetrics.Observe(services.GetRequiredService<IMeterFactory>());
         var engine = services.GetRequiredService<IStorageEngine>();
@@ -110,13 +111,8 @@ internal static class NodeFactory
                 Settings = new NodeSettings
                 {
                     NodeId = cluster?.Self.Value ?? 1,
-                    Behaviors = services.GetRequiredService<Behaviors>(),
-                    Kv = engine.As<IRepartitionable>() is null
-                        ? LimitsOf(services)
-                        : LimitsOf(services) with
-                        {
-                            ResultBytesMax = TransactionLimits.LargeResultBytesMax,
-                        },
+                    Behaviors = behaviors,
+                    Kv = LevelLimits.OfNode(behaviors, engine.As<IRepartitionable>() is not null),
                     BacklogSoftMax = options.BacklogMax,
                     BacklogPerKeyMax = options.BacklogPerKeyMax,
                     // Functions copy their payloads, for example into strings of twice the size.
@@ -283,16 +279,6 @@ internal static class NodeFactory
             );
     }
 
-    private static KvLimits LimitsOf(IServiceProvider services) =>
-        services.GetRequiredService<Behaviors>().LongTransactions
-            ? new()
-            {
-                BatchBytesMax = TransactionLimits.BytesMax,
-                BatchOperationsMax = TransactionLimits.OperationsMax,
-                MessagesMax = TransactionLimits.OperationsMax,
-            }
-            : new();
-
     private static void UseLog(
         IStorageEngine engine,
         ClusterDatabase database,
@@ -322,11 +308,7 @@ internal static class NodeFactory
     {
         var options = services.GetRequiredService<IOptions<WaverlessOptions>>().Value;
         var folders = services.GetRequiredService<NodeFolders>();
-        var limits = new StorageLimits
-        {
-            Kv = LimitsOf(services),
-            ChangeLogBytesMax = services.GetRequiredService<Behaviors>().ChangeLogBytesMax,
-        };
+        var limits = LevelLimits.OfStorage(services.GetRequiredService<Behaviors>());
         return options.DataFolder is null && services.GetService<ISharedDatabase>() is null
             ? new MemoryStorageEngine(limits)
             : new RocksDbStorageEngine(

@@ -104,18 +104,23 @@ internal sealed class ProcessNode(NodePlace place, IReadOnlyList<string> options
     {
         await ForgetAsync();
         const string Program = "Waverless.ClusterNode";
-        _process =
-            place.Namespace is { } name
-                ? ChildProcess.StartAt(
-                    "ip",
-                    ["netns", "exec", name, SamplePrograms.PathOf(Program), .. options]
-                )
-            : failpoint is null ? ChildProcess.Start(Program, options)
-            : ChildProcess.Start(
-                Program,
-                options,
-                new Dictionary<string, string> { ["WAVERLESS_FAILPOINT"] = failpoint }
+        string[] arguments = [TestLevel.Argument, .. options];
+        if (place.Namespace is { } name)
+        {
+            _process = ChildProcess.StartAt(
+                "ip",
+                ["netns", "exec", name, SamplePrograms.PathOf(Program), .. arguments]
             );
+            return;
+        }
+
+        var environment = new Dictionary<string, string>();
+        if (failpoint is not null)
+        {
+            environment["WAVERLESS_FAILPOINT"] = failpoint;
+        }
+
+        _process = ChildProcess.Start(Program, arguments, environment);
     }
 
     private static async Task<JsonElement> ReadAsync(HttpResponseMessage response)

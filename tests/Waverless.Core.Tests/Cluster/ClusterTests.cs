@@ -1,5 +1,6 @@
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Permissions;
 using Waverless.Simulation.Clusters;
 
 namespace Waverless.Cluster;
@@ -181,17 +182,18 @@ public sealed class ClusterTests
         var sim = new ClusterSim();
         foreach (var name in Names)
         {
+            var at = Array.IndexOf(Names, name);
+            var next = $"{Names[(at + 1) % Names.Length]}/next";
             sim.App(name)
                 .Answers(
                     "next",
-                    f => f.Rpc().Reads("k_{}").Writes("k_{}"),
+                    f => f.Rpc().Calls(next).Reads("k_{}").Writes("k_{}"),
                     async call =>
                     {
                         await call.SetAsync("k_1", call.Text);
-                        var at = Array.IndexOf(Names, call.Invocation.Address.App);
                         return at + 1 == Names.Length
                             ? InvocationResult.Completed("end"u8.ToArray())
-                            : await call.CallAsync(Names[at + 1] + "/next", call.Text + at);
+                            : await call.CallAsync(next, call.Text + at);
                     }
                 );
         }

@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Cluster.Messages;
 using Waverless.Events;
 using Waverless.Kv;
+using Waverless.Permissions;
 using Waverless.Runtime.Managed;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;
@@ -160,7 +161,7 @@ public sealed class EventValueTests
                 await DrainedAsync();
                 Assert.Equal("two", _seen[0]);
             },
-            f => f.Commit(mode)
+            f => f.Commit(mode).Calls("other/idle")
         );
     }
 

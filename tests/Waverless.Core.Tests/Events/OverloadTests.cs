@@ -47,7 +47,7 @@ public sealed class OverloadTests
                 Assert.True((await node.Store("app").SetTextAsync($"in_{i}", "x")).IsCommitted);
             }
 
-            var write = await node.Store("app").SetTextAsync("in_11", "x");
+            var write = await node.Store("app").SetTextAsync("in_11", "x").OrRefusalAsync();
             Assert.Equal(CommitRejection.Overloaded, write.Rejection);
             Assert.Contains("'app' has a backlog of 10", write.Reason, StringComparison.Ordinal);
             Assert.Null(await node.Store("app").GetTextAsync("in_11"));
@@ -97,7 +97,7 @@ public sealed class OverloadTests
 
             await node.Store("app").CommitAsync(batch);
             await _sim.UntilAsync(() => node.Node.Backlog.Of("app") >= 40);
-            var write = await node.Store("app").SetTextAsync("in_x", "x");
+            var write = await node.Store("app").SetTextAsync("in_x", "x").OrRefusalAsync();
             Assert.Equal(CommitRejection.StorageFull, write.Rejection);
             await node.DrainedAsync("app");
 

@@ -67,6 +67,7 @@ public sealed class ValueAtEventTests
     public void A_value_over_16_KiB_is_not_included_in_the_event() =>
         _sim.Run(async () =>
         {
+            _sim.Level = SimLevel.With(set => set.CompleteReads = false);
             var node = await _sim.BootAsync();
             var store = node.Store("app");
             foreach (var length in new[] { 16_384, 16_385 })

@@ -234,7 +234,9 @@ public sealed class BacklogQuotaTests
                         FairnessKey = "wide",
                         PartitionKey = $"{sent}",
                     };
-                    accepted += (await store.EnqueueTextAsync("work", "", options)).IsCommitted
+                    accepted += (
+                        await store.EnqueueTextAsync("work", "", options).OrRefusalAsync()
+                    ).IsCommitted
                         ? 1
                         : 0;
                     await sim.Loop.DelayAsync(0.1);

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Permissions;
 using Waverless.Simulation;
 
 namespace Waverless.Invocations;
@@ -96,7 +97,7 @@ public sealed class CalledConcurrencyTests
     private void AddCaller(string app) =>
         (_sim.Apps.Find(known => known.Name == "shop") ?? _sim.App("shop")).Answers(
             "order",
-            f => f.Post(),
+            f => f.Post().Calls($"{app}/print"),
             async call => await call.CallAsync($"{app}/print")
         );
 

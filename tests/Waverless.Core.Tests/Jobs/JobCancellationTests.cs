@@ -145,10 +145,7 @@ public sealed class JobCancellationTests
     [InlineData("stubborn", JobState.Succeeded)]
     public void The_owner_awaits_a_cancelled_job_on_another_node(string function, JobState expected)
     {
-        var sim = new ClusterSim(nodes: 3)
-        {
-            Settings = new() { Behaviors = new() { StrictJobs = true } },
-        };
+        var sim = new ClusterSim(nodes: 3);
         var app = sim.App("app");
         var home = sim.OwnerOf("app");
         AddApp(app);

@@ -140,7 +140,7 @@ public sealed class JobRemovalTests
     [Fact]
     public void A_job_in_transit_from_a_long_function_can_be_cancelled()
     {
-        var sim = new Sim { Settings = new() { Behaviors = new() { StrictJobs = true } } };
+        var sim = new Sim();
         sim.App("app").Function("work", f => f.OnMessage(), _ => Task.CompletedTask);
         sim.App("from").Function("idle", f => f.Rpc().Writes("k"), _ => Task.CompletedTask);
         sim.Run(async () =>
@@ -172,7 +172,7 @@ public sealed class JobRemovalTests
     [Fact]
     public void The_lookup_of_an_old_unknown_id_does_not_wait_without_the_new_defaults()
     {
-        var sim = new Sim();
+        var sim = new Sim { Level = new("") };
         sim.App("app").Function("work", f => f.OnMessage(), _ => Task.CompletedTask);
         sim.Run(async () =>
         {

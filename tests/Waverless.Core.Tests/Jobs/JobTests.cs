@@ -270,6 +270,7 @@ public sealed class JobTests
     [ExpectsLog(LogId.EventFailed)]
     public void Long_texts_are_truncated_and_oversized_results_are_not_stored()
     {
+        _sim.Level = SimLevel.With(set => set.KeepLargeResults = false);
         var length = JobLimits.ResultBytesMax;
         _sim.App("app")
             .Answers(

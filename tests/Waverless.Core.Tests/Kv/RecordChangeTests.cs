@@ -9,10 +9,7 @@ namespace Waverless.Kv;
 public sealed class RecordChangeTests
 {
     private static readonly PartitionId Home = new("app", 0);
-    private readonly Sim _sim = new()
-    {
-        Settings = new() { Behaviors = new() { StrictTimers = true } },
-    };
+    private readonly Sim _sim = new();
     private readonly TestApp _app;
 
     public RecordChangeTests()

@@ -55,7 +55,7 @@ public sealed class EarlierRunTests
 
     private async Task<SimNode> BootAsync(bool isStrict)
     {
-        _sim.Settings = new() { Behaviors = new() { StrictCancellation = isStrict } };
+        _sim.Level = new(isStrict ? "1.2" : "");
         Func<WorkflowContext, string, Task> code = (flow, _) =>
             Task.WhenAll(Enumerable.Range(0, 3).Select(number => SendAsync(flow, number)));
         FunctionRegistration[] functions =
@@ -67,15 +67,6 @@ public sealed class EarlierRunTests
                 f => f.OnMessage()
             ),
         ];
-        var node = _sim.Build(
-            new ManagedRuntime(
-                functions,
-                new ServiceCollection().BuildServiceProvider(),
-                _sim.Time,
-                new CheckedLoggers().CreateLogger<ManagedRuntime>()
-            )
-        );
-        await node.Node.StartAsync(new ManagedFunctions(functions, _ => 1).Versions, default);
-        return node;
+        return await _sim.BootAsync(new ManagedFunctions(functions, _ => 1));
     }
 }

@@ -11,7 +11,7 @@ namespace Waverless.Lifecycles;
 
 /// <summary>The functions whose behavior <see cref="LifecycleModel"/> predicts.</summary>
 /// <remarks>An effect is a message to another app, so only committed runs count.</remarks>
-internal sealed class LifecycleApp(bool isKeyed)
+internal sealed class LifecycleApp(bool isKeyed, bool declaresCleanup)
 {
     public static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
@@ -79,8 +79,10 @@ internal sealed class LifecycleApp(bool isKeyed)
         }
         finally
         {
-            await flow.Call(NameOf("clean"), $"{label}-release");
+            await (declaresCleanup ? flow.Cleanup(ReleaseAsync) : ReleaseAsync());
         }
+
+        Task ReleaseAsync() => flow.Call(NameOf("clean"), $"{label}-release");
     }
 
     private async Task ChildAsync(WorkflowContext flow, string label)
@@ -106,7 +108,7 @@ internal sealed class LifecycleApp(bool isKeyed)
             $"shop/{NameOf(name)}",
             code,
             WebJson.TypeOf<string>(),
-            f => Renamed(f, name)
+            f => Renamed(f, name).FailsOn<TimeoutException>()
         );
 
     private FunctionRegistration Function(string name, bool usesServer) =>

@@ -20,7 +20,7 @@ internal sealed class LifecycleNode(Sim sim, bool isKeyed)
     public static readonly string[] WorkflowIds = ["w0", "w1"];
     public static readonly string[] TimerNames = ["hourly", "once", "nightly"];
 
-    private readonly LifecycleApp _app = new(isKeyed);
+    private readonly LifecycleApp _app = new(isKeyed, sim.Level.Behaviors.ScopedWorkflows);
     private readonly Dictionary<string, string> _jobs = [];
     private SimNode _node = null!;
     private int _partitions = isKeyed ? 3 : 1;
@@ -32,39 +32,16 @@ internal sealed class LifecycleNode(Sim sim, bool isKeyed)
 
     public async Task BootAsync()
     {
-        var behaviors = new Behaviors
-        {
-            StopAbandonedWork = true,
-            JoinServices = true,
-            StrictCancellation = true,
-            StrictJobs = true,
-            StrictReplay = true,
-            StrictTimers = true,
-            StrictWorkflowIds = true,
-        };
-        sim.Settings = new()
-        {
-            Behaviors = behaviors,
-            Limits = sim.Settings.Limits.SetItem("mail", RateOf(10_000)),
-        };
-        var functions = _app.CreateFunctions();
-        var versions = new ManagedFunctions(
-            functions,
+        sim.Settings = new() { Limits = sim.Settings.Limits.SetItem("mail", RateOf(10_000)) };
+        var functions = new ManagedFunctions(
+            _app.CreateFunctions(),
             app => app == "shop" && !isKeyed ? _partitions : 1
         )
         {
             Change = app => app.Name == "shop" ? app with { Partitions = _partitions } : app,
-        }.Versions;
+        };
         _node?.Crash();
-        _node = sim.Build(
-            new ManagedRuntime(
-                functions,
-                new ServiceCollection().AddSingleton(behaviors).BuildServiceProvider(),
-                sim.Time,
-                new CheckedLoggers().CreateLogger<ManagedRuntime>()
-            )
-        );
-        await _node.Node.StartAsync(versions, default);
+        _node = await sim.BootAsync(functions);
     }
 
     /// <inheritdoc cref="LifecycleModel.Apply"/>

@@ -111,6 +111,12 @@ internal sealed class ModelRun(
 
         (Restart, _laterEvents) = (null, 0);
         _next?.Receive(Verb.Cancel);
+        if (model.HasScopes && Line == "clean-up")
+        {
+            // The failure has not left the code yet, and becomes the error of a cancelled workflow.
+            _outcome = "Cancelled";
+        }
+
         if (_isCancelled || _outcome is not null || EndedAt is not null)
         {
             return;

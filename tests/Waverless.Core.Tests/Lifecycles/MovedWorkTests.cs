@@ -11,10 +11,7 @@ namespace Waverless.Lifecycles;
 /// <summary>Starts and timer events that wait during a repartitioning.</summary>
 public sealed class MovedWorkTests
 {
-    private readonly ClusterSim _sim = new(1, 1)
-    {
-        Settings = new() { Behaviors = new() { StrictTimers = true } },
-    };
+    private readonly ClusterSim _sim = new(1, 1);
     private readonly string[] _ids = ["a", "b", "c", "d", "e", "f"];
     private int _partitions = 2;
     private int _ticks;

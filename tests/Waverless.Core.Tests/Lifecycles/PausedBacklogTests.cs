@@ -19,6 +19,7 @@ public sealed class PausedBacklogTests
     [InlineData(1, true)]
     [InlineData(5, false)]
     [InlineData(5, true)]
+    [ExpectsLog(LogId.EventsUnread, LogId.EventLate)]
     public void Stops_pass_the_events_that_a_pause_keeps_on_disk(int keys, bool crashes)
     {
         var sim = new Sim(keys);
@@ -103,26 +104,13 @@ public sealed class PausedBacklogTests
 
     private static async Task<SimNode> BootAsync(Sim sim)
     {
-        sim.Settings = new()
-        {
-            Behaviors = new() { StrictCancellation = true },
-            Events = new() { LaneMemoryMax = 16 },
-        };
+        sim.Settings = new() { Events = new() { LaneMemoryMax = 16 } };
         Func<WorkflowContext, string, Task> code = (flow, _) =>
             flow.Step("work", () => Task.CompletedTask);
         FunctionRegistration[] functions =
         [
             WorkflowFunction.Create(Order, code, WebJson.TypeOf<string>(), _ => { }),
         ];
-        var node = sim.Build(
-            new ManagedRuntime(
-                functions,
-                new ServiceCollection().BuildServiceProvider(),
-                sim.Time,
-                new CheckedLoggers().CreateLogger<ManagedRuntime>()
-            )
-        );
-        await node.Node.StartAsync(new ManagedFunctions(functions, _ => 1).Versions, default);
-        return node;
+        return await sim.BootAsync(new ManagedFunctions(functions, _ => 1));
     }
 }

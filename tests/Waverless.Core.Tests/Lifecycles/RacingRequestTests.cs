@@ -86,6 +86,7 @@ public sealed class RacingRequestTests
         );
 
     [Fact]
+    [ExpectsLog(LogId.StepsRefused)]
     public void A_step_that_began_before_a_pause_and_a_crash_is_compensated_after_the_resume()
     {
         var (sim, steps) = (new Sim(), new List<string>());
@@ -147,10 +148,6 @@ public sealed class RacingRequestTests
         FunctionRegistration[] registered
     )
     {
-        sim.Settings = new() { Behaviors = new() { StrictCancellation = true } };
-        var functions = new ManagedFunctions(registered, _ => partitions);
-        var node = sim.Build(functions.Runtime(sim.Time));
-        await node.Node.StartAsync(functions.Versions, default);
-        return node;
+        return await sim.BootAsync(new ManagedFunctions(registered, _ => partitions));
     }
 }

@@ -8,7 +8,10 @@ namespace Waverless.Lifecycles;
     LogId.EventFailed,
     LogId.DeadLetter,
     LogId.WorkflowFailed,
-    LogId.LimitUnusable
+    LogId.LimitUnusable,
+    LogId.StepsRefused,
+    LogId.EventsUnread,
+    LogId.EventLate
 )]
 public sealed class ReferenceModelTests
 {
@@ -91,8 +94,12 @@ public sealed class ReferenceModelTests
     )]
     public void A_rare_sequence_follows_the_tables_with_and_without_keys(string script)
     {
-        Run(seed: 1, script);
-        Run(seed: 2, script);
+        foreach (var level in (string[])["1.2", TestLevel.Latest])
+        {
+            SimLevel.Select(level);
+            Run(seed: 1, script);
+            Run(seed: 2, script);
+        }
     }
 
     [FullRunFact]
@@ -138,7 +145,15 @@ public sealed class ReferenceModelTests
     /// <summary>Runs a script, or else random operations. With an even seed, the app has keys.</summary>
     private static void Run(int seed, string? script = null)
     {
-        var (sim, random, model) = (new Sim(seed), new Random(seed), new LifecycleModel());
+        var sim = new Sim(seed);
+        if (!sim.Level.Behaviors.ScopedWorkflows)
+        {
+            // The tables of states do not apply to earlier levels.
+            sim.Level = new("1.2");
+        }
+
+        var random = new Random(seed);
+        var model = new LifecycleModel { HasScopes = sim.Level.Behaviors.ScopedWorkflows };
         var node = new LifecycleNode(sim, isKeyed: seed % 2 == 0);
         List<string> log = [];
         HashSet<string> terminated = [];

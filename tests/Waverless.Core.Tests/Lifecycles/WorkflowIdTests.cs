@@ -23,7 +23,6 @@ public sealed class WorkflowIdTests
     private Func<FunctionContext, Task> _request = null!;
     private Func<WorkflowContext, Task> _code = flow => flow.WaitForEvent("go");
     private bool _isWorkflow = true;
-    private Behaviors _behaviors = new() { StrictCancellation = true, StrictWorkflowIds = true };
 
     public static TheoryData<string> Requests => ["start", "restart", "event", "cancel"];
 
@@ -83,13 +82,13 @@ public sealed class WorkflowIdTests
     [ExpectsLog(LogId.TrapMet)]
     public void Without_the_option_an_event_of_another_key_arrives_with_a_warning()
     {
-        _behaviors = new() { Traps = new(new CheckedLoggers().CreateLogger("traps")) };
+        _sim.Level = new("", loggers: new CheckedLoggers());
         Run(async () =>
         {
             await StartAsync(Once);
             Assert.Null(await SendAsync("event", "globex"));
             Assert.Equal("Succeeded acme", await StateAsync());
-            Assert.False(_behaviors.Traps.IsWatched(nameof(Behaviors.StrictWorkflowIds)));
+            Assert.False(_sim.Level.Behaviors.Traps.IsWatched(nameof(Behaviors.StrictWorkflowIds)));
         });
     }
 
@@ -232,7 +231,7 @@ public sealed class WorkflowIdTests
     [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter)]
     public void A_job_fails_if_its_function_has_become_a_workflow()
     {
-        (_isWorkflow, _behaviors) = (false, new() { StrictJobs = true });
+        _isWorkflow = false;
         Run(async () =>
         {
             await PauseAsync(true);
@@ -332,7 +331,6 @@ public sealed class WorkflowIdTests
 
     private async Task BootAsync()
     {
-        _sim.Settings = new() { Behaviors = _behaviors };
         FunctionRegistration[] functions =
         [
             !_isWorkflow
@@ -350,15 +348,7 @@ public sealed class WorkflowIdTests
             Sender("tenant"),
             Sender("user"),
         ];
-        _node = _sim.Build(
-            new ManagedRuntime(
-                functions,
-                new ServiceCollection().BuildServiceProvider(),
-                _sim.Time,
-                new CheckedLoggers().CreateLogger<ManagedRuntime>()
-            )
-        );
-        await _node.Node.StartAsync(new ManagedFunctions(functions, _ => 1).Versions, default);
+        _node = await _sim.BootAsync(new ManagedFunctions(functions, _ => 1));
 
         FunctionRegistration Sender(string kind) =>
             FunctionRegistration.ForDelegate(

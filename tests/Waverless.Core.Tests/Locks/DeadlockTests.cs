@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Invocations;
+using Waverless.Permissions;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;
 
@@ -151,7 +152,7 @@ public sealed class DeadlockTests
         sim.App(stock)
             .Answers(
                 "a",
-                f => f.Post().Writes("k"),
+                f => f.Post().Calls($"{shop}/b").Writes("k"),
                 async call =>
                 {
                     await call.LockAsync("k");
@@ -245,7 +246,7 @@ public sealed class DeadlockTests
             sim.App(app)
                 .Answers(
                     "f",
-                    f => f.Post().Rpc().Writes("k").Concurrency(concurrency),
+                    f => f.Post().Calls($"{other}/f").Rpc().Writes("k").Concurrency(concurrency),
                     async call => await call.CallAsync($"{other}/f")
                 );
     }
@@ -259,7 +260,7 @@ public sealed class DeadlockTests
         sim.App(stock)
             .Answers(
                 "a",
-                f => f.Post(),
+                f => f.Post().Calls($"{shop}/b"),
                 async call =>
                 {
                     var response = call.CallAsync($"{shop}/b");

@@ -98,11 +98,8 @@ public sealed class WaitGraphTests
     private static WaitPlans RunRandomPlans(int seed, int count)
     {
         var sim = new Sim(seed);
-        sim.Settings = new()
-        {
-            AttemptsMax = 1,
-            Behaviors = new() { LongTransactions = seed % 4 < 2 },
-        };
+        sim.Settings = new() { AttemptsMax = 1 };
+        sim.Level = SimLevel.With(set => set.LongTransactions = seed % 4 < 2);
         var (plans, random, started) = (new WaitPlans(sim), new Random(seed), 0);
 
         // With one lock and no calls, another run resolves every cycle.

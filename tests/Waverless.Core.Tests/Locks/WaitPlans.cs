@@ -69,9 +69,7 @@ internal sealed class WaitPlans
                 ],
                 _ => 1
             );
-            _flows = await functions
-                .Runtime(_sim.Time)
-                .LoadAsync(functions.Versions.Single(), default);
+            _flows = await _sim.LoadAsync(functions);
             _node = await _sim.BootAsync();
             await story();
             List<string> done = [];

@@ -64,11 +64,7 @@ public sealed class LateKeyTests
         _sim.Apps.Add(Version(1, "cart_{}"));
         _sim.Run(async () =>
         {
-            _sim.Contexts = new(new())
-            {
-                Services = new ServiceCollection().BuildServiceProvider(),
-                Compartments = new TenantContexts(new()),
-            };
+            _sim.Tenants = new TenantContexts(new());
             await UpdateAsync(1, Version(4, "cart_{}"));
             var node = _sim.Nodes[1];
             var timer = new NamedTimer("t", "f", FunctionTimer.Every(TimeSpan.FromDays(1)));

@@ -18,7 +18,9 @@ internal sealed class RealNode : IAsyncDisposable
         Node = new Node(
             new NodeParts
             {
-                Engine = new MemoryStorageEngine(),
+                Engine = new MemoryStorageEngine(apps.Level.StorageLimits),
+                Contexts = apps.Level.CreateContexts(),
+                Settings = apps.Level.ApplyTo(new()),
                 Runtimes = [apps.Runtime],
                 Threads = _threads,
                 Time = TimeProvider.System,

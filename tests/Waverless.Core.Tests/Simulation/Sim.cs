@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.History;
 using Waverless.Nodes;
 using Waverless.Runtime;
+using Waverless.Simulation.Clusters;
 using Waverless.Storage;
 
 namespace Waverless.Simulation;
@@ -40,6 +41,9 @@ internal sealed class Sim
 
     public NodeSettings Settings { get; set; } = new();
 
+    /// <summary>The level of the nodes that start from now on.</summary>
+    public SimLevel Level { get; set; } = SimLevel.Current;
+
     /// <summary>Store for the history of invocations. Null for no history.</summary>
     public IHistoryStore? History { get; init; }
 
@@ -48,7 +52,8 @@ internal sealed class Sim
 
     public List<TestApp> Apps { get; } = [];
 
-    public Invocations.ContextRule Contexts { get; set; } = new(new());
+    /// <summary>Null if the nodes have no tenants.</summary>
+    public Invocations.ICompartmentSource? Tenants { get; set; }
 
     /// <summary>Runtime with the apps' functions, which is kept when nodes restart.</summary>
     public ScriptedRuntime Runtime { get; } = new();
@@ -71,8 +76,23 @@ internal sealed class Sim
         return node;
     }
 
+    /// <summary>Starts a node that has only .NET functions, on the disk of the previous one.</summary>
+    public async Task<SimNode> BootAsync(ManagedFunctions functions)
+    {
+        var contexts = Level.CreateContexts(Tenants);
+        var node = Build(functions.Runtime(Time, Level, contexts), contexts);
+        await node.Node.StartAsync(functions.VersionsAt(Level), default);
+        return node;
+    }
+
+    /// <summary>Loads .NET functions without a node, so that a scripted function can run them.</summary>
+    public ValueTask<ILoadedApp> LoadAsync(ManagedFunctions functions) =>
+        functions
+            .Runtime(Time, Level, Level.CreateContexts(Tenants))
+            .LoadAsync(functions.VersionsAt(Level).Single(), default);
+
     public SimNode Build(IFunctionRuntime? runtime = null) =>
-        new(this, new SimEngine(this, _disk), ++_boots, runtime);
+        Build(runtime ?? Runtime, Level.CreateContexts(Tenants));
 
     public Task DelayAsync(int milliseconds) =>
         Loop.DelayAsync(TimeSpan.FromMilliseconds(milliseconds));
@@ -84,4 +104,7 @@ internal sealed class Sim
             await DelayAsync(10);
         }
     }
+
+    private SimNode Build(IFunctionRuntime runtime, Invocations.ContextRule contexts) =>
+        new(this, new SimEngine(this, _disk), ++_boots, runtime, contexts);
 }

@@ -13,7 +13,13 @@ internal sealed class SimNode
     private readonly Sim _sim;
     private readonly LoopScheduler _scheduler;
 
-    public SimNode(Sim sim, SimEngine engine, int boot, IFunctionRuntime? runtime = null)
+    public SimNode(
+        Sim sim,
+        SimEngine engine,
+        int boot,
+        IFunctionRuntime runtime,
+        ContextRule contexts
+    )
     {
         _sim = sim;
         _scheduler = new LoopScheduler(sim.Loop);
@@ -24,15 +30,15 @@ internal sealed class SimNode
             new NodeParts
             {
                 Engine = new DeclaredRecords(engine),
-                Runtimes = [runtime ?? sim.Runtime],
-                Contexts = sim.Contexts,
+                Runtimes = [runtime],
+                Contexts = contexts,
                 Threads = new SimThreads(_scheduler),
                 Time = sim.Time,
                 Scheduler = _scheduler,
                 Random = new Random(sim.Random.Next()),
                 Meters = sim.Meters,
                 Loggers = new CheckedLoggers(),
-                Settings = sim.Settings,
+                Settings = sim.Level.ApplyTo(sim.Settings),
                 History = sim.History,
                 Layouts = sim.Layouts,
             }

@@ -14,7 +14,7 @@ public sealed class StoredTenantTests
         bool isRefused
     )
     {
-        var sim = new Sim { Contexts = new(new()) { Compartments = new TenantContexts(new()) } };
+        var sim = new Sim { Tenants = new TenantContexts(new()) };
         sim.App("app").Function("run", f => f.OnMessage(), _ => Task.CompletedTask);
         var record = new EventRecord
         {

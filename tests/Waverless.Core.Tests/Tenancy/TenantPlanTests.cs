@@ -37,7 +37,7 @@ public sealed class TenantPlanTests
 
     private static Plugins PlanOf(TenantContexts? tenants)
     {
-        var sim = new Sim { Contexts = new(new()) { Compartments = tenants } };
+        var sim = new Sim { Tenants = tenants };
         sim.App("app").Function("run", f => f.OnMessage(), _ => Task.CompletedTask);
         Plugins? plan = null;
         sim.Run(async () =>

@@ -59,7 +59,7 @@ public sealed class TenantStorageTests
         var (settings, random) = (new TenantSettings(), new Random(1));
         var sim = new ClusterSim(1, 2, loop => new SimDatabase(loop))
         {
-            Contexts = new(new()) { Compartments = new TenantContexts(settings) },
+            Tenants = new TenantContexts(settings),
         };
         var app = sim.App("app");
         app.Partitions = 2;

@@ -10,21 +10,14 @@ namespace Waverless.Tenancy;
 
 public sealed class TenantTimerTests
 {
-    private readonly Sim _sim = new()
-    {
-        Settings = new() { Behaviors = new() { StrictTimers = true } },
-    };
+    private readonly Sim _sim = new();
     private readonly List<(string Tenant, int Minute, int Missed)> _ran = [];
     private readonly HashSet<Events.EventId> _events = [];
     private Func<IEnumerable<string>> _list = () => ["a", "b", "c"];
     private Func<string, Task> _work = _ => Task.CompletedTask;
 
     public TenantTimerTests() =>
-        _sim.Contexts = new(new())
-        {
-            Services = new ServiceCollection().BuildServiceProvider(),
-            Compartments = new TenantContexts(new() { List = (_, _) => Task.FromResult(_list()) }),
-        };
+        _sim.Tenants = new TenantContexts(new() { List = (_, _) => Task.FromResult(_list()) });
 
     public static MatrixTheoryData<int, bool> Crashes =>
         new(Enumerable.Range(1, 14), [false, true]);
@@ -182,7 +175,7 @@ public sealed class TenantTimerTests
         var cluster = new ClusterSim(1, 3, loop => new SimDatabase(loop))
         {
             Settings = _sim.Settings,
-            Contexts = _sim.Contexts,
+            Tenants = _sim.Tenants,
         };
         _list = () => Enumerable.Range(0, 40).Select(i => $"t{i}");
         Declare(cluster.App("app")).Partitions = 16;
@@ -198,7 +191,7 @@ public sealed class TenantTimerTests
         var cluster = new ClusterSim(1, 2, loop => new SimDatabase(loop))
         {
             Settings = _sim.Settings,
-            Contexts = _sim.Contexts,
+            Tenants = _sim.Tenants,
         };
         Declare(cluster.App("app"));
         Task PauseAsync(bool isPaused) =>
@@ -238,7 +231,7 @@ public sealed class TenantTimerTests
     [ExpectsLog(Faults.Functions)]
     public void A_node_without_a_database_retries_occurrences_until_its_update()
     {
-        var cluster = new ClusterSim(1, 2) { Settings = _sim.Settings, Contexts = _sim.Contexts };
+        var cluster = new ClusterSim(1, 2) { Settings = _sim.Settings, Tenants = _sim.Tenants };
         _list = () => Enumerable.Range(0, 20).Select(i => $"t{i}");
         Declare(cluster.App("app"));
 

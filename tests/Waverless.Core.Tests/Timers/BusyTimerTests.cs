@@ -8,12 +8,7 @@ public sealed class BusyTimerTests
 {
     private readonly TimerStory _story = new(declare: f => f.Rpc().Concurrency(1));
 
-    public BusyTimerTests() =>
-        _story.Sim.Settings = new()
-        {
-            Behaviors = new() { StrictTimers = true },
-            Events = new() { LaneMemoryMax = 4 },
-        };
+    public BusyTimerTests() => _story.Sim.Settings = new() { Events = new() { LaneMemoryMax = 4 } };
 
     [Theory]
     [InlineData(MisfirePolicy.Last, false, 4_000, 2)]
@@ -199,7 +194,9 @@ public sealed class BusyTimerTests
     )
     {
         var log = new TrapLog();
-        _story.Sim.Settings = new() { Behaviors = new() { Traps = new(log) } };
+        using var loggers = new LoggerFactory([log]);
+        _story.Sim.Settings = new();
+        _story.Sim.Level = new("", loggers: loggers);
         BlockUntil(blockedMs);
         _story.Sim.Run(async () =>
         {

@@ -6,10 +6,7 @@ namespace Waverless.Timers;
 /// <summary>Timers whose payloads have the partition key of another node.</summary>
 public sealed class RemoteTimerTests
 {
-    private readonly ClusterSim _sim = new(nodes: 2)
-    {
-        Settings = new() { Behaviors = new() { StrictTimers = true } },
-    };
+    private readonly ClusterSim _sim = new(nodes: 2);
     private readonly List<TimerFiring> _ran = [];
     private Func<Task> _work = () => Task.CompletedTask;
 

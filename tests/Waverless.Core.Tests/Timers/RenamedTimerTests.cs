@@ -54,8 +54,6 @@ public sealed class RenamedTimerTests
 
     private async Task<SimNode> BootAsync(bool isKeyed, int count)
     {
-        var behaviors = new Behaviors { StrictTimers = true };
-        _sim.Settings = new() { Behaviors = behaviors };
         FunctionRegistration[] functions =
         [
             FunctionRegistration.ForDelegate(
@@ -77,20 +75,11 @@ public sealed class RenamedTimerTests
                 f => _ = isKeyed ? f.PartitionBy("name") : f
             ),
         ];
-        var node = _sim.Build(
-            new ManagedRuntime(
-                functions,
-                new ServiceCollection().AddSingleton(behaviors).BuildServiceProvider(),
-                _sim.Time,
-                new CheckedLoggers().CreateLogger<ManagedRuntime>()
-            )
-        );
         var apps = new ManagedFunctions(functions, _ => 1)
         {
             Change = app => app with { Partitions = count },
         };
-        await node.Node.StartAsync(apps.Versions, default);
-        return node;
+        return await _sim.BootAsync(apps);
     }
 
     public sealed record Shop(string Name);

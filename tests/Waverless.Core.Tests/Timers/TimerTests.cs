@@ -85,6 +85,10 @@ public sealed class TimerTests
             await story.Sim.DelayAsync(5_000);
 
             Assert.Null(await timers.GetAsync("t"));
+
+            // The record of the deletion is kept for a week.
+            story.Sim.Time.Advance(TimeSpan.FromDays(8));
+            await story.Sim.DelayAsync(5_000);
             Assert.Empty(await Stored(node));
         });
 
@@ -277,7 +281,10 @@ public sealed class TimerTests
         });
 
         Assert.Equal(atOnce, most);
-        Assert.Equal([100, 200, 300, 400, 500, 600, 700, 800], story.RanMs);
+        Assert.Equal(
+            mayOverlap ? [100, 200, 300, 400, 500] : [100, 400, 800, 1_100, 1_500],
+            story.RanMs.Take(5)
+        );
     }
 
     [Fact]

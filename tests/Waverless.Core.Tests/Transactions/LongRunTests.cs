@@ -8,18 +8,7 @@ namespace Waverless.Transactions;
 /// <summary>Long and large runs with the defaults of 1.2.</summary>
 public sealed class LongRunTests
 {
-    private readonly Sim _sim = new()
-    {
-        Settings = new()
-        {
-            Behaviors = new()
-            {
-                LongTransactions = true,
-                KeepLargeResults = true,
-                CompleteReads = true,
-            },
-        },
-    };
+    private readonly Sim _sim = new();
     private int _runs;
 
     [Theory]
@@ -94,6 +83,39 @@ public sealed class LongRunTests
             await node.Store("app").SetTextAsync(kind == "overwritten" ? "out" : "else", "x");
 
             Assert.Equal((null, runs), ((await export).Error, _runs));
+        });
+    }
+
+    [Theory]
+    [InlineData(20)]
+    [InlineData(600)]
+    public void Short_runs_do_not_count_as_long_however_long_their_conflicts_last(int runMs)
+    {
+        const int Conflicts = 40;
+        var store = default(IKvStore);
+        _sim.App("app")
+            .Function(
+                "short",
+                f => f.Post().Reads("k").Writes("k").Timeout(TimeSpan.FromMinutes(5)),
+                async call =>
+                {
+                    await call.GetAsync("k");
+                    await _sim.DelayAsync(runMs);
+                    if (++_runs <= Conflicts)
+                    {
+                        await store!.SetTextAsync("k", "changed");
+                    }
+
+                    await call.SetAsync("k", "last");
+                }
+            );
+
+        Run(async node =>
+        {
+            store = node.Store("app");
+
+            Assert.Null((await node.CallAsync("app/short")).Error);
+            Assert.Equal(Conflicts + 1, _runs);
         });
     }
 
@@ -177,7 +199,7 @@ public sealed class LongRunTests
         InvocationStatus status
     )
     {
-        AddLarge(_sim.Settings.Kv.ResultBytesMax + excess);
+        AddLarge(TransactionLimits.LargeResultBytesMax + excess);
 
         Run(async node =>
         {
@@ -195,9 +217,9 @@ public sealed class LongRunTests
     }
 
     [Theory, ExpectsLog(Faults.Functions)]
-    [InlineData(false, 2_000_000, JobState.Succeeded)]
+    [InlineData(false, TransactionLimits.LargeResultBytesMax + 1, JobState.Succeeded)]
     [InlineData(true, 200_000, JobState.Succeeded)]
-    [InlineData(true, 2_000_000, JobState.Failed)]
+    [InlineData(true, TransactionLimits.LargeResultBytesMax + 1, JobState.Failed)]
     public void A_call_with_a_large_response_is_never_repeated(
         bool fails,
         int bytes,

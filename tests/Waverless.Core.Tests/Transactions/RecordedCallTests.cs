@@ -2,6 +2,7 @@ using System.Text;
 using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Permissions;
 using Waverless.Runtime.Managed;
 using Waverless.Simulation;
 
@@ -213,6 +214,7 @@ public sealed class RecordedCallTests
     [ExpectsLog(LogId.EventFailed)]
     public void Failed_calls_and_calls_with_oversized_responses_are_repeated_on_retry()
     {
+        _sim.Level = SimLevel.With(set => set.KeepLargeResults = false);
         var fails = true;
         _sim.App("app")
             .Answers(
@@ -437,7 +439,7 @@ public sealed class RecordedCallTests
     ) =>
         (_sim.Apps.Find(known => known.Name == "app") ?? _sim.App("app")).Function(
             "caller",
-            f => starts(f).Reads("k").Writes("out"),
+            f => starts(f).Reads("k").Writes("out").Calls("other/callee"),
             call =>
             {
                 _callerRuns++;

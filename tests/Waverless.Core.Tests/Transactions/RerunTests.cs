@@ -222,6 +222,7 @@ public sealed class RerunTests
     [InlineData(1_001, true)]
     public void A_run_reads_a_thousand_keys_at_most(int reads, bool isTooMany)
     {
+        _sim.Level = SimLevel.With(set => set.LongTransactions = false);
         _sim.App("app")
             .Function(
                 "read",
@@ -252,6 +253,7 @@ public sealed class RerunTests
     [InlineData(IsolationMode.Snapshot, InvocationStatus.Completed)]
     public void A_run_scans_sixty_four_ranges_at_most(IsolationMode mode, InvocationStatus status)
     {
+        _sim.Level = SimLevel.With(set => set.LongTransactions = false);
         _sim.App("app")
             .Function(
                 "scan",

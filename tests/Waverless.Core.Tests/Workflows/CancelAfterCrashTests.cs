@@ -11,19 +11,13 @@ public sealed class CancelAfterCrashTests
     private readonly List<string> _log = [];
 
     [Theory]
-    [InlineData(false, false)]
-    [InlineData(true, false)]
-    [InlineData(true, true)]
+    [InlineData("")]
+    [InlineData("1.2")]
+    [InlineData("1.3")]
     [ExpectsLog(LogId.StepsRefused)]
-    public void A_step_that_a_crash_has_interrupted_is_finished_and_compensated(
-        bool isStrict,
-        bool isScoped
-    )
+    public void A_step_that_a_crash_has_interrupted_is_finished_and_compensated(string level)
     {
-        _sim.Settings = new()
-        {
-            Behaviors = new() { StrictCancellation = isStrict, ScopedWorkflows = isScoped },
-        };
+        _sim.Level = new(level);
         var functions = new ManagedFunctions(
             [WorkflowFunction.Create("app/pay", PayAsync, null)],
             _ => 1
@@ -34,9 +28,7 @@ public sealed class CancelAfterCrashTests
                 f => f.Workflow(),
                 async call =>
                 {
-                    var loaded = await functions
-                        .Runtime(_sim.Time)
-                        .LoadAsync(functions.Versions.Single(), default);
+                    var loaded = await _sim.LoadAsync(functions);
                     return await loaded.InvokeAsync(call.Invocation, call.Host, call.Cancellation);
                 }
             );

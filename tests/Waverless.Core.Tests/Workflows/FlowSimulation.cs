@@ -142,9 +142,7 @@ internal sealed class FlowSimulation
                 cachedFrom: 6
             );
             var functions = new ManagedFunctions([function], _ => 1);
-            _loaded = await functions
-                .Runtime(_sim.Time)
-                .LoadAsync(functions.Versions.Single(), default);
+            _loaded = await _sim.LoadAsync(functions);
         }
 
         return await _loaded.InvokeAsync(call.Invocation, call.Host, call.Cancellation);

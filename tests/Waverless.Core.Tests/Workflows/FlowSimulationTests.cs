@@ -37,16 +37,8 @@ public sealed class FlowSimulationTests
     /// </summary>
     private static (string Text, int Repeated, int Interrupted) Run(int seed, int crashes)
     {
-        var sim = new Sim(seed);
-        var isScoped = seed % 2 == 1;
-        sim.Settings = sim.Settings with
-        {
-            Behaviors = sim.Settings.Behaviors with
-            {
-                StrictCancellation = isScoped,
-                ScopedWorkflows = isScoped,
-            },
-        };
+        // Earlier levels run workflows with other code.
+        var sim = new Sim(seed) { Level = new(TestLevel.AnyOf(seed)) };
         var flows = new FlowSimulation(sim, Flows);
         var text = "";
         var rejected = 0;

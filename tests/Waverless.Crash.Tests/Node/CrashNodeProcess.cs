@@ -73,6 +73,7 @@ internal sealed class CrashNodeProcess : IAsyncDisposable
                 .. new[] { "--data", DataOf(folder) },
                 .. new[] { "--backups", Path.Combine(folder, "backups") },
                 .. new[] { "--durability", durability },
+                TestLevel.Argument,
                 .. arguments,
             ],
             environment

@@ -25,13 +25,16 @@ public sealed class PlacementTests
                     running.Enqueue(await _hosts.StartAsync(App("shop", code)));
                     added.Add(running.Last().Id);
                     await _hosts.SettleAsync();
-                    Assert.Equal(added, _hosts.OwnersOf("shop", Partitions));
+                    Assert.Empty(added.Except(_hosts.OwnersOf("shop", Partitions)));
                     Assert.All(running, host => Assert.True(_hosts.ShardsOf(host) > 30));
                     if (running.Count > 3)
                     {
                         await _hosts.StopAsync(running.Dequeue());
                     }
                 }
+
+                await _hosts.SettleAsync();
+                Assert.Equal(added, _hosts.OwnersOf("shop", Partitions));
             }
         });
 

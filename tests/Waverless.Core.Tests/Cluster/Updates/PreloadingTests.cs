@@ -153,7 +153,7 @@ public sealed class PreloadingTests
     public void With_gradual_updates_a_host_is_ready_after_its_load(bool isGradual) =>
         _hosts.Run(async () =>
         {
-            _hosts.Sim.Settings = new() { Behaviors = new() { GradualUpdates = isGradual } };
+            _hosts.Sim.Level = SimLevel.With(set => set.GradualUpdates = isGradual);
             var old = await StartUsedAsync();
             Assert.False(IsStarting(old));
 
@@ -172,7 +172,6 @@ public sealed class PreloadingTests
     public void A_host_that_stands_by_without_a_connection_follows_too() =>
         _hosts.Run(async () =>
         {
-            _hosts.Sim.Settings = new() { Behaviors = new() { StandByWhenIsolated = true } };
             var old = await StartUsedAsync();
             _hosts.Sim.Network.Isolated.Add(_hosts.NextId);
             var next = await _hosts.StartAsync(Shop("2"));
@@ -197,7 +196,7 @@ public sealed class PreloadingTests
         _hosts.Run(async () =>
         {
             const int Count = 24;
-            _hosts.Sim.Settings = new() { Behaviors = new() { GradualUpdates = isGradual } };
+            _hosts.Sim.Level = SimLevel.With(set => set.GradualUpdates = isGradual);
             var old = new List<ClusterSimNode>();
             while (old.Count < 3)
             {

@@ -5,7 +5,13 @@ using Waverless.Simulation.Clusters;
 namespace Waverless.Cluster.Updates;
 
 /// <summary>Hosts that reach the database but not each other do not split the partitions.</summary>
-[ExpectsLog(LogId.NotAdmitted, LogId.PeerUnreachable, LogId.SuspicionRefuted, LogId.RemovingNode)]
+[ExpectsLog(
+    LogId.NotAdmitted,
+    LogId.PeerUnreachable,
+    LogId.SuspicionRefuted,
+    LogId.RemovingNode,
+    LogId.StandingBy
+)]
 public sealed class ReachabilityTests
 {
     private const int All = IClusterRegistry.ShardCount;

@@ -15,9 +15,6 @@ public sealed class StandbyTests
 
     private readonly HostsSim _hosts = new();
 
-    public StandbyTests() =>
-        _hosts.Sim.Settings = new() { Behaviors = new() { StandByWhenIsolated = true } };
-
     [Fact, ExpectsLog(LogId.HandingOver)]
     public void The_shards_follow_the_requests_in_both_directions_and_no_request_fails() =>
         _hosts.Run(async () =>

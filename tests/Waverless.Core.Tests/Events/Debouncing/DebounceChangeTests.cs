@@ -157,11 +157,8 @@ public sealed class DebounceChangeTests
     public void A_full_backlog_accepts_only_messages_that_are_merged(int quiet, bool merges) =>
         _sim.Run(async () =>
         {
-            _sim.Settings = new()
-            {
-                Deferred = new() { MessagesMax = 1 },
-                Behaviors = new() { MergeAtQuota = merges },
-            };
+            _sim.Settings = new() { Deferred = new() { MessagesMax = 1 } };
+            _sim.Level = SimLevel.With(set => set.MergeAtQuota = merges);
             await BootAsync("f", f => f.OnMessage().BacklogPerKey(1));
             Assert.True(await SendAsync("f", "a", After(quiet) with { FairnessKey = "x" }));
             Assert.Equal(
@@ -226,7 +223,10 @@ public sealed class DebounceChangeTests
 
     private async Task<bool> SendAsync(string function, string text, MessageOptions options)
     {
-        var result = await _node.Store("app").EnqueueTextAsync(function, text, options);
+        var result = await _node
+            .Store("app")
+            .EnqueueTextAsync(function, text, options)
+            .OrRefusalAsync();
         await _sim.DelayAsync(100);
         return result.IsCommitted;
     }

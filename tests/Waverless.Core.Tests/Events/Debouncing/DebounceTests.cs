@@ -301,7 +301,8 @@ public sealed class DebounceTests
                 await SendAsync(Burst, "a");
                 var result = await _node
                     .Store("app")
-                    .EnqueueTextAsync("work", "b", Burst with { FairnessKey = "x" });
+                    .EnqueueTextAsync("work", "b", Burst with { FairnessKey = "x" })
+                    .OrRefusalAsync();
                 Assert.Equal(CommitRejection.Overloaded, result.Rejection);
             }
         );

@@ -13,7 +13,6 @@ public sealed class FairMemoryTests
         sim.Settings = new()
         {
             Events = new() { FairKeysMax = 32, LaneMemoryMax = 64 },
-            Behaviors = new() { EndLimitHolds = true },
         };
         sim.App("app").Function("f", f => f.OnMessage(), _ => Task.FromResult(++runs));
         sim.Run(async () =>

@@ -175,11 +175,8 @@ public sealed class KeySetTests
     public void The_records_of_a_changed_set_are_deleted_after_a_delay(bool deletes, int left) =>
         _sim.Run(async () =>
         {
-            _sim.Settings = new()
-            {
-                UnusedSetDelay = TimeSpan.FromSeconds(20),
-                Behaviors = new() { DeleteUnusedSets = deletes },
-            };
+            _sim.Settings = new() { UnusedSetDelay = TimeSpan.FromSeconds(20) };
+            _sim.Level = SimLevel.With(set => set.DeleteUnusedSets = deletes);
             await BootAsync(f => f.OnAllKeys("a", "b"));
             await WriteAsync("a", "b");
             await BootAsync(f => f.OnAllKeys("a", "c"));
@@ -196,11 +193,7 @@ public sealed class KeySetTests
     public void A_trigger_that_returns_after_a_crash_in_the_cleanup_counts_correctly() =>
         _sim.Run(async () =>
         {
-            _sim.Settings = new()
-            {
-                UnusedSetDelay = TimeSpan.FromSeconds(20),
-                Behaviors = new() { DeleteUnusedSets = true },
-            };
+            _sim.Settings = new() { UnusedSetDelay = TimeSpan.FromSeconds(20) };
             await BootAsync(f => f.OnAllParts("p_{}", 101));
             await WriteAsync([.. Enumerable.Range(0, 100).Select(i => $"p_{i}")]);
             await BootAsync(f => f.OnMessage());
@@ -221,11 +214,7 @@ public sealed class KeySetTests
     public void A_set_keeps_its_records_while_any_host_declares_it()
     {
         var sim = new ClusterSim(1, 2, loop => new SimDatabase(loop));
-        sim.Settings = sim.Settings with
-        {
-            UnusedSetDelay = TimeSpan.FromSeconds(20),
-            Behaviors = new() { DeleteUnusedSets = true },
-        };
+        sim.Settings = sim.Settings with { UnusedSetDelay = TimeSpan.FromSeconds(20) };
         sim.Functions = node =>
             new(
                 [

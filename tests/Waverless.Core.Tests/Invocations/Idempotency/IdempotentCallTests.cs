@@ -218,6 +218,7 @@ public sealed class IdempotentCallTests
     [Fact]
     public void A_duplicate_fails_without_running_if_the_response_was_too_large_to_store()
     {
+        _sim.Level = SimLevel.With(set => set.KeepLargeResults = false);
         AddApp();
 
         _sim.Run(async () =>

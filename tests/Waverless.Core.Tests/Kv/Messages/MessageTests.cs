@@ -157,7 +157,9 @@ public sealed class MessageTests
         {
             var node = await _sim.BootAsync();
             Assert.True((await node.Store("shop").EnqueueTextAsync("mail/quiet", "x")).IsCommitted);
-            var missing = await node.Store("shop").EnqueueTextAsync("mail/nobody", "x");
+            var missing = await node.Store("shop")
+                .EnqueueTextAsync("mail/nobody", "x")
+                .OrRefusalAsync();
             await ReceivedAsync(node, 1);
 
             Assert.Equal(CommitRejection.NotDeliverable, missing.Rejection);
@@ -168,17 +170,17 @@ public sealed class MessageTests
     [Fact]
     public void Oversized_or_too_many_messages_are_rejected_with_the_size_or_count()
     {
+        _sim.Level = SimLevel.With(set => set.LongTransactions = false);
         AddApps();
 
         _sim.Run(async () =>
         {
             var node = await _sim.BootAsync();
             var store = node.Store("shop");
-            var large = await store.EnqueueAsync(
-                "pack",
-                new byte[MessageLimits.PayloadBytesMax + 1]
-            );
-            var small = await store.EnqueueAsync("small", new byte[11]);
+            var large = await store
+                .EnqueueAsync("pack", new byte[MessageLimits.PayloadBytesMax + 1])
+                .OrRefusalAsync();
+            var small = await store.EnqueueAsync("small", new byte[11]).OrRefusalAsync();
             var many = new KvBatch();
             for (var i = 0; i <= MessageLimits.MessagesMax; i++)
             {
@@ -360,7 +362,7 @@ public sealed class MessageTests
         {
             var node = await _sim.BootAsync();
             node.Node.Backlog.Add("mail", 5);
-            var host = await node.Store("shop").EnqueueTextAsync("mail/send", "x");
+            var host = await node.Store("shop").EnqueueTextAsync("mail/send", "x").OrRefusalAsync();
             var function = await node.CallAsync("shop/order", "go");
 
             Assert.Equal(CommitRejection.Overloaded, host.Rejection);

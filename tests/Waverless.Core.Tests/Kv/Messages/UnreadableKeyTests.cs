@@ -1,4 +1,5 @@
 using Waverless.Events;
+using Waverless.Simulation;
 using Waverless.Workflows;
 using static Waverless.Workflows.KeyedShop;
 
@@ -17,7 +18,7 @@ public sealed class UnreadableKeyTests
         string? key
     )
     {
-        var (app, handled) = (NewShop(), 0);
+        var (app, handled) = (new KeyedShop(), 0);
         app.Definition.Function("handle", f => f.OnDeadLetter(), _ => Task.FromResult(++handled));
         Run(
             async shop =>
@@ -51,30 +52,27 @@ public sealed class UnreadableKeyTests
 
     [Fact]
     public void A_replay_runs_with_the_key_that_a_new_version_reads() =>
-        Run(
-            async shop =>
-            {
-                await shop.Store.CommitAsync(
-                    new KvBatch()
-                        .Enqueue("declared", """{"org":"a"}"""u8)
-                        .Enqueue("declared", """{"org":"b"}"""u8)
-                );
-                await LettersAsync(shop);
-                shop.Node.Crash();
-                shop.Definition.With("declared", f => f with { PartitionBy = new("org") });
-                shop.Node = await shop.Sim.BootAsync();
+        Run(async shop =>
+        {
+            await shop.Store.CommitAsync(
+                new KvBatch()
+                    .Enqueue("declared", """{"org":"a"}"""u8)
+                    .Enqueue("declared", """{"org":"b"}"""u8)
+            );
+            await LettersAsync(shop);
+            shop.Node.Crash();
+            shop.Definition.With("declared", f => f with { PartitionBy = new("org") });
+            shop.Node = await shop.Sim.BootAsync();
 
-                Assert.Equal(2, (await LettersAsync(shop)).Count);
-                await shop.Node.Node.DeadLetters.ReplayAllAsync(new() { App = "shop" });
-                Assert.Equal("1,1", await shop.ReadAsync("n_a", "n_b"));
-            },
-            NewShop()
-        );
+            Assert.Equal(2, (await LettersAsync(shop)).Count);
+            await shop.Node.Node.DeadLetters.ReplayAllAsync(new() { App = "shop" });
+            Assert.Equal("1,1", await shop.ReadAsync("n_a", "n_b"));
+        });
 
     [Fact]
     public void An_idempotency_key_drops_only_a_repetition_of_the_same_payload()
     {
-        var app = NewShop();
+        var app = new KeyedShop();
         app.Definition.Function(
                 "many",
                 f => f.OnMessage().Batch(10, TimeSpan.FromMilliseconds(50)),
@@ -102,31 +100,21 @@ public sealed class UnreadableKeyTests
 
     [Fact]
     public void A_single_send_and_a_contradicting_key_are_rejected() =>
-        Run(
-            async shop =>
-            {
-                var single = await shop.Store.EnqueueTextAsync("declared", "not json");
-                var both = await shop.Store.CommitAsync(
-                    new KvBatch().Enqueue(
-                        "declared",
-                        Of("a"),
-                        new MessageOptions { PartitionKey = "b" }
-                    )
-                );
+        Run(async shop =>
+        {
+            var single = await shop.Store.EnqueueTextAsync("declared", "not json").OrRefusalAsync();
+            var both = await shop.Store.CommitAsync(
+                new KvBatch().Enqueue(
+                    "declared",
+                    Of("a"),
+                    new MessageOptions { PartitionKey = "b" }
+                )
+            );
 
-                Assert.Equal(CommitRejection.NotDeliverable, single.Rejection);
-                Assert.Equal(CommitRejection.NotDeliverable, both.Rejection);
-                Assert.Empty(await LettersAsync(shop));
-            },
-            NewShop()
-        );
-
-    private static KeyedShop NewShop()
-    {
-        var shop = new KeyedShop();
-        shop.Sim.Settings = new() { Behaviors = new() { DeadLetterUnreadableKeys = true } };
-        return shop;
-    }
+            Assert.Equal(CommitRejection.NotDeliverable, single.Rejection);
+            Assert.Equal(CommitRejection.NotDeliverable, both.Rejection);
+            Assert.Empty(await LettersAsync(shop));
+        });
 
     private static async Task<IReadOnlyList<DeadLetter>> LettersAsync(KeyedShop shop)
     {

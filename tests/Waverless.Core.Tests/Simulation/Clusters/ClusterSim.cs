@@ -55,11 +55,15 @@ internal sealed class ClusterSim : IFaultTarget
 
     public NodeSettings Settings { get; set; } = new();
 
+    /// <summary>The level of the nodes that start from now on.</summary>
+    public SimLevel Level { get; set; } = SimLevel.Current;
+
     public IScheduler Scheduler { get; set; } = new LocalityScheduler();
 
     public List<TestApp> Apps { get; } = [];
 
-    public Invocations.ContextRule Contexts { get; set; } = new(new());
+    /// <summary>Null if the nodes have no tenants.</summary>
+    public Invocations.ICompartmentSource? Tenants { get; set; }
 
     public Action<ScriptedRuntime, uint>? PrepareRuntime { get; set; }
 

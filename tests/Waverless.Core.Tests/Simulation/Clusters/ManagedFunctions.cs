@@ -1,6 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Hosting;
+using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 
@@ -16,21 +18,31 @@ internal sealed class ManagedFunctions(
     Func<string, int> partitionsOf
 )
 {
-    public IEnumerable<AppVersion> Versions =>
+    public IEnumerable<AppVersion> VersionsAt(SimLevel level) =>
         ManagedApps
-            .ToPackages(functions)
+            .ToPackages(FunctionsAt(level))
             .Select(package => new AppVersion(
                 AppPackage.Create(Change(Spread(package.Manifest))),
                 null
             ));
 
-    public IFunctionRuntime Runtime(TimeProvider time) =>
+    public IFunctionRuntime Runtime(TimeProvider time, SimLevel level, ContextRule contexts) =>
         new ManagedRuntime(
-            functions,
-            new ServiceCollection().BuildServiceProvider(),
+            FunctionsAt(level),
+            new ServiceCollection()
+                .AddSingleton(level.Behaviors)
+                .AddSingleton(contexts)
+                .BuildServiceProvider(),
             time,
             new CheckedLoggers().CreateLogger<ManagedRuntime>()
         );
+
+    private List<FunctionRegistration> FunctionsAt(SimLevel level)
+    {
+        var sources = new AppSources();
+        sources.Functions.AddRange(functions);
+        return sources.FunctionsFor(level.Behaviors);
+    }
 
     private AppManifest Spread(AppManifest app) =>
         partitionsOf(app.Name) == 1

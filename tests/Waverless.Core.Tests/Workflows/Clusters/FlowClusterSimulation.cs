@@ -45,14 +45,7 @@ internal sealed class FlowClusterSimulation
             Moves = createDatabase is null,
             SkewOf = _skews.GetValueOrDefault,
         };
-        _sim.Settings = _sim.Settings with
-        {
-            Behaviors = new()
-            {
-                StrictCancellation = seed % 2 == 1,
-                ScopedWorkflows = seed % 4 == 1,
-            },
-        };
+        _sim.Level = new(TestLevel.AnyOf(seed));
         Outside = new FlowOutside(_sim);
 
         // Most histories are too short to stay in memory. With faults, most seeds therefore keep all.

@@ -195,9 +195,7 @@ internal sealed class KeyedShop
                 [WorkflowFunction.Create(Flow, FlowAsync, configure: null)],
                 _ => 1
             );
-            _loaded = await functions
-                .Runtime(Sim.Time)
-                .LoadAsync(functions.Versions.Single(), default);
+            _loaded = await Sim.LoadAsync(functions);
         }
 
         return await _loaded.InvokeAsync(call.Invocation, call.Host, call.Cancellation);

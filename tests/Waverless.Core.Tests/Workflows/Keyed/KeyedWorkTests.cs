@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Simulation;
 using Waverless.Timers;
 using static Waverless.Workflows.KeyedShop;
 
@@ -41,7 +42,7 @@ public sealed class KeyedWorkTests
     public void A_missing_or_contradictory_key_is_refused_at_the_sender() =>
         Run(async shop =>
         {
-            var missing = await shop.Store.CommitAsync(new KvBatch().Enqueue("declared", "{}"u8));
+            var missing = await shop.Store.EnqueueTextAsync("declared", "{}").OrRefusalAsync();
             var both = await shop.Store.CommitAsync(
                 new KvBatch().Enqueue(
                     "declared",
@@ -49,7 +50,10 @@ public sealed class KeyedWorkTests
                     new MessageOptions { PartitionKey = "b" }
                 )
             );
-            var timer = await shop.Node.Node.Timers("shop").SetAsync(Soon(shop, "declared"));
+            var timer = await shop
+                .Node.Node.Timers("shop")
+                .SetAsync(Soon(shop, "declared"))
+                .OrRefusalAsync();
 
             Assert.Contains("'shop/declared' is partitioned by 'tenant'", missing.Reason);
             Assert.Contains("is 'a' in the payload, but 'b' in the options", both.Reason);

@@ -37,7 +37,7 @@ public sealed class KeyedWorkflowTests
                 Assert.True(await StartAsync(shop, "w", "b"));
                 Assert.Equal("b:", await shop.FinishAsync("w"));
             },
-            new(partitions: partitions)
+            WithSharedIds(partitions)
         );
 
     [Fact]
@@ -105,7 +105,7 @@ public sealed class KeyedWorkflowTests
 
                 Assert.Equal("3,2,2", await shop.ReadAsync("n_a", "n_b", "n_c"));
             },
-            new(partitions: partitions)
+            WithSharedIds(partitions)
         );
 
     [Theory]
@@ -150,7 +150,7 @@ public sealed class KeyedWorkflowTests
                 Assert.Equal("a:1", await shop.FinishAsync("w"));
                 Assert.Equal("yes,", await shop.ReadAsync("done_a", "done_b"));
             },
-            new(partitions: partitions)
+            WithSharedIds(partitions)
         );
 
     [Theory]
@@ -191,7 +191,7 @@ public sealed class KeyedWorkflowTests
 
                 Assert.Equal("1,2", await shop.ReadAsync("n_a", "n_b"));
             },
-            new(partitions: partitions)
+            WithSharedIds(partitions)
         );
 
     [DeepRunFact]
@@ -252,4 +252,11 @@ public sealed class KeyedWorkflowTests
                 PartitionKey = tenant,
             }
         );
+
+    /// <summary>Lets several partition keys use one id. <c>WorkflowIdTests</c> has the refusals.</summary>
+    private static KeyedShop WithSharedIds(int partitions) =>
+        new(partitions: partitions)
+        {
+            Sim = { Level = SimLevel.With(set => set.StrictWorkflowIds = false) },
+        };
 }

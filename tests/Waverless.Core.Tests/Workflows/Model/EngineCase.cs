@@ -18,22 +18,7 @@ internal sealed class EngineCase(int seed, CaseScript script)
 {
     private const string Function = "app/flow";
 
-    private static readonly Behaviors Behaviors = new()
-    {
-        Level = DefaultsLevel.V13,
-        ScopedWorkflows = true,
-        StopAbandonedWork = true,
-        StrictCancellation = true,
-        StrictJobs = true,
-        StrictReplay = true,
-        StrictWorkflowIds = true,
-    };
-
-    private static readonly ServiceProvider Services = new ServiceCollection()
-        .AddSingleton(Behaviors)
-        .BuildServiceProvider();
-
-    private readonly Sim _sim = new(seed) { Settings = new() { Behaviors = Behaviors } };
+    private readonly Sim _sim = new(seed) { Level = SimLevel.Latest };
     private readonly CaseFacts _facts = new();
     private readonly HashSet<string> _fixedBugs = [];
     private readonly Dictionary<string, (string Id, Func<bool> HasEnded)> _runs = [];
@@ -145,15 +130,7 @@ internal sealed class EngineCase(int seed, CaseScript script)
             ),
         ];
         _node?.Crash();
-        _node = _sim.Build(
-            new ManagedRuntime(
-                functions,
-                Services,
-                _sim.Time,
-                new CheckedLoggers().CreateLogger<ManagedRuntime>()
-            )
-        );
-        await _node.Node.StartAsync(new ManagedFunctions(functions, _ => 1).Versions, default);
+        _node = await _sim.BootAsync(new ManagedFunctions(functions, _ => 1));
     }
 
     private async Task ApplyAsync(Move? move)
