@@ -27,7 +27,7 @@ internal static class Ledger
         waverless
             .AddFunction(
                 $"{app}/add",
-                (string id, FunctionContext context) => AddAsync(id, context, next),
+                (FunctionContext context) => AddAsync(context, next),
                 f => f.Post().Writes("asked_{}").Sends($"{app}/ran").Sends($"{next}/heard")
             )
             .AddFunction(
@@ -46,8 +46,9 @@ internal static class Ledger
                 f => f.Post().Reads("asked_{}").Reads("ran_{}").Reads("heard_{}")
             );
 
-    private static async Task<string> AddAsync(string id, FunctionContext context, string next)
+    private static async Task<string> AddAsync(FunctionContext context, string next)
     {
+        var id = await context.ReadTextAsync();
         await context.SetAsync($"asked_{id}", "1"u8);
         await context.EnqueueTextAsync("ran", id);
         await context.EnqueueTextAsync($"{next}/heard", id);
@@ -62,8 +63,9 @@ internal static class Ledger
     }
 
     /// <summary>Lists the keys with a prefix, without the prefix, and their counts.</summary>
-    public static async Task<string> ListAsync(string prefix, FunctionContext context)
+    public static async Task<string> ListAsync(FunctionContext context)
     {
+        var prefix = await context.ReadTextAsync();
         var found = new List<string>();
         var range = KvRange.Prefix(prefix);
         while (true)

@@ -42,8 +42,9 @@ internal static class Workshop
         }
     }
 
-    private static async Task<string> MakeAsync(string id, FunctionContext context)
+    private static async Task<string> MakeAsync(FunctionContext context)
     {
+        var id = await context.ReadTextAsync();
         await Task.Delay(Work, context.CancellationToken);
         var before = await context.GetTextAsync($"made_{id}") ?? "0";
         var count = int.Parse(before, CultureInfo.InvariantCulture) + 1;

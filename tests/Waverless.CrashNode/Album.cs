@@ -15,8 +15,9 @@ internal static class Album
     public static void AddTo(IWaverlessBuilder waverless) =>
         waverless.AddFunction("album/put", PutAsync, f => f.Post().Writes("photo_{}"));
 
-    public static async Task PutAsync(string id, FunctionContext context)
+    public static async Task PutAsync(FunctionContext context)
     {
+        var id = await context.ReadTextAsync();
         var slot = int.Parse(id, CultureInfo.InvariantCulture) % Slots;
         await context.SetBlobAsync($"photo_{slot}", new MemoryStream(Content(id)));
     }

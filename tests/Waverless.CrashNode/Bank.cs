@@ -49,8 +49,9 @@ internal static class Bank
     /// <summary>
     /// Transfers money. Payload: id, account, target account, target bank, amount.
     /// </summary>
-    public static async Task TransferAsync(string order, FunctionContext context)
+    public static async Task TransferAsync(FunctionContext context)
     {
+        var order = await context.ReadTextAsync();
         var parts = order.Split(' ');
         var (id, from, to, bank) = (parts[0], parts[1], parts[2], parts[3]);
         var amount = Number(parts[4]);

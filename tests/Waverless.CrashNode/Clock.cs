@@ -17,8 +17,9 @@ internal static class Clock
             .AddFunction("clock/ring", RingAsync, f => f.Reads("rung_{}").Writes("rung_{}"))
             .AddFunction("clock/audit", AuditAsync, f => f.Get().Reads("rung_{}"));
 
-    public static async Task SetAsync(string id, TimeProvider time, FunctionContext context)
+    public static async Task SetAsync(TimeProvider time, FunctionContext context)
     {
+        var id = await context.ReadTextAsync();
         var batch = new KvBatch().Set($"set_{id}", "1"u8);
         await context.CommitAsync(
             batch.SetTimer(new NamedTimer(id, "ring", Soon(time)).WithText(id))

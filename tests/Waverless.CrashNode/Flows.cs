@@ -14,7 +14,8 @@ internal static class Flows
         waverless
             .AddWorkflow(
                 "flows/book",
-                async (WorkflowContext flow, string id) => await BookAsync(flow, id)
+                async (WorkflowContext flow, string id) => await BookAsync(flow, id),
+                f => f.FailsOn<InvalidOperationException>()
             )
             .AddFunction(
                 "flows/mark",

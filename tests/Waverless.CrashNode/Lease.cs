@@ -19,8 +19,11 @@ internal static class Lease
             )
             .AddFunction("lease/audit", AuditAsync, f => f.Get().Reads("ended_{}"));
 
-    public static async Task GrantAsync(string id, FunctionContext context) =>
+    public static async Task GrantAsync(FunctionContext context)
+    {
+        var id = await context.ReadTextAsync();
         await context.CommitAsync(new KvBatch().Set($"lease_{id}", "1"u8, Lifetime));
+    }
 
     public static async Task EndedAsync(KvKey key, FunctionContext context)
     {

@@ -27,8 +27,9 @@ internal static class Mail
                 f => f.Get().Reads("mailed_{}").Reads("sent_{}")
             );
 
-    public static async Task SendAsync(string id, FunctionContext context)
+    public static async Task SendAsync(FunctionContext context)
     {
+        var id = await context.ReadTextAsync();
         if (await Marks.TryAsync(context, $"sent_{id}"))
         {
             await context.EnqueueTextAsync("deliver", id);

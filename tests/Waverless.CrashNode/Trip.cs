@@ -14,7 +14,7 @@ internal static class Trip
 
     public static void AddTo(IWaverlessBuilder waverless) =>
         waverless
-            .AddWorkflow<string>(Function, TravelAsync)
+            .AddWorkflow<string>(Function, TravelAsync, f => f.FailsOn<InvalidOperationException>())
             .AddWorkflow<string>("flows/leg", (flow, file) => StepAsync(flow, file, "child"));
 
     /// <summary>Starts the workflow unless it exists, and returns its state and error at its end.</summary>
