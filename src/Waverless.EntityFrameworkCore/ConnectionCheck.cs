@@ -2,17 +2,34 @@ using System.Data;
 using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
 using Npgsql;
 using Npgsql.EntityFrameworkCore.PostgreSQL.Infrastructure;
 using Npgsql.EntityFrameworkCore.PostgreSQL.Infrastructure.Internal;
 using Npgsql.EntityFrameworkCore.PostgreSQL.Storage.Internal;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Sql;
-using Verdicts = System.Collections.Concurrent.ConcurrentDictionary<string, string?>;
+using Verdicts = System.Collections.Concurrent.ConcurrentDictionary<
+    string,
+    Waverless.EntityFrameworkCore.ConnectionVerdict
+>;
 
 namespace Waverless.EntityFrameworkCore;
+
+/// <summary>How the connection of a context differs from the connection of functions.</summary>
+/// <param name="Obstacle">Why the context needs its own connection. Null if it does not.</param>
+internal sealed record ConnectionVerdict(string? Obstacle)
+{
+    public static ConnectionVerdict Equal { get; } = new(Obstacle: null);
+
+    /// <summary>Seconds. Null unless the connection string of the context sets another timeout.</summary>
+    public int? CommandTimeout { get; init; }
+
+    public ServerParameter[] Parameters { get; init; } = [];
+}
 
 /// <summary>
 /// Checks that the function's connection can replace the connection of a context. Thread-safe.
@@ -36,12 +53,14 @@ internal sealed class ConnectionCheck
         + "'Options=-c role=NAME', because a pool resets what an initializer sets. Register a read-only "
         + "context, or one that commits separately, with AddDbContext.";
 
-    // For each data source and session, the parameter that functions lack, or null.
+    private const string OwnSource =
+        $"it has its own data source or connection, whose settings would not apply. {Fix}";
+
+    // The verdict for each data source and session.
     private readonly ConditionalWeakTable<object, Verdicts> _compared = [];
     private volatile Accepted? _last;
 
-    /// <summary>Returns why a context needs its own connection. Null if it does not.</summary>
-    public string? FindObstacle(DbContext context, FunctionDatabase database)
+    public ConnectionVerdict Compare(DbContext context, FunctionDatabase database)
     {
         var source = context.GetService<INpgsqlRelationalConnection>().DataSource;
         var options = context
@@ -50,18 +69,19 @@ internal sealed class ConnectionCheck
         var text = SkippedInterceptors.CanChangeConnection(context)
             ? context.Database.GetDbConnection().ConnectionString
             : context.Database.GetConnectionString();
+        if (string.IsNullOrEmpty(text) || options.Connection == database.GetConnection())
+        {
+            return ConnectionVerdict.Equal;
+        }
+
         if (
-            string.IsNullOrEmpty(text)
-            || options.Connection == database.GetConnection()
-            || (
-                options.Connection is null
-                && _last is { } last
-                && last.Source == source
-                && last.Text == text
-            )
+            options.Connection is null
+            && _last is { } last
+            && last.Source == source
+            && last.Text == text
         )
         {
-            return null;
+            return last.Verdict;
         }
 
         // Entity Framework Core also creates a data source for the enums and plugins of a context.
@@ -75,15 +95,49 @@ internal sealed class ConnectionCheck
             );
         var own = new NpgsqlConnectionStringBuilder(text);
         var obstacle =
-            FindLostCode(context, database, options, own, isForeign)
-            ?? Describe(ConnectionSettings.FindLostInDriver(own, database.Sources.Settings))
-            ?? CompareSessions(context, database, own, isForeign ? source : null);
-        if (obstacle is null && options.Connection is null)
+            FindLostMapping(context, database, options, isForeign)
+            ?? Describe(ConnectionSettings.FindLostInDriver(own, database.Sources.Settings));
+        if (obstacle is not null)
         {
-            _last = new(source, text);
+            return new(obstacle);
         }
 
-        return obstacle;
+        // Otherwise, Npgsql itself discards what an initializer has set.
+        var keepsSession =
+            own is { NoResetOnClose: true } or { Pooling: false } or { Multiplexing: true }
+            || options.Connection is { State: ConnectionState.Open };
+        var refusesInitializer = isForeign && (keepsSession || database.NeedsSharedSource);
+        var canOpenNew =
+            !own.Multiplexing
+            && (
+                options.Connection is null
+                || (options.Connection.State == ConnectionState.Closed && !own.Pooling)
+            );
+        if (refusesInitializer && !canOpenNew)
+        {
+            return new(OwnSource);
+        }
+
+        var verdict = CompareSessions(
+            context,
+            database,
+            own,
+            isForeign ? source : null,
+            refusesInitializer
+        ) with
+        {
+            CommandTimeout =
+                own.ShouldSerialize("Command Timeout")
+                && own.CommandTimeout != database.Sources.Settings.CommandTimeout
+                    ? own.CommandTimeout
+                    : null,
+        };
+        if (verdict.Obstacle is null && options.Connection is null)
+        {
+            _last = new(source, text, verdict);
+        }
+
+        return verdict;
     }
 
     private static string? Describe(string? setting) =>
@@ -91,34 +145,52 @@ internal sealed class ConnectionCheck
             ? null
             : $"its connection sets '{setting}', and the connection of functions has another value. {Fix}";
 
-    /// <summary>Checks the callbacks of a data source, whose effects cannot be compared.</summary>
-    private static string? FindLostCode(
+    /// <summary>Checks the properties whose conversion depends on the code of a data source.</summary>
+    private static string? FindLostMapping(
         DbContext context,
         FunctionDatabase database,
         NpgsqlOptionsExtension options,
-        NpgsqlConnectionStringBuilder own,
         bool isForeign
     )
     {
-        if (
-            !database.Sources.HasUserCode
-            && (
-                options.DataSourceBuilderAction is not null
-                || context.GetService<IEnumerable<INpgsqlDataSourceConfigurationPlugin>>().Any()
-            )
-        )
+        // The code of the node's data source cannot be compared, so it may have the same mappings.
+        if (database.Sources.HasUserCode && !(isForeign && database.NeedsSharedSource))
         {
-            return $"the connection of functions lacks its ConfigureDataSource or its plugins. {Fix}";
+            return null;
         }
 
-        // Otherwise, Npgsql itself discards what an initializer has set.
-        var keepsSession =
-            own is { NoResetOnClose: true } or { Pooling: false } or { Multiplexing: true }
-            || options.Connection is { State: ConnectionState.Open };
-        return isForeign && (keepsSession || database.NeedsSharedSource)
-            ? $"it has its own data source or connection, whose settings would not apply. {Fix}"
-            : null;
+        var plugins = context
+            .GetService<IEnumerable<INpgsqlDataSourceConfigurationPlugin>>()
+            .Select(plugin => plugin.GetType().Assembly)
+            .ToHashSet();
+        var checksJson = database.NeedsSharedSource
+            ? isForeign
+            : options.DataSourceBuilderAction is not null;
+        if (plugins.Count == 0 && !checksJson)
+        {
+            return null;
+        }
+
+        bool IsLost(RelationalTypeMapping mapping) =>
+            plugins.Contains(mapping.GetType().Assembly)
+            || (checksJson && IsSerialized(mapping))
+            || (mapping.ElementTypeMapping is RelationalTypeMapping element && IsLost(element));
+
+        var lost = context
+            .Model.GetEntityTypes()
+            .SelectMany(entity => entity.GetFlattenedProperties())
+            .FirstOrDefault(property => IsLost(property.GetRelationalTypeMapping()));
+        return lost is null
+            ? null
+            : $"'{lost.DeclaringType.DisplayName()}.{lost.Name}' needs the plugins or JSON options of "
+                + $"its data source, which the connection of functions lacks. {Fix}";
     }
+
+    private static bool IsSerialized(RelationalTypeMapping mapping) =>
+        mapping is { StoreType: "json" or "jsonb", Converter: null }
+        && mapping.ClrType != typeof(string)
+        && mapping.ClrType != typeof(JsonDocument)
+        && mapping.ClrType != typeof(JsonElement);
 
     private static string IdentityOf(DbConnection connection)
     {
@@ -127,46 +199,79 @@ internal sealed class ConnectionCheck
         return (string)command.ExecuteScalar()!;
     }
 
+    /// <summary>Returns true only if the server shows that a new connection has run no statement.</summary>
+    /// <remarks>The server cannot list the parameters of applications that an initializer has set.</remarks>
+    private static bool IsUnused(NpgsqlConnection connection, NpgsqlDataSource node)
+    {
+        using var command = node.CreateCommand(
+            "SELECT state = 'idle' AND query = '' FROM pg_stat_activity WHERE pid = $1"
+        );
+        command.Parameters.Add(new() { Value = connection.ProcessID });
+        return command.ExecuteScalar() is true;
+    }
+
     /// <summary>Asks the server, which can have several addresses, such as that of a pooler.</summary>
-    private string? CompareSessions(
+    private ConnectionVerdict CompareSessions(
         DbContext context,
         FunctionDatabase database,
         NpgsqlConnectionStringBuilder own,
-        DbDataSource? foreign
+        DbDataSource? foreign,
+        bool refusesInitializer
     )
     {
         var key = ConnectionSettings.SessionOf(own);
-        if (foreign is null && key == ConnectionSettings.SessionOf(database.Sources.Settings))
+        if (
+            foreign is null
+            && !refusesInitializer
+            && key == ConnectionSettings.SessionOf(database.Sources.Settings)
+        )
         {
-            return null;
+            return ConnectionVerdict.Equal;
         }
 
-        var known = _compared.GetOrCreateValue(foreign ?? (object)this);
-        if (known.TryGetValue(key, out var lost))
+        // The data source of a connection object is unknown.
+        var known =
+            foreign is null && refusesInitializer
+                ? new()
+                : _compared.GetOrCreateValue(foreign ?? (object)this);
+        if (known.TryGetValue(key, out var verdict))
         {
-            return Describe(lost);
+            return verdict;
         }
 
         var expected = IdentityOf(database.Begin().Connection!);
         using var outside = DataSources.SuppressAmbientTransaction();
+        if (refusesInitializer)
+        {
+            // The first connection of a data source loads the types.
+            context.Database.OpenConnection();
+            context.Database.CloseConnection();
+        }
 
         // Only a new connection shows what an initializer sets.
         (foreign as NpgsqlDataSource)?.Clear();
         context.Database.OpenConnection();
-        var actual = IdentityOf(context.Database.GetDbConnection());
-        var session = ConnectionSettings.ReadSession(context.Database.GetDbConnection(), own);
-        context.Database.CloseConnection();
+        var connection = (NpgsqlConnection)context.Database.GetDbConnection();
+        var isInitialized = refusesInitializer && !IsUnused(connection, database.Sources.Node);
+        var actual = IdentityOf(connection);
 
         // The function can already have changed its own connection, so another one is compared.
-        lost = session
-            .Find(one => !ConnectionSettings.Has(database.Sources.Node, one.Name, one.Value))
-            .Name;
-        return lost is null && actual != expected
-            ? $"it connects to ({actual}), but functions connect to ({expected}). Use the "
-                + "connection of UsePostgres, or register the context with AddDbContext to "
-                + "commit it separately."
-            : Describe(known.GetOrAdd(key, lost));
+        var (lost, applied) = ConnectionSettings.CompareSession(connection, own, database.Sources);
+        context.Database.CloseConnection();
+        if (lost is null && actual != expected)
+        {
+            return new(
+                $"it connects to ({actual}), but functions connect to ({expected}). Use the "
+                    + "connection of UsePostgres, or register the context with AddDbContext to "
+                    + "commit it separately."
+            );
+        }
+
+        // Not stored, because other code can have returned a used connection to the cleared pool.
+        return lost is null && isInitialized
+            ? new(OwnSource)
+            : known.GetOrAdd(key, new ConnectionVerdict(Describe(lost)) { Parameters = applied });
     }
 
-    private sealed record Accepted(DbDataSource? Source, string Text);
+    private sealed record Accepted(DbDataSource? Source, string Text, ConnectionVerdict Verdict);
 }

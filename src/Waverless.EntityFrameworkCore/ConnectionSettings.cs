@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Text.RegularExpressions;
 using Npgsql;
+using Waverless.Storage.Postgres.Connections;
 using Settings = Npgsql.NpgsqlConnectionStringBuilder;
 
 namespace Waverless.EntityFrameworkCore;
@@ -8,13 +9,17 @@ namespace Waverless.EntityFrameworkCore;
 /// <summary>Finds the settings of a context's connection that the connections of functions lack.</summary>
 internal static partial class ConnectionSettings
 {
-    // The search path of a connection string is a part of the identity, which ignores its spelling.
+    // The search path of a connection string is a part of the identity, which ignores its spelling. The
+    // other omitted parameters change no result, and cannot be set for one command.
     private const string ListOwn = """
         SELECT name, current_setting(name, true) FROM (
-            SELECT name FROM pg_settings WHERE source IN ('client', 'session')
+            SELECT name FROM pg_settings
+            WHERE source IN ('client', 'session') AND context IN ('user', 'superuser')
             UNION SELECT 'role' WHERE current_setting('role') <> 'none'
             UNION SELECT unnest($1)) AS own
-        WHERE name NOT IN ('application_name', 'client_encoding', 'search_path')
+        WHERE name NOT IN ('application_name', 'client_encoding', 'search_path', 'temp_buffers',
+                'temp_tablespaces', 'local_preload_libraries', 'session_preload_libraries')
+            AND (name, current_setting(name, true)) IS DISTINCT FROM ('synchronous_commit', 'off')
             AND NOT starts_with(name, 'transaction_')
         ORDER BY name
         """;
@@ -29,10 +34,12 @@ internal static partial class ConnectionSettings
         nameof(Settings.SearchPath),
         nameof(Settings.Options),
         nameof(Settings.Timezone),
+        nameof(Settings.ClientEncoding),
+        nameof(Settings.Encoding),
         nameof(Settings.TargetSessionAttributes),
     ];
 
-    /// <summary>Settings for sign-in, pools, sockets and diagnostics, which change no result.</summary>
+    /// <summary>Settings that change no result: sign-in, pools, sockets, loading, diagnostics.</summary>
     private static readonly string[] Harmless = """
         Password Passfile PersistSecurityInfo KerberosServiceName IncludeRealm RequireAuth ChannelBinding
         SslNegotiation SslCertificate SslKey SslPassword RootCertificate CheckCertificateRevocation
@@ -42,6 +49,7 @@ internal static partial class ConnectionSettings
         TcpKeepAliveTime TcpKeepAliveInterval ReadBufferSize WriteBufferSize SocketReceiveBufferSize
         SocketSendBufferSize WriteCoalescingBufferThresholdBytes MaxAutoPrepare AutoPrepareMinUsages
         ServerCompatibilityMode ApplicationName LogParameters IncludeErrorDetail IncludeFailedBatchedCommand
+        LoadTableComposites
         """.Split([' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Returns a text that is equal for two connection strings with equal sessions.</summary>
@@ -52,21 +60,101 @@ internal static partial class ConnectionSettings
     public static string? FindLostInDriver(Settings own, Settings functions)
     {
         var rest = new Settings(own.ConnectionString);
-        foreach (var key in Harmless.Concat(OfServer).Where(rest.ContainsKey))
+        string[] handled = [.. Harmless, .. OfServer, nameof(Settings.CommandTimeout)];
+        foreach (var key in handled.Where(rest.ContainsKey))
         {
             rest.Remove(key);
         }
 
-        if (own.SslMode < SslMode.Require || own.SslMode < functions.SslMode)
+        // Neither mode checks the certificate, and both encrypt if the server can.
+        var isEncryptedAlike =
+            (own.SslMode, functions.SslMode) is (SslMode.Require, SslMode.Prefer)
+            && (own.Host, own.Port) == (functions.Host, functions.Port);
+        if (own.SslMode < SslMode.Require || own.SslMode < functions.SslMode || isEncryptedAlike)
         {
             rest.Remove(nameof(Settings.SslMode));
         }
 
-        return rest.Keys.FirstOrDefault(key => !Equals(own[key], functions[key]));
+        // Npgsql keeps some removed keys, such as Encoding, with their default value.
+        return rest.Keys.FirstOrDefault(key =>
+            !handled.Contains(key.Replace(" ", "")) && !Equals(own[key], functions[key])
+        );
+    }
+
+    /// <summary>Compares the server parameters of an open connection with those of functions.</summary>
+    /// <returns>The name of a lost setting or null, and the parameters that must be applied.</returns>
+    public static (string? Lost, ServerParameter[] Applied) CompareSession(
+        NpgsqlConnection connection,
+        Settings own,
+        DataSources sources
+    )
+    {
+        List<ServerParameter> applied = [];
+        foreach (var (name, value) in ReadSession(connection, own))
+        {
+            var shared = ValueOf(sources.Node, name);
+            if (value.Equals(shared))
+            {
+                continue;
+            }
+
+            if (
+                !CanApply(name)
+                || value is not string ofContext
+                || shared is not string ofFunctions
+            )
+            {
+                return (name, []);
+            }
+
+            applied.Add(new(name, ofContext, ofFunctions));
+        }
+
+        return (FindLostEncoding(connection, own, sources), [.. applied]);
+    }
+
+    /// <summary>
+    /// Returns false for a parameter that restricts access or concerns the whole transaction. Commands on
+    /// the context's connection, deferred triggers and the commit would run without it.
+    /// </summary>
+    private static bool CanApply(string name) =>
+        name is not ("role" or "row_security" or "session_replication_role" or "synchronous_commit")
+        && !name.StartsWith("default_transaction_", StringComparison.Ordinal)
+        && !name.Contains('.', StringComparison.Ordinal);
+
+    /// <summary>The server converts all text to its own encoding, unless one side has SQL_ASCII.</summary>
+    private static string? FindLostEncoding(
+        NpgsqlConnection connection,
+        Settings own,
+        DataSources sources
+    )
+    {
+        const string Unconverted = "SQL_ASCII";
+        var server = connection.PostgresParameters["server_encoding"];
+        var client = connection.PostgresParameters["client_encoding"];
+        if (server != Unconverted && client != Unconverted)
+        {
+            return null;
+        }
+
+        static string NameOf(Settings settings) =>
+            settings.Encoding.Replace("-", "").ToUpperInvariant();
+
+        if (NameOf(own) != NameOf(sources.Settings))
+        {
+            return "Encoding";
+        }
+
+        return
+            server == Unconverted
+            || server == NameOf(own)
+            || client.Equals(ValueOf(sources.Node, "client_encoding"))
+            ? null
+            : "Client Encoding";
     }
 
     /// <summary>Returns the parameters of the server that an open connection has set.</summary>
-    public static List<(string Name, object Value)> ReadSession(
+    private static List<(string Name, object Value)> ReadSession(
         DbConnection connection,
         Settings settings
     )
@@ -90,12 +178,11 @@ internal static partial class ConnectionSettings
         return session;
     }
 
-    /// <summary>Returns whether the connections of a data source have a parameter's value.</summary>
-    public static bool Has(NpgsqlDataSource source, string name, object value)
+    private static object? ValueOf(NpgsqlDataSource source, string name)
     {
         using var command = source.CreateCommand("SELECT current_setting($1, true)");
         command.Parameters.Add(new() { Value = name });
-        return value.Equals(command.ExecuteScalar());
+        return command.ExecuteScalar();
     }
 
     // pg_settings omits the parameters of applications, whose names have a period.

@@ -178,13 +178,22 @@ internal sealed class ContextJoiner<TContext>(ContextActivator<TContext> activat
             database.Begin();
         }
 
-        if (_connections.FindObstacle(context, database) is { } obstacle)
+        var verdict = _connections.Compare(context, database);
+        if (verdict.Obstacle is { } obstacle)
         {
             throw Refusal(obstacle);
         }
 
         CheckEnums(context, database);
         context.Database.SetDbConnection(connection);
+        if (verdict.CommandTimeout is { } seconds && context.Database.GetCommandTimeout() is null)
+        {
+            context.Database.SetCommandTimeout(seconds);
+        }
+
+        ContextTransactions.Of(context)!.Parameters = verdict.Parameters is []
+            ? null
+            : new(database, verdict.Parameters);
     }
 
     /// <summary>Throws if the function's connection cannot write an enum of the model.</summary>

@@ -32,6 +32,9 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
     /// <summary>Null outside of functions.</summary>
     public RunDatabase? Database { get; private set; }
 
+    /// <summary>Null unless the context has joined, and has other server parameters than functions.</summary>
+    public ContextParameters? Parameters { get; set; }
+
     /// <summary>Whether the context is in a function whose transaction has not begun.</summary>
     public bool IsWaiting { get; private set; }
 
@@ -51,6 +54,16 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
     public Transaction? EnlistedTransaction => Enlistment.EnlistedTransaction;
 
     private ITransactionEnlistmentManager Enlistment => (ITransactionEnlistmentManager)connection;
+
+    private string LockingAdvice =>
+        connection.Context.Database.ProviderName switch
+        {
+            "Microsoft.EntityFrameworkCore.SqlServer" =>
+                "lock rows with the table hint WITH (UPDLOCK).",
+            "Microsoft.EntityFrameworkCore.Sqlite" =>
+                "use a concurrency token. SQLite has no row locks.",
+            _ => "lock rows with SELECT ... FOR UPDATE.",
+        };
 
     /// <summary>Returns whether a context uses the transaction of a function.</summary>
     public static bool IsJoined(DbContext? context) => Of(context)?.Database is not null;
@@ -229,8 +242,8 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
         {
             throw new InvalidOperationException(
                 $"A transaction with the isolation level {level} cannot begin in a function, "
-                    + "because it is a part of the function's transaction. Omit the level, and lock "
-                    + "rows with SELECT ... FOR UPDATE."
+                    + "because it is a part of the function's transaction. Omit the level, and "
+                    + LockingAdvice
             );
         }
 

@@ -59,7 +59,7 @@ internal sealed record Behaviors
     /// <summary>Whether 0, an empty Guid and a member of a subtype can contradict a partition key.</summary>
     public bool CompareAllKeyCopies { get; init; }
 
-    /// <summary>Whether a context with a data source other than that of functions cannot join.</summary>
+    /// <summary>Whether an initializer or mappings in its own data source keep a context out.</summary>
     public bool RefuseOtherDataSources { get; init; }
 
     /// <summary>Whether a source's message for an erased tenant becomes a dead letter.</summary>

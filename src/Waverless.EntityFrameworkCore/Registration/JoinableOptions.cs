@@ -45,6 +45,7 @@ internal static class JoinableOptions
             SeparateWrites.Instance,
             StaleEntities.Instance,
             FirstWriteInterceptor.Instance,
+            ContextParameters.Interceptor,
             sends
         );
     }

@@ -20,7 +20,8 @@ public sealed class ConnectionSettingTests : IAsyncDisposable
         "Application Name=other",
         "Maximum Pool Size=7",
         "Include Error Detail=true",
-        "Command Timeout=30",
+        "Command Timeout=99",
+        "Timezone=Pacific/Chatham",
         "No Reset On Close=true",
         "SSL Mode=Disable",
         "Tcp Keepalive=false",
@@ -29,12 +30,11 @@ public sealed class ConnectionSettingTests : IAsyncDisposable
 
     private static readonly (string Setting, string Name)[] Lost =
     [
-        ("Timezone=Pacific/Chatham", "TimeZone"),
         ($"Options=-c role={Role}", "role"),
         ("Options=-c default_transaction_read_only=on", "default_transaction_read_only"),
         ("Options=-c app.tenant=a", "app.tenant"),
         ("Options=-c row_security=on --app.tenant=b", "app.tenant"),
-        ("Command Timeout=99", "Command Timeout"),
+        ("Options=-c row_security=off", "row_security"),
         ("Array Nullability Mode=Always", "Array Nullability Mode"),
     ];
 
@@ -77,22 +77,13 @@ public sealed class ConnectionSettingTests : IAsyncDisposable
         await StartAsync(level, waverless => waverless.UsePostgres(_database));
 
         _configure = options => options.UseNpgsql(plain);
-        Assert.Contains(
-            level == "1.3" ? Refused : await ReadOutsideAsync(),
-            await ReadInsideAsync()
-        );
+        Assert.Equal(await ReadOutsideAsync(), await ReadInsideAsync());
         foreach (var source in new[] { withRole, withTenant, withRole })
         {
             _configure = options => options.UseNpgsql(source);
             await ReadOutsideAsync();
             Assert.Contains(Refused, await ReadInsideAsync());
         }
-
-        _configure = options =>
-            options.UseNpgsql(_database, npgsql => npgsql.ConfigureDataSource(Map));
-        Assert.Contains(Refused, await ReadInsideAsync());
-
-        static void Map(NpgsqlDataSourceBuilder source) => source.EnableDynamicJson();
     }
 
     [Fact]
