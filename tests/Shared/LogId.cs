@@ -174,6 +174,7 @@ internal static class LogId
     public const int MessageExpired = 4110;
     public const int SourceProblem = 4111;
     public const int LokiRefused = 7000;
+    public const int ExportFailed = 7001;
     public const int ScriptEngineFailed = 7010;
     public const int ScriptNotPrepared = 7011;
     public const int ScriptUsageLost = 7012;

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Hosting.Logs;
 
@@ -29,7 +30,8 @@ internal sealed class LokiLoggerProvider(
         var service = services.GetService<IHostEnvironment>()?.ApplicationName ?? "waverless";
         var body = new LokiBody(service, NodeResource.NodeOf(services));
         var logger = services.GetRequiredService<NodeLoggers>().CreateLogger<LokiSender>();
-        var sender = new LokiSender(target, queue, body, metrics, time, logger);
+        var health = services.GetRequiredService<BackgroundHealth>();
+        var sender = new LokiSender(target, queue, body, metrics, time, logger, health);
         return new LokiLoggerProvider(queue, metrics, sender, time);
     }
 

@@ -28,6 +28,7 @@ internal sealed class LokiSender : IDisposable
     private readonly TimeProvider _time;
     private readonly LokiTarget _target;
     private readonly ILogger _logger;
+    private readonly BackgroundHealth _health;
     private readonly HttpClient _client = new(
         new SocketsHttpHandler { ActivityHeadersPropagator = null, AllowAutoRedirect = false }
     );
@@ -44,11 +45,13 @@ internal sealed class LokiSender : IDisposable
         LokiBody body,
         LokiMetrics metrics,
         TimeProvider time,
-        ILogger logger
+        ILogger logger,
+        BackgroundHealth? health = null
     )
     {
         (_target, _queue, _body, _metrics) = (target, queue, body, metrics);
         (_time, _logger) = (time, logger);
+        _health = health ?? new();
         _client.Timeout = TimeSpan.FromSeconds(10);
         _client.MaxResponseContentBufferSize = ResponseBytesMax;
         using (ExecutionContext.SuppressFlow())
@@ -92,7 +95,10 @@ internal sealed class LokiSender : IDisposable
             // Wait briefly, so that one request contains many lines.
             await DelayAsync(BatchDelay, _closing.Token);
             var batch = _queue.Take();
-            if (await SendAsync(_body.Write(batch)))
+            var isSent = await SendAsync(_body.Write(batch));
+            _health.Clear(TelemetryWork.Delayed, _target.Address);
+            _health.Report(TelemetryWork.Lost, _target.Address, isSent ? null : _failure);
+            if (isSent)
             {
                 _metrics.Sent(batch.Count);
                 _isFailing = false;
@@ -133,6 +139,11 @@ internal sealed class LokiSender : IDisposable
                 break;
             }
 
+            if (!_isFailing)
+            {
+                _health.Fail(TelemetryWork.Delayed, _target.Address, _failure);
+            }
+
             await DelayAsync(delays.After(attempt), _closing.Token);
         }
 
@@ -167,6 +178,12 @@ internal sealed class LokiSender : IDisposable
         {
             _failure = away.Message;
             return null;
+        }
+        catch (Exception e) when (e is InvalidOperationException or NotSupportedException)
+        {
+            // For example, a response has an unknown character set. Later batches must still be sent.
+            _failure = e.Message;
+            return false;
         }
     }
 

@@ -2,10 +2,12 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using OpenTelemetry;
+using OpenTelemetry.Exporter;
 using OpenTelemetry.Logs;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
+using Waverless.Concurrency;
 using Waverless.Diagnostics;
 using Waverless.Hosting.Logs;
 using Waverless.Telemetry.Metrics;
@@ -33,30 +35,45 @@ internal sealed class OtlpExport(IServiceProvider services, TelemetryOptions opt
     /// <param name="trace">Adds the spans of the web server. Null if the host has none.</param>
     public IEnumerable<IDisposable> Start(Action<TracerProviderBuilder>? trace)
     {
-        if (Exports("METRICS", typeof(MeterProvider)))
+        var hasMetrics = Exports("METRICS", typeof(MeterProvider));
+        var hasTraces = Exports("TRACES", typeof(TracerProvider));
+        if (!hasMetrics && !hasTraces && !HasLogs)
+        {
+            yield break;
+        }
+
+        // Disposed first, because the host's loggers can be disposed before the last export.
+        var failures = new OtlpFailures(
+            services.GetRequiredService<BackgroundHealth>(),
+            services.GetRequiredService<TimeProvider>(),
+            services.GetRequiredService<NodeLoggers>().CreateLogger<OtlpExport>()
+        );
+        yield return failures;
+
+        if (hasMetrics)
         {
             yield return NodeMeters
                 .CreateBuilder(services, options)
                 .ConfigureResource(Describe)
                 .ConfigureServices(UseSettings)
-                .AddOtlpExporter(exporter => _settings.Apply(exporter, "METRICS"))
+                .AddOtlpExporter(exporter => Configure(exporter, "METRICS", failures))
                 .Build();
         }
 
-        if (Exports("TRACES", typeof(TracerProvider)))
+        if (hasTraces)
         {
             var spans = Sdk.CreateTracerProviderBuilder()
                 .ConfigureServices(UseSettings)
                 .ConfigureResource(Describe)
                 .AddSource([WaverlessTelemetry.ActivitySourceName, .. options.Sources])
-                .AddOtlpExporter(exporter => _settings.Apply(exporter, "TRACES"));
+                .AddOtlpExporter(exporter => Configure(exporter, "TRACES", failures));
             trace?.Invoke(spans);
             yield return spans.Build();
         }
 
         if (HasLogs)
         {
-            yield return StartLogs();
+            yield return StartLogs(failures);
         }
     }
 
@@ -67,7 +84,7 @@ internal sealed class OtlpExport(IServiceProvider services, TelemetryOptions opt
             || services.GetService<IServiceProviderIsService>()?.IsService(provider) != true
         );
 
-    private ServiceProvider StartLogs()
+    private ServiceProvider StartLogs(OtlpFailures failures)
     {
         var inner = new ServiceCollection();
         UseSettings(inner);
@@ -79,7 +96,7 @@ internal sealed class OtlpExport(IServiceProvider services, TelemetryOptions opt
                 var resource = ResourceBuilder.CreateEmpty();
                 Describe(resource);
                 logs.SetResourceBuilder(resource);
-                logs.AddOtlpExporter(exporter => _settings.Apply(exporter, "LOGS"));
+                logs.AddOtlpExporter(exporter => Configure(exporter, "LOGS", failures));
             })
         );
         var built = inner.BuildServiceProvider();
@@ -90,6 +107,12 @@ internal sealed class OtlpExport(IServiceProvider services, TelemetryOptions opt
         }
 
         return built;
+    }
+
+    private void Configure(OtlpExporterOptions exporter, string signal, OtlpFailures failures)
+    {
+        _settings.Apply(exporter, signal);
+        failures.Watch(exporter.Endpoint);
     }
 
     private void UseSettings(IServiceCollection inner) => inner.AddSingleton(_settings.Values);
