@@ -7,7 +7,9 @@ updates:
     groups:
       compatible:
         update-types: [minor, patch]
-    # These are the oldest versions that users' projects and compilers may have.
+        # Each needs a review of the native calls, and must not wait for a group.
+        exclude-patterns: [RocksDB, Wasmtime]
+    # Raising one of these makes users raise their pins or compilers.
     ignore:
       - dependency-name: Microsoft.CodeAnalysis.CSharp
       - dependency-name: Microsoft.Extensions.*

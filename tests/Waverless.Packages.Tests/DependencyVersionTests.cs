@@ -43,6 +43,8 @@ public sealed class DependencyVersionTests
     {
         var folder = Directory.CreateDirectory(Path.Combine(_feed.Folder, "pinned")).FullName;
         var pins = Dependencies()
+            .OrderByDescending(pin => Version.Parse(pin.Version))
+            .DistinctBy(pin => pin.Id)
             .Select(pin => $"""<PackageVersion Include="{pin.Id}" Version="{pin.Version}" />""");
         await File.WriteAllTextAsync(
             Path.Combine(folder, "Directory.Packages.props"),
