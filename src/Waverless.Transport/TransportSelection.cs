@@ -52,7 +52,8 @@ internal static class TransportSelection
     private static QuicWire Quic(TransportOptions options) => new(options);
 
     private const string NoQuicMessage =
-        "QUIC is not available: libmsquic or TLS 1.3 is missing "
-        + "(Linux: install the package libmsquic from packages.microsoft.com; "
+        "QUIC is not available: libmsquic or TLS 1.3 is missing, libmsquic is too old, or IPv6 sockets "
+        + "are disabled (Linux: install the package libmsquic from packages.microsoft.com; "
+        + "Alpine: apk add libmsquic; "
         + "macOS: brew install libmsquic; Windows: 11 or Server 2022).";
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net.Quic;
+using System.Net.Sockets;
 using System.Reflection;
 using Waverless.Hosting.Views;
 using Waverless.Processes.Starting;
@@ -65,15 +66,36 @@ internal sealed class MachineChecks(NodeFolders folders, NodeDetails facts, Time
         var isThere =
             (OperatingSystem.IsLinux() || OperatingSystem.IsWindows() || OperatingSystem.IsMacOS())
             && QuicListener.IsSupported;
+        var obstacle = ExplainMissingQuic(Socket.OSSupportsIPv6, OperatingSystem.IsWindows());
         return isThere
             ? new Finding("quic", FindingStatus.Ok, "QUIC is available.")
-            : new Finding("quic", FindingStatus.Unavailable, "libmsquic is not installed.")
+            : new Finding("quic", FindingStatus.Unavailable, obstacle.Found)
             {
                 Impact =
                     "This node communicates over TCP with TLS, which supports the same features.",
-                Fix = "On Linux, install the package libmsquic.",
+                Fix = obstacle.Fix,
             };
     }
+
+    /// <summary>Returns why .NET can have disabled QUIC, which it does not report itself.</summary>
+    internal static (string Found, string Fix) ExplainMissingQuic(bool hasIPv6, bool isWindows) =>
+        (hasIPv6, isWindows) switch
+        {
+            (false, _) => (
+                "IPv6 sockets are disabled, and .NET needs them for QUIC.",
+                "Enable IPv6 in the operating system, and remove DOTNET_SYSTEM_NET_DISABLEIPV6. The "
+                    + "network needs no IPv6 addresses."
+            ),
+            (_, true) => (
+                "Windows is too old for QUIC, or TLS 1.3 is disabled.",
+                "Use Windows 11, Windows Server 2022 or later, with TLS 1.3."
+            ),
+            _ => (
+                "libmsquic is not installed, cannot be loaded, or is too old for .NET.",
+                "Install libmsquic 2.5.10 or later: from packages.microsoft.com, on Alpine with 'apk add "
+                    + "libmsquic', or on macOS with Homebrew. Microsoft's .NET images do not contain it."
+            ),
+        };
 
     /// <summary>
     /// Searches for CRIU in the same folders as the code that creates checkpoints.

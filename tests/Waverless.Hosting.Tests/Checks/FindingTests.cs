@@ -20,6 +20,19 @@ public sealed class FindingTests
     ) => Check(MachineChecks.CheckRuntime(Version.Parse(runs), built), standing);
 
     [Theory]
+    [InlineData(false, false, "IPv6")]
+    [InlineData(false, true, "IPv6")]
+    [InlineData(true, true, "Windows")]
+    [InlineData(true, false, "libmsquic")]
+    public void Missing_QUIC_is_explained_by_its_cause(bool hasIPv6, bool isWindows, string cause)
+    {
+        var (found, fix) = MachineChecks.ExplainMissingQuic(hasIPv6, isWindows);
+
+        Assert.StartsWith(cause, found, StringComparison.Ordinal);
+        Assert.Contains(cause, fix, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(50, "Ok")]
     [InlineData(4, "Warning")]
     public void Low_disk_space_produces_a_warning(long free, string standing) =>
