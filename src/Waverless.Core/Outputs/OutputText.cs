@@ -34,11 +34,20 @@ internal readonly record struct OutputText(string Text, ImmutableArray<string> S
         }
     }
 
-    public static OutputText Of<T>(T value, JsonTypeInfo<T> type, LossPolicy losses) =>
-        new(
-            Encoding.UTF8.GetString(JsonCodec.WritePayload(value, type, losses)),
-            SensitiveValues.SensitiveNamesOf(value, type)
-        );
+    public static OutputText Of<T>(T value, JsonTypeInfo<T> type, LossPolicy losses)
+    {
+        var json = JsonCodec.WritePayload(value, type, losses);
+        if (SurrogateCheck.HasReplaced(json, value, type))
+        {
+            throw new ArgumentException(
+                $"The output item of type {type.Type.Name} contains a text with half of a surrogate pair. "
+                    + "Split text between characters, for example with EnumerateRunes().",
+                nameof(value)
+            );
+        }
+
+        return new(Encoding.UTF8.GetString(json), SensitiveValues.SensitiveNamesOf(value, type));
+    }
 
     /// <summary>Replaces sensitive fields and input values. Objects and arrays remain valid JSON.</summary>
     public string Mask(SensitiveFields? declared, Func<string, string> withoutSecrets)

@@ -23,6 +23,7 @@ public static class WorkOutputExtensions
         Append(context, OutputText.Of(text));
 
     /// <summary>Appends a value as JSON. See <see cref="AppendOutput(FunctionContext, string)"/>.</summary>
+    /// <exception cref="ArgumentException">The value contains half of a surrogate pair.</exception>
     public static bool AppendJsonOutput<T>(
         this FunctionContext context,
         T value,

@@ -1,4 +1,9 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Outputs;
 
 namespace Waverless.AspNetCore.Functions;
@@ -28,4 +33,46 @@ public sealed class OutputTextTests
                     one => one.Replace(secret, "***", StringComparison.Ordinal)
                 )
         );
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Json_with_half_of_a_surrogate_pair_is_refused_and_other_text_is_unchanged(
+        bool isRelaxed
+    )
+    {
+        var options = new JsonSerializerOptions(JsonSerializerOptions.Web)
+        {
+            Encoder = isRelaxed ? JavaScriptEncoder.UnsafeRelaxedJsonEscaping : null,
+        };
+        const string Whole = "<\ufffd \ud83d\udce6 \\uFFFD\r\n";
+
+        foreach (
+            var half in (string[])["a\ud83d", "\udce6b", "\udce6\ud83d", $"{Whole}\ud83d{Whole}"]
+        )
+        {
+            AssertRefused(half);
+            AssertRefused(new Delta(half));
+            AssertRefused((1, half));
+            AssertRefused(half.ToCharArray());
+            AssertRefused(new Dictionary<string, int> { [half] = 1 });
+            AssertRefused<object>(new List<object> { new Delta(half) });
+            AssertRefused(new JsonObject { ["text"] = half });
+        }
+
+        Assert.Equal(
+            Whole,
+            JsonSerializer.Deserialize<Delta>(Write(new Delta(Whole)), options)!.Text
+        );
+
+        void AssertRefused<T>(T item) =>
+            Assert.Throws<ArgumentException>("value", () => Write(item));
+
+        string Write<T>(T item) =>
+            OutputText
+                .Of(item, (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T)), LossPolicy.Refuse)
+                .Text;
+    }
+
+    private sealed record Delta(string Text);
 }
