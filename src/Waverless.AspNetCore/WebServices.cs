@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Functions;
+using Waverless.AspNetCore.Outputs;
 using Waverless.AspNetCore.Tenancy;
 using Waverless.AspNetCore.Users;
 using Waverless.Hosting;
@@ -31,6 +32,7 @@ internal static class WebServices
         FunctionExceptions.Register(services);
         AccessResponse.Register(services);
         TenantCachePolicy.Register(services);
+        LiveCachePolicy.Register(services);
         services.AddSingleton(provider => new MappedRules(provider));
         services.AddSingleton<IUserAuthorization>(provider =>
             provider.GetRequiredService<MappedRules>()

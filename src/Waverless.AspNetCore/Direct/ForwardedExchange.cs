@@ -1,6 +1,7 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Waverless.AspNetCore.Functions;
+using Waverless.AspNetCore.Outputs;
 using Waverless.Invocations;
 using Yarp.ReverseProxy.Forwarder;
 
@@ -80,6 +81,8 @@ internal sealed class ForwardedExchange(
         FunctionResponder.AddHeaders(httpContext);
         if (proxyResponse?.Content.Headers.ContentType?.MediaType == MediaType.Events)
         {
+            LiveResponse.PrepareFunctionEvents(httpContext);
+
             // Send the headers now. Otherwise, the caller would not receive them until the first
             // server-sent event.
             await httpContext.Response.Body.FlushAsync(cancellationToken);

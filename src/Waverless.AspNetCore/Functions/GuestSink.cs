@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Waverless.Apps;
+using Waverless.AspNetCore.Outputs;
 using Waverless.AspNetCore.Problems;
 using Waverless.Invocations;
 
@@ -116,7 +116,17 @@ internal sealed class GuestSink(
         if (type?.StartsWith(MediaType.Events, StringComparison.OrdinalIgnoreCase) == true)
         {
             response.Headers.TryAdd("Cache-Control", "no-cache,no-store");
-            context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
+            LiveResponse.PrepareFunctionEvents(context);
+        }
+        else if (
+            response.ContentLength is null
+            && (
+                trigger.Stream is StreamMode.On or StreamMode.Duplex
+                || function.Uses(GuestHttp.Flushes)
+            )
+        )
+        {
+            LiveResponse.DisableBuffering(context);
         }
 
         FunctionResponder.AddHeaders(context);

@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Waverless.AspNetCore.Endpoints;
+using Waverless.AspNetCore.Outputs;
 using Waverless.Invocations;
 
 namespace Waverless.AspNetCore.Functions;
@@ -37,7 +37,12 @@ internal sealed class ResponseSink(HttpContext context, OwnRoute route) : IRespo
             {
                 response.Headers.CacheControl = "no-cache,no-store";
                 response.Headers.ContentEncoding = "identity";
-                context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
+                LiveResponse.PrepareFunctionEvents(context);
+            }
+            else if (route.Streams && MediaType.IsJson(contentType, []))
+            {
+                // Only for sequences: a proxy's buffer keeps a slow download from holding its function.
+                LiveResponse.DisableBuffering(context);
             }
 
             FunctionResponder.AddHeaders(context);

@@ -14,16 +14,22 @@ namespace Waverless.AspNetCore.Outputs;
 internal sealed class OutputEvents(WorkOutput output) : IResult
 {
     private static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(15);
-    private static readonly SseItem<string> Ping = new("{}", "ping")
-    {
-        ReconnectionInterval = TimeSpan.FromSeconds(1),
-    };
+    private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>Makes an <c>EventSource</c> try again. After an error status, it would stop.</summary>
-    public static Task AskToReconnectAsync(HttpContext context) =>
-        context.Response.HasStarted || context.RequestAborted.IsCancellationRequested
-            ? Task.CompletedTask
-            : TypedResults.ServerSentEvents(AsyncEnumerable.Repeat(Ping, 1)).ExecuteAsync(context);
+    public static Task AskToReconnectAsync(HttpContext context)
+    {
+        if (context.Response.HasStarted || context.RequestAborted.IsCancellationRequested)
+        {
+            return Task.CompletedTask;
+        }
+
+        _ = TryReadCursor(context.Request, out var cursor);
+        LiveResponse.PrepareNodeEvents(context);
+        return TypedResults
+            .ServerSentEvents(AsyncEnumerable.Repeat(PingAt(cursor), 1))
+            .ExecuteAsync(context);
+    }
 
     public static Task RejectAsync(HttpContext context, string reason) =>
         context.Response.HasStarted
@@ -32,13 +38,7 @@ internal sealed class OutputEvents(WorkOutput output) : IResult
 
     public async Task ExecuteAsync(HttpContext httpContext)
     {
-        var request = httpContext.Request;
-        if (
-            !OutputCursor.TryParse(
-                (string?)request.Headers["Last-Event-ID"] ?? request.Query["after"],
-                out var cursor
-            )
-        )
+        if (!TryReadCursor(httpContext.Request, out var cursor))
         {
             await ProblemWriter.WriteAsync(
                 httpContext,
@@ -59,9 +59,9 @@ internal sealed class OutputEvents(WorkOutput output) : IResult
             await using var pages = output
                 .ReadPagesAsync(cursor, PingInterval, ending.Token)
                 .GetAsyncEnumerator(ending.Token);
-            httpContext.Response.Headers.CacheControl = "no-store";
+            LiveResponse.PrepareNodeEvents(httpContext);
             IResult result = await pages.MoveNextAsync()
-                ? TypedResults.ServerSentEvents(EventsOfAsync(pages))
+                ? TypedResults.ServerSentEvents(EventsOfAsync(pages, cursor))
                 : TypedResults.NoContent();
             await result.ExecuteAsync(httpContext);
         }
@@ -76,19 +76,43 @@ internal sealed class OutputEvents(WorkOutput output) : IResult
         }
     }
 
+    private static bool TryReadCursor(HttpRequest request, out OutputCursor cursor)
+    {
+        string? last = request.Headers["Last-Event-ID"];
+        return OutputCursor.TryParse(
+            string.IsNullOrEmpty(last) ? request.Query["after"] : last,
+            out cursor
+        );
+    }
+
     private static async IAsyncEnumerable<SseItem<string>> EventsOfAsync(
-        IAsyncEnumerator<List<WorkOutputItem>> pages
+        IAsyncEnumerator<List<WorkOutputItem>> pages,
+        OutputCursor cursor
     )
     {
-        yield return Ping;
+        yield return PingAt(cursor);
         do
         {
-            foreach (var one in pages.Current.Select(EventOf).DefaultIfEmpty(Ping))
+            if (pages.Current is [])
             {
-                yield return one;
+                yield return PingAt(cursor);
+            }
+
+            foreach (var item in pages.Current)
+            {
+                cursor = item.At;
+                yield return EventOf(item);
             }
         } while (await pages.MoveNextAsync());
     }
+
+    // Each connection starts without a last event id, so a ping without one would erase the position.
+    private static SseItem<string> PingAt(OutputCursor cursor) =>
+        new("{}", "ping")
+        {
+            EventId = cursor == default ? null : cursor.ToString(),
+            ReconnectionInterval = ReconnectDelay,
+        };
 
     // As plain data, a text would lose its carriage returns.
     private static SseItem<string> EventOf(WorkOutputItem item) =>

@@ -25,7 +25,7 @@ internal sealed class OutputRoutes(FunctionRules rules)
             routes
                 .MapMethods(pattern, [HttpMethods.Get], context => ServeAsync(context, find))
                 .WithDisplayName($"Waverless: output of a {kind}")
-                .WithMetadata(details, SignIn.ApiKeyMetadata);
+                .WithMetadata(details, SignIn.ApiKeyMetadata, LiveCachePolicy.Instance);
     }
 
     private static async Task ServeAsync(

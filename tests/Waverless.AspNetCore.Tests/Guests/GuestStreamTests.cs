@@ -114,6 +114,7 @@ public sealed class GuestStreamTests
         {
             await request.SendAsync("");
             Assert.True(await request.ReceivesAsync("Content-Type: text/event-stream"));
+            Assert.True(await request.ReceivesAsync("X-Accel-Buffering: no"));
             Assert.True(await request.ReceivesAsync("data:1"));
         }
 

@@ -320,6 +320,7 @@ public sealed class ProtocolTests
                 @params = hello,
             }
         );
+        Assert.Equal(["no"], response.Headers.GetValues("X-Accel-Buffering"));
         headers.Add("MCP-Protocol-Version", hello.protocolVersion);
         headers.Add(
             Session,

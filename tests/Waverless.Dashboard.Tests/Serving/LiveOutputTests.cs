@@ -1,3 +1,4 @@
+using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
 using Waverless.Dashboard.Hosts;
@@ -14,7 +15,7 @@ public sealed class LiveOutputTests
     private const string Follow = """
         () => {
           window.seen = [];
-          window.probe = new EventSource(source.url);
+          window.probe = new EventSource(source.url.split("?")[0]);
           for (const type of ["message", "reset", "end"])
             probe.addEventListener(type, e => seen.push(JSON.parse(e.data).text || type));
         }
@@ -42,6 +43,15 @@ public sealed class LiveOutputTests
             await first.KillAsync();
         }
 
+        // As behind a proxy. Only the probe continues with the browser's own reconnection.
+        await page.EvaluateAsync("window.refused = source");
+        await page.RouteAsync(
+            "**/progress?after=*",
+            route => route.FulfillAsync(new() { Status = 502 })
+        );
+        await page.WaitForFunctionAsync("source !== refused");
+        await page.UnrouteAllAsync();
+
         await using (ChildProcess.Start("LiveProgress", [.. settings, "--PageMs=1"]))
         {
             await page.WaitForFunctionAsync("probe.readyState === EventSource.CLOSED");
@@ -56,6 +66,66 @@ public sealed class LiveOutputTests
         Assert.Equal(expected, await page.EvaluateAsync<string[]>("seen"));
         Assert.Equal(pages, await page.Locator("li").AllTextContentsAsync());
         folder.Delete(recursive: true);
+    }
+
+    [FullRunFact]
+    public async Task The_example_of_the_manual_resumes_after_status_502()
+    {
+        await using var browser = await Chromium.StartAsync();
+        Assert.SkipWhen(browser is null, Chromium.Missing);
+        var finish = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var cluster = await LiveCluster.StartAsync(
+            1,
+            configure: w =>
+                w.AddFunction(
+                    "app/work",
+                    async (FunctionContext job, CancellationToken ct) =>
+                    {
+                        job.AppendOutput("one;");
+                        job.AppendOutput("two;");
+                        await finish.Task.WaitAsync(ct);
+                        job.AppendOutput("three;");
+                    },
+                    f => f.OnMessage().Timeout(TimeSpan.FromMinutes(5))
+                )
+        );
+        var id = await cluster.Services.GetRequiredService<IJobs>().EnqueueAsync("app/work");
+        var first = await cluster
+            .Services.GetRequiredService<IWorkOutputs>()
+            .OfJob(id)
+            .FollowAsync()
+            .FirstAsync();
+        var page = await (await browser.OpenAsync(800, 600, ColorScheme.Light)).NewPageAsync();
+        page.SetDefaultTimeout(120_000);
+        await page.GotoAsync($"{cluster.Address}health/live");
+
+        // A proxy loses its connection after the first item, and then cannot reach the host for a while.
+        var requests = 0;
+        await page.RouteAsync(
+            url => url.Contains("/output", StringComparison.Ordinal),
+            route =>
+                Interlocked.Increment(ref requests) switch
+                {
+                    1 => route.FulfillAsync(
+                        new()
+                        {
+                            ContentType = "text/event-stream",
+                            Body = $"retry: 10\nid: {first.Id}\ndata: {{\"text\":\"one;\"}}\n\n",
+                        }
+                    ),
+                    <= 5 => route.FulfillAsync(new() { Status = 502 }),
+                    _ => route.ContinueAsync(),
+                }
+        );
+        await page.EvaluateAsync(
+            $"id => {{ const log = document.body; log.replaceChildren(); {ReadExample()} }}",
+            id
+        );
+        await page.WaitForFunctionAsync("document.body.textContent.includes('two;')");
+        finish.SetResult();
+        await page.WaitForFunctionAsync("document.body.textContent.includes('three;')");
+
+        Assert.Equal("one;two;three;", await page.TextContentAsync("body"));
     }
 
     [FullRunFact]
@@ -102,5 +172,15 @@ public sealed class LiveOutputTests
 
             Assert.EndsWith("abcsucceeded", seen, StringComparison.Ordinal);
         }
+    }
+
+    private static string ReadExample()
+    {
+        var root = typeof(LiveOutputTests)
+            .Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
+            .Single(attribute => attribute.Key == "RepositoryRoot")
+            .Value!;
+        var page = File.ReadAllText(Path.Combine(root, "docs/guides/output.md"));
+        return page.Split("```js")[1].Split("```")[0];
     }
 }

@@ -2,8 +2,8 @@ using System.Buffers;
 using System.Text;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Waverless.AspNetCore.Functions;
+using Waverless.AspNetCore.Outputs;
 using Waverless.AspNetCore.Problems;
 using Waverless.Hosting.Api;
 using Waverless.Kv;
@@ -120,9 +120,7 @@ internal sealed class EventStreams(TimeProvider time, Func<CancellationToken> st
     {
         var response = context.Response;
         response.ContentType = MediaType.Events;
-        response.Headers.CacheControl = "no-store";
-        response.Headers["X-Accel-Buffering"] = "no";
-        context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
+        LiveResponse.PrepareNodeEvents(context);
         var body = response.BodyWriter;
         body.Write(": hello\n\n"u8);
         await body.FlushAsync(ct);
