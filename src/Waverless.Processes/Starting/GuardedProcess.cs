@@ -98,6 +98,8 @@ internal sealed class GuardedProcess : IDisposable
             start.Environment[name] = value;
         }
 
+        AddAliases(plan.Variables, start.Environment);
+
         try
         {
             return new GuardedProcess(Process.Start(start)!, group, line);
@@ -161,6 +163,36 @@ internal sealed class GuardedProcess : IDisposable
 
         await _output.EndsWithinAsync(_outputTimeout, TimeProvider.System);
         return _guardian.ExitCode;
+    }
+
+    /// <summary>
+    /// Copies the variables that a shell can drop, such as <c>ConnectionStrings__shop-db</c>. The guard
+    /// script restores them with <c>env -S</c>, which keeps their values out of the command line.
+    /// </summary>
+    private static void AddAliases(
+        IReadOnlyDictionary<string, string> variables,
+        IDictionary<string, string?> environment
+    )
+    {
+        const string Restore = "WAVERLESS_RESTORE";
+        var removals = $"-u {Restore}";
+        var assignments = "";
+        foreach (var (index, (name, value)) in variables.Index())
+        {
+            if (
+                name is [>= '0' and <= '9', ..]
+                || name.Any(one => !char.IsAsciiLetterOrDigit(one) && one != '_')
+            )
+            {
+                var alias = $"{Restore}_{index}";
+                var quoted = name.Replace(@"\", @"\\", StringComparison.Ordinal)
+                    .Replace("'", @"\'", StringComparison.Ordinal);
+                environment[alias] = value;
+                removals += $" -u {alias}";
+                assignments += $" '{quoted}'=${{{alias}}}";
+                environment[Restore] = $"{removals} --{assignments}";
+            }
+        }
     }
 
     private static string ReadGuard()
