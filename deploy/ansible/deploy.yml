@@ -3,6 +3,12 @@
   hosts: nodes
   become: true
   tasks:
+    - name: Check the names of the settings
+      ansible.builtin.assert:
+        that: settings | reject('match', '[A-Za-z_][A-Za-z0-9_.:-]*$') | list | length == 0
+        fail_msg: "A name in 'settings' is invalid. Use letters, digits, '_', '-', '.' and ':', and begin with a letter or '_'."
+        quiet: true
+
     - name: Identify the version
       ansible.builtin.stat: {path: "{{ archive }}"}
       delegate_to: localhost

@@ -6,7 +6,7 @@ all:
     port: 8080
     settings: # environment variables of the hosts
       Waverless__Postgres__ConnectionString: Host=10.0.0.5;Username=app;Password=...;Database=app
-      Waverless__Http__ApiKeys__0: ...
+      Waverless__Http__ApiKeys__0: ... # for the dashboard, the tool and Prometheus: openssl rand -hex 32
   children:
     nodes:
       hosts:

@@ -31,15 +31,17 @@ RUN ( set -eu; \
 # The folder for data belongs to the user of the host, and so does a volume that is mounted there.
 RUN mkdir /data && chown 1654:1654 /data
 ENV ASPNETCORE_HTTP_PORTS=8080 \
-    Waverless__DataFolder=/data
+    Waverless__DataFolder=/data \
+    Waverless__Http__RequireApiKeyOnLoopback=true
 EXPOSE 8080
 
 WORKDIR /app
 COPY . .
 
-# Name of the host's project.
+# Name of the host's project. The link lets the entry point do without a shell, which would drop variables
+# such as ConnectionStrings__shop-db.
 ARG HOST
-ENV HOST=${HOST}
+RUN test -f "/app/$HOST.dll" && ln -s "/app/$HOST.dll" /host.dll
 USER 1654
 STOPSIGNAL SIGTERM
-ENTRYPOINT ["/bin/sh", "-c", "exec dotnet \"$HOST.dll\" \"$@\"", "host"]
+ENTRYPOINT ["dotnet", "/host.dll"]

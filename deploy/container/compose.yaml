@@ -7,12 +7,12 @@ services:
     deploy:
       replicas: 3
     # The hosts reach each other over UDP (QUIC) and TCP in the default network, without published ports.
-    # Only for this machine, because /metrics needs no key.
+    # Only for this machine, because HTTP would show the key to the network.
     ports: ["127.0.0.1:8080-8082:8080"]
     environment:
       Waverless__Postgres__ConnectionString: Host=db;Username=postgres;Password=${DB_PASSWORD:?};Database=postgres
       Waverless__Http__ApiKeys__0: ${API_KEY:?}
-      Waverless__Http__AllowAnonymousMetrics: "true"
+      Waverless__Http__RequireApiKeyOnLoopback: "true"
       Waverless__Telemetry__Loki: http://loki:3100
     depends_on:
       db: {condition: service_healthy}
@@ -35,6 +35,8 @@ services:
       - ./prometheus.yml:/etc/prometheus/prometheus.yml:ro
       - ../monitoring/waverless.rules.yml:/etc/prometheus/waverless.rules.yml:ro
       - prometheus:/prometheus
+    secrets:
+      - {source: api-key, target: /etc/prometheus/waverless.key}
 
   loki:
     image: grafana/loki:3.5.0
@@ -50,6 +52,9 @@ services:
       - ./grafana/datasources.yml:/etc/grafana/provisioning/datasources/waverless.yml:ro
       - ./grafana/dashboards.yml:/etc/grafana/provisioning/dashboards/waverless.yml:ro
       - ../monitoring/dashboards:/etc/grafana/waverless:ro
+
+secrets:
+  api-key: {environment: API_KEY}
 
 volumes:
   db:

@@ -7,6 +7,7 @@ rule_files:
 
 scrape_configs:
   - job_name: waverless
+    authorization: {credentials_file: waverless.key}
     # The name of the service has an address for each of its containers.
     dns_sd_configs:
       - names: [host]

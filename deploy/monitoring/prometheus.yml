@@ -8,6 +8,7 @@ rule_files:
 
 scrape_configs:
   - job_name: waverless
+    authorization: {credentials_file: waverless.key}
     static_configs:
       # Every node of the cluster, at its HTTP address.
       - targets: ["localhost:5000"]

@@ -60,7 +60,7 @@ public sealed partial class DeploymentFileTests(Feed feed)
         await RunAsync(
             ["promtool"],
             $"cp deploy/container/prometheus.yml deploy/monitoring/waverless.rules.yml {folder}; "
-                + $"promtool check config {folder}/prometheus.yml"
+                + $"echo key >{folder}/waverless.key; promtool check config {folder}/prometheus.yml"
         );
     }
 

@@ -10,6 +10,7 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 playbooks="$here/../../deploy/ansible"
 folder=$1 archive=$2 update=$3
 network="wv$$"
+key=0123456789abcdef0123456789abcdef
 inside=(ip netns exec "$network")
 postgres=$(find /usr/lib/postgresql/*/bin -maxdepth 0 | tail -n 1)
 
@@ -66,6 +67,7 @@ all:
     ansible_ssh_common_args: -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null
     settings:
       Waverless__Postgres__ConnectionString: Host=10.99.0.254;Username=postgres;Database=postgres
+      Waverless__Http__ApiKeys__first.key: $key
   children:
     nodes: {hosts: {10.99.0.1: , 10.99.0.2: , 10.99.0.3: }}
     balancers: {hosts: {10.99.0.4: }}
@@ -78,6 +80,8 @@ done
 play "$playbooks/deploy.yml"
 "${inside[@]}" ssh -i "$folder/key" -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null root@10.99.0.1 \
   systemd-analyze verify /etc/systemd/system/shop.service
+# The key's variable has a name that systemd would drop.
+"${inside[@]}" curl --silent --fail --output /dev/null --header "Authorization: Bearer $key" http://10.99.0.4/metrics
 
 "${inside[@]}" python3 "$here/requests.py" http://10.99.0.4/seats/reserve "$folder/updated" &
 requests=$!

@@ -11,6 +11,8 @@ namespace Waverless.AspNetCore.Telemetry;
 /// </summary>
 public sealed partial class MonitoringTests : IDisposable
 {
+    private const string Key = "0123456789abcdef0123456789abcdef";
+
     private static readonly string Files = Path.Combine(AppContext.BaseDirectory, "monitoring");
     private static readonly string Rules = Path.Combine(Files, "waverless.rules.yml");
     private static readonly string RuleTests = Path.Combine(Files, "waverless.rules.test.yml");
@@ -19,7 +21,10 @@ public sealed partial class MonitoringTests : IDisposable
     [DeepRunFact]
     public async Task Every_alert_and_panel_query_runs_and_uses_only_known_metrics()
     {
-        await using var node = await WebNode.StartAsync(w => w.AddFunction("app/say", () => "hi"));
+        await using var node = await WebNode.StartAsync(
+            w => w.AddFunction("app/say", () => "hi"),
+            RequireKey
+        );
         await using var prometheus = Prometheus.Start(ConfigFor(node), _folder);
         await Eventually.HoldsAsync(async () =>
         {
@@ -59,21 +64,23 @@ public sealed partial class MonitoringTests : IDisposable
             "waverless_invocation_refused_",
             "waverless_event_parked",
         ];
-        await using var node = await WebNode.StartAsync(w =>
-            w.AddFunction(
-                    "app/order",
-                    async (FunctionContext context) =>
-                    {
-                        await context.GetAsync("order_1");
-                        await context.SetAsync("order_1", "tea"u8);
-                    },
-                    f => f.Reads("order_{}").Writes("order_{}")
-                )
-                .AddFunction(
-                    "app/fail",
-                    Task () => throw new InvalidOperationException("There is no tea."),
-                    f => f.OnSet("order_{}").Retry(attempts: 1)
-                )
+        await using var node = await WebNode.StartAsync(
+            w =>
+                w.AddFunction(
+                        "app/order",
+                        async (FunctionContext context) =>
+                        {
+                            await context.GetAsync("order_1");
+                            await context.SetAsync("order_1", "tea"u8);
+                        },
+                        f => f.Reads("order_{}").Writes("order_{}")
+                    )
+                    .AddFunction(
+                        "app/fail",
+                        Task () => throw new InvalidOperationException("There is no tea."),
+                        f => f.OnSet("order_{}").Retry(attempts: 1)
+                    ),
+            RequireKey
         );
         await using var prometheus = Prometheus.Start(ConfigFor(node), _folder);
         var empty = Panels().Where(query => !ofOthers.Any(query.Contains)).ToList();
@@ -107,7 +114,7 @@ public sealed partial class MonitoringTests : IDisposable
         var scraped = await node.Client.GetStringAsync("/metrics");
 
         var rules = await Prometheus.ToolAsync(null, "check", "rules", Rules);
-        var config = await Prometheus.ToolAsync(null, "check", "config", $"{Files}/prometheus.yml");
+        var config = await Prometheus.ToolAsync(null, "check", "config", ConfigFor(node));
         var metrics = await Prometheus.ToolAsync(scraped, "check", "metrics");
 
         Assert.True(rules.Code == 0, rules.Said);
@@ -136,6 +143,12 @@ public sealed partial class MonitoringTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
+    private static void RequireKey(WaverlessHttpOptions http)
+    {
+        http.ApiKeys.Add(Key);
+        http.RequireApiKeyOnLoopback = true;
+    }
+
     private string ConfigFor(WebNode node)
     {
         var text = File.ReadAllText(Path.Combine(Files, "prometheus.yml"))
@@ -145,6 +158,7 @@ public sealed partial class MonitoringTests : IDisposable
             Path.Combine(Files, "waverless.rules.yml"),
             Path.Combine(_folder, "waverless.rules.yml")
         );
+        File.WriteAllText(Path.Combine(_folder, "waverless.key"), $"{Key}\n");
         var config = Path.Combine(_folder, "prometheus.yml");
         File.WriteAllText(config, text);
         return config;
