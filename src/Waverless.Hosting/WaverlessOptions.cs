@@ -39,7 +39,15 @@ public sealed class WaverlessOptions
     /// <value>
     /// Default: <c>waverless-data</c>. In the test host of ASP.NET Core, the default is null.
     /// </value>
-    public string? DataFolder { get; set; } = DataFolderDefault;
+    public string? DataFolder
+    {
+        get;
+        set
+        {
+            field = value;
+            NullFolderSetting = null;
+        }
+    } = DataFolderDefault;
 
     /// <summary>
     /// How long a starting host waits for another process to release the <see cref="DataFolder"/>. Zero
@@ -374,6 +382,9 @@ public sealed class WaverlessOptions
 
     internal bool HasNestedDefaults { get; private set; }
 
+    /// <summary>Path of the setting that made <see cref="DataFolder"/> null. Null if code did.</summary>
+    internal string? NullFolderSetting { get; private set; }
+
     /// <summary>Names of the compatibility options in the configuration.</summary>
     internal HashSet<string> CompatibilityKeys { get; } = [];
 
@@ -408,7 +419,11 @@ public sealed class WaverlessOptions
         );
         HasNestedDefaults |= section.GetSection(nameof(Defaults)).GetChildren().Any();
         var peerTimeout = ConfiguredPeerTimeout;
+        var ifNull = DataFolder is null
+            ? NullFolderSetting
+            : section.GetSection(nameof(DataFolder)).Path;
         SettingsCheck.Shape.Normalize(section).Bind(this);
+        NullFolderSetting = DataFolder is null ? ifNull : null;
         if (string.IsNullOrEmpty(section[nameof(PeerTimeout)]))
         {
             // The binder also assigns the current value to a property without a setting.

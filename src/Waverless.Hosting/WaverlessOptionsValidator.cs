@@ -134,7 +134,7 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
 
         if (options.DataFolder is { } folder && !IsPath(folder))
         {
-            const string Path = "a path, or null to keep everything in memory";
+            const string Path = "a path. To keep everything in memory, call UseMemory()";
             Add(defects, nameof(options.DataFolder), $"'{folder.Replace('\0', '?')}'", Path);
         }
 

@@ -26,6 +26,7 @@ public sealed class OptionsTests
     [InlineData("DrainTimeout", "01:00:01", "expected 00:00:00 to 01:00:00")]
     [InlineData("DeadLetterRetention", "00:00:59", "expected 00:01:00 to 3650.00:00:00")]
     [InlineData("Durability", "7", "expected Process or Disk")]
+    [InlineData("DataFolder", "", "expected a path")]
     [InlineData("DataFolder", " ", "expected a path")]
     [InlineData("DataFolder", "a\0b", "expected a path")]
     public async Task An_invalid_option_fails_the_start_with_its_key_and_the_expected_range(
@@ -158,6 +159,7 @@ public sealed class OptionsTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.SettingDoubtful)]
     public async Task A_null_data_folder_in_a_settings_file_selects_the_memory_engine()
     {
         var json = """{"Waverless": {"DataFolder": null}}""";

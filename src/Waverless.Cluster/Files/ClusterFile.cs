@@ -11,5 +11,8 @@ internal sealed record ClusterFile(ImmutableArray<ClusterNode> Nodes)
     /// </summary>
     public string? LokiAddress { get; init; }
 
+    /// <summary>Errors that do not stop a node, because the rest of the cluster can work.</summary>
+    public ImmutableArray<string> Warnings { get; init; } = [];
+
     public ClusterNode? Find(NodeId id) => Nodes.FirstOrDefault(node => node.Id == id);
 }

@@ -28,6 +28,7 @@ internal sealed class ClusterFileReader
 
     private readonly ErrorList _errors;
     private readonly Scalars _scalars;
+    private readonly Dictionary<uint, string> _idSpellings = [];
 
     private ClusterFileReader(ErrorList errors)
     {
@@ -39,31 +40,44 @@ internal sealed class ClusterFileReader
     /// <param name="utf8">The content of the file.</param>
     /// <param name="name">The name of the file, for error messages.</param>
     /// <param name="isWhole">Whether the file must contain all nodes of the cluster.</param>
+    /// <param name="isForStart">
+    /// Whether errors with which a node can run are returned as <see cref="ClusterFile.Warnings"/>.
+    /// </param>
     /// <exception cref="ManifestException">
     /// The file has errors. Each error states its position and the expected value.
     /// </exception>
-    public static ClusterFile Read(ReadOnlySpan<byte> utf8, string name, bool isWhole = true)
+    public static ClusterFile Read(
+        ReadOnlySpan<byte> utf8,
+        string name,
+        bool isWhole = true,
+        bool isForStart = false
+    )
     {
-        var errors = new ErrorList(name);
+        var errors = new ErrorList(name) { AcceptsIneffective = isForStart };
         var text = YamlText.Decode(utf8, errors);
         var root = text is null ? null : YamlTreeReader.Read(text, errors, "nodes");
         var file = root is null ? null : new ClusterFileReader(errors).ReadFile(root, isWhole);
         errors.ThrowIfAnyOfCluster();
-        return file!;
+        return file! with { Warnings = [.. errors.Warnings.Select(one => $"{one}")] };
     }
 
-    /// <summary>Reads a cluster definition from a mapping in another YAML file.</summary>
+    /// <summary>Reads the cluster of a starting node from a mapping.</summary>
     /// <param name="root">
     /// The YAML mapping. Error messages use the line and column numbers that are stored in it.
     /// </param>
+    /// <param name="describe">Returns the text of a warning.</param>
     /// <param name="isWhole">Whether the mapping must contain all nodes of the cluster.</param>
     /// <exception cref="ManifestException">The definition has errors.</exception>
-    public static ClusterFile Read(YamlMapping root, bool isWhole = true)
+    public static ClusterFile Read(
+        YamlMapping root,
+        Func<ManifestError, string> describe,
+        bool isWhole = true
+    )
     {
-        var errors = new ErrorList("");
+        var errors = new ErrorList("") { AcceptsIneffective = true };
         var file = new ClusterFileReader(errors).ReadFile(root, isWhole);
         errors.ThrowIfAnyOfCluster();
-        return file;
+        return file with { Warnings = [.. errors.Warnings.Select(describe)] };
     }
 
     private ClusterFile ReadFile(YamlNode root, bool isWhole)
@@ -87,9 +101,10 @@ internal sealed class ClusterFileReader
             CheckConsistency(root, nodes);
         }
 
+        var lokiAddress = ReadLoki(loki?["addr"]);
         return new ClusterFile([.. nodes.OrderBy(node => node.Id.Value)])
         {
-            LokiAddress = Optional(loki?["addr"]),
+            LokiAddress = lokiAddress,
         };
     }
 
@@ -107,6 +122,14 @@ internal sealed class ClusterFileReader
                 entry.Key,
                 $"the id of a node is {entry.Key.Kind}",
                 "a whole number from 1"
+            );
+        }
+        else if (!_idSpellings.TryAdd(id, entry.Name))
+        {
+            _errors.Add(
+                entry.Key,
+                $"'{_idSpellings[id]}' and '{entry.Name}' are the same id",
+                "a different number for each node"
             );
         }
 
@@ -176,7 +199,17 @@ internal sealed class ClusterFileReader
             return null;
         }
 
-        return new NodeAddress(id, text[..colon].Trim('[', ']'), port);
+        var host = text[..colon].Trim('[', ']');
+        if (!HostNames.IsConnectable(host))
+        {
+            _errors.AddIneffective(
+                entry.Value,
+                $"other nodes cannot connect to '{text}', the 'addr' of node {node.Name}",
+                "host:port with the name or IP address of one machine, such as 10.0.0.1:2500"
+            );
+        }
+
+        return new NodeAddress(id, host, port);
     }
 
     private NodeRoles ReadRoles(YamlEntry node, YamlEntry? entry)
@@ -230,11 +263,7 @@ internal sealed class ClusterFileReader
             return null;
         }
 
-        if (
-            Uri.TryCreate(url, UriKind.Absolute, out var parsed)
-            && (parsed.Scheme == Uri.UriSchemeHttp || parsed.Scheme == Uri.UriSchemeHttps)
-            && Encoding.UTF8.GetByteCount(url) <= MemberProfile.TextBytesMax
-        )
+        if (IsHttpUrl(url) && Encoding.UTF8.GetByteCount(url) <= MemberProfile.TextBytesMax)
         {
             return url;
         }
@@ -242,6 +271,27 @@ internal sealed class ClusterFileReader
         _errors.Add(entry!.Value, $"'{entry.Name}' is {entry.Value.Kind}", Expected);
         return null;
     }
+
+    private string? ReadLoki(YamlEntry? entry)
+    {
+        var text = Optional(entry);
+        if (
+            text is not null
+            && !IsHttpUrl(text.Contains("://", StringComparison.Ordinal) ? text : $"http://{text}")
+        )
+        {
+            _errors.AddIneffective(
+                entry!.Value,
+                $"'addr' of 'loki' is '{text}'",
+                "host:port or http://host:port"
+            );
+        }
+
+        return text;
+    }
+
+    private static bool IsHttpUrl(string text) =>
+        Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https";
 
     private double ReadWeight(YamlEntry? entry)
     {
@@ -275,7 +325,20 @@ internal sealed class ClusterFileReader
 
         if (entry.Value is YamlSequence list && list.Items.All(item => item is YamlScalar))
         {
-            return [.. list.Items.Select(item => ((YamlScalar)item).Value)];
+            ImmutableArray<string> tags = [.. list.Items.Select(item => ((YamlScalar)item).Value)];
+            if (
+                tags.Length > MemberProfile.TagsMax
+                || tags.Any(tag => Encoding.UTF8.GetByteCount(tag) > MemberProfile.TextBytesMax)
+            )
+            {
+                _errors.AddIneffective(
+                    list,
+                    "'tags' cannot be sent to other nodes",
+                    $"at most {MemberProfile.TagsMax} tags of at most {MemberProfile.TextBytesMax} bytes"
+                );
+            }
+
+            return tags;
         }
 
         _errors.Add(entry.Value, $"'tags' is {entry.Value.Kind}", "a list of tags");
@@ -305,15 +368,39 @@ internal sealed class ClusterFileReader
             _errors.Add(root, "no node is a master", "a 'spec' with the master role");
         }
 
-        foreach (var twice in nodes.GroupBy(node => (node.Address.Host, node.Address.Port)))
+        CheckSharedAddresses(root, nodes);
+    }
+
+    private void CheckSharedAddresses(YamlNode root, ImmutableArray<ClusterNode>.Builder nodes)
+    {
+        const string Expected = "a different one for each";
+        var listeners = nodes.ToLookup(node =>
+            (HostNames.Normalize(node.Address.Host), node.Address.Port)
+        );
+        foreach (var twice in listeners.Where(group => group.Count() > 1))
         {
-            if (twice.Count() > 1)
+            var ids = string.Join(" and ", twice.Select(node => node.Id));
+            var message = $"the nodes {ids} have the same 'addr'";
+            if (twice.CountBy(node => node.Address.Host).Any(spelling => spelling.Value > 1))
             {
-                var ids = string.Join(" and ", twice.Select(node => node.Id));
-                _errors.Add(
+                _errors.Add(root, message, Expected);
+            }
+            else
+            {
+                // Released versions start the first of these nodes.
+                _errors.AddIneffective(root, message, Expected);
+            }
+        }
+
+        foreach (var node in nodes.Where(node => node.HttpAddress is not null))
+        {
+            var url = new Uri(node.HttpAddress!);
+            foreach (var other in listeners[(HostNames.Normalize(url.DnsSafeHost), url.Port)])
+            {
+                _errors.AddIneffective(
                     root,
-                    $"the nodes {ids} have the same 'addr'",
-                    "a different one for each"
+                    $"'http' of node {node.Id} is the 'addr' of node {other.Id}",
+                    "a different port for each"
                 );
             }
         }

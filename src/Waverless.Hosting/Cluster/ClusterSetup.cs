@@ -116,6 +116,15 @@ internal sealed class ClusterSetup(
             return null;
         }
 
+        foreach (var warning in source.File.Warnings)
+        {
+            Log.SettingDoubtful(
+                loggers.CreateLogger("Waverless.Cluster"),
+                LogLevel.Warning,
+                warning
+            );
+        }
+
         if (source is { IsJoinPending: true, Join: { } join })
         {
             HostJoin.Join(join, new JoinedFolder(FolderOf(source)), Tls, time);

@@ -102,9 +102,10 @@ internal sealed record ClusterSource(ClusterFile File, ClusterNode Self, string 
             );
         }
 
-        var self = settings.NodeOf(id.Value);
+        var own = settings.ReadNode(id.Value);
+        var self = own.Nodes[0];
         var nodes = (kept ?? []).Where(node => node.Id != id);
-        return new(new ClusterFile([.. nodes, self]), self, contentRoot)
+        return new(own with { Nodes = [.. nodes, self] }, self, contentRoot)
         {
             Join = settings,
             IsJoinPending = kept is null,
@@ -115,7 +116,11 @@ internal sealed record ClusterSource(ClusterFile File, ClusterNode Self, string 
     {
         try
         {
-            return ClusterFileReader.Read(System.IO.File.ReadAllBytes(path), path);
+            return ClusterFileReader.Read(
+                System.IO.File.ReadAllBytes(path),
+                path,
+                isForStart: true
+            );
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

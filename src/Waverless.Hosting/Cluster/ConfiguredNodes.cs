@@ -25,7 +25,7 @@ internal sealed class ConfiguredNodes
     /// The section is invalid. The message lists every error with its key and the expected value.
     /// </exception>
     public static ClusterFile Read(IConfigurationSection section) =>
-        Read(reader => ClusterFileReader.Read(reader.Root(section)));
+        Read(reader => ClusterFileReader.Read(reader.Root(section), reader.Describe));
 
     /// <summary>Reads a section that describes a single node.</summary>
     /// <param name="section">Section with the settings that a cluster file has for a node.</param>
@@ -33,8 +33,10 @@ internal sealed class ConfiguredNodes
     /// <exception cref="ClusterSetupException">
     /// The section is invalid. The message lists every error with its key and the expected value.
     /// </exception>
-    public static ClusterNode Read(IConfigurationSection section, NodeId id) =>
-        Read(reader => ClusterFileReader.Read(reader.Root(section, id), isWhole: false)).Nodes[0];
+    public static ClusterFile Read(IConfigurationSection section, NodeId id) =>
+        Read(reader =>
+            ClusterFileReader.Read(reader.Root(section, id), reader.Describe, isWhole: false)
+        );
 
     private static ClusterFile Read(Func<ConfiguredNodes, ClusterFile> read)
     {

@@ -37,7 +37,7 @@ internal static class HostJoin
         var (host, port) = settings.Address();
 
         // Check the settings first, because joining uses up the token.
-        settings.NodeOf(token.Node);
+        settings.ReadNode(token.Node);
         using var patience = new CancellationTokenSource(JoinTimeout, time);
         try
         {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.Configuration;
 using Waverless.Cluster;
+using Waverless.Cluster.Files;
 using Waverless.Hosting.Cluster;
 using Waverless.Transport.Joining;
 
@@ -44,18 +45,18 @@ internal sealed record JoinSettings(IConfigurationSection Section, JoinToken? To
     }
 
     /// <summary>
-    /// Returns the node's address, roles and weight, in the form of an entry of the cluster file.
+    /// Returns the node's address, roles and weight, as a cluster file with one node.
     /// </summary>
     /// <exception cref="ClusterSetupException">The settings of the node are invalid.</exception>
-    public ClusterNode NodeOf(NodeId id)
+    public ClusterFile ReadNode(NodeId id)
     {
-        var node = ConfiguredNodes.Read(Section.GetSection(NodeKey), id);
-        return node.Roles.HasFlag(NodeRoles.Meta)
+        var file = ConfiguredNodes.Read(Section.GetSection(NodeKey), id);
+        return file.Nodes[0].Roles.HasFlag(NodeRoles.Meta)
             ? throw new ClusterSetupException(
                 $"'{Section.Path}:{NodeKey}:Spec' contains 'meta'; expected master, worker or both. "
                     + "A joining node cannot hold the cluster's metadata."
             )
-            : node;
+            : file;
     }
 
     /// <summary>Returns the address at which the cluster accepts joins.</summary>

@@ -34,7 +34,7 @@ internal sealed class JoinedFolder(string folder)
         {
             return File.Exists(NodesFile)
                 ? ClusterFileReader
-                    .Read(File.ReadAllBytes(NodesFile), NodesFile, isWhole: false)
+                    .Read(File.ReadAllBytes(NodesFile), NodesFile, isWhole: false, isForStart: true)
                     .Nodes
                 : null;
         }
