@@ -16,6 +16,7 @@ public sealed class MessagesGuide
             builder.Services.AddWaverless(waverless => waverless.UseMemory());
             builder.Services.AddWaverless(waverless =>
                 waverless
+                    .UseDefaults("1.3")
                     .AddFunction(
                         "shop/order",
                         PlaceOrderAsync,

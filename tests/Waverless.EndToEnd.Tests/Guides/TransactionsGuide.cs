@@ -16,11 +16,13 @@ public sealed partial class TransactionsGuide
         {
             builder.Services.AddWaverless(waverless => waverless.UseMemory());
             builder.Services.AddWaverless(waverless =>
-                waverless.AddFunction(
-                    "bank/transfer",
-                    TransferAsync,
-                    f => f.OnNew("order_{}").Reads("balance_{}").Writes("balance_{}")
-                )
+                waverless
+                    .UseDefaults("1.3")
+                    .AddFunction(
+                        "bank/transfer",
+                        TransferAsync,
+                        f => f.OnNew("order_{}").Reads("balance_{}").Writes("balance_{}")
+                    )
             );
         });
         var store = host.Store("bank");

@@ -23,15 +23,17 @@ public sealed class ExistingApplicationGuide(Databases databases)
             waverless.UseDefaults("1.3").UseDbContextOutbox<ShopDb>()
         );
         builder.Services.AddWaverless(waverless =>
-            waverless.AddFunction(
-                "shop/confirm",
-                async (int order, ShopDb db) =>
-                {
-                    db.Notes.Add(new($"Order {order} is confirmed."));
-                    await db.SaveChangesAsync();
-                },
-                f => f.OnMessage()
-            )
+            waverless
+                .UseDefaults("1.3")
+                .AddFunction(
+                    "shop/confirm",
+                    async (int order, ShopDb db) =>
+                    {
+                        db.Notes.Add(new($"Order {order} is confirmed."));
+                        await db.SaveChangesAsync();
+                    },
+                    f => f.OnMessage()
+                )
         );
         builder
             .Services.AddDbContext<ShopDb>(options => database.Connect(options))

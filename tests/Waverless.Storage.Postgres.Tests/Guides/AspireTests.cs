@@ -42,6 +42,7 @@ public sealed class AspireTests
             .WithMetrics(metrics => metrics.AddMeter("Waverless.*"))
             .WithTracing(tracing => tracing.AddSource("Waverless.*"));
         builder.Services.AddWaverless(waverless => waverless
+            .UseDefaults("1.3")
             .UsePostgres("shop-db")
             .AddFunction("shop/greet", (string name) => $"Hello, {name}"));
 

@@ -22,6 +22,7 @@ public sealed class EfCoreGuide
         );
         builder.Services.AddWaverless(waverless =>
             waverless
+                .UseDefaults("1.3")
                 .UsePostgres(connectionString)
                 .AddFunction(
                     "shop/order",
@@ -78,7 +79,7 @@ public sealed class EfCoreGuide
             source.EnableDynamicJson();
             return source.Build();
         });
-        builder.Services.AddWaverless(waverless => waverless.UsePostgres());
+        builder.Services.AddWaverless(waverless => waverless.UseDefaults("1.3").UsePostgres());
         builder.Services.AddWaverlessDbContext<ParcelDb>(options =>
             options.UseNpgsql(npgsql => npgsql.MapEnum<Weight>("weight"))
         );
