@@ -31,6 +31,11 @@ internal sealed class SimLevel
         change?.Invoke(options.Compatibility);
         Assert.Empty(BehaviorSettings.Validate(options));
         Behaviors = BehaviorSettings.Resolve(options, loggers ?? NullLoggerFactory.Instance);
+        if (Behaviors.TreatCancelledAsEnded)
+        {
+            // At this level, the context of a run that a stopping node has cancelled throws another type.
+            NodeLog.Expect(LogId.AbandonedFunctionThrew);
+        }
     }
 
     public static SimLevel Latest => new(TestLevel.Latest);

@@ -9,7 +9,7 @@ namespace Waverless.Workflows.Clusters;
 /// Random workflows have the same results and effects on a cluster with faults as on a single node without
 /// faults.
 /// </summary>
-[ExpectsLog(Faults.Functions, LogId.StepsRefused, LogId.EventsUnread)]
+[ExpectsLog(Faults.Functions, LogId.StepsRefused, LogId.EventsUnread, LogId.EventLate)]
 public sealed class FlowClusterTests(ITestOutputHelper output)
 {
     private const int DefectSeedsMax = 100;

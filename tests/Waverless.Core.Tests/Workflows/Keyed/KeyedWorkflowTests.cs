@@ -195,7 +195,7 @@ public sealed class KeyedWorkflowTests
         );
 
     [DeepRunFact]
-    [ExpectsLog(Faults.Store)]
+    [ExpectsLog(Faults.Store, LogId.EventFailed, LogId.DeadLetter)]
     public void Competing_starts_and_crashes_leave_one_run_per_id_with_its_events_in_order() =>
         SimSeeds.Run(quick: 20, full: 200, seed => Run(CompeteAsync, new(seed)));
 
@@ -206,6 +206,7 @@ public sealed class KeyedWorkflowTests
         int Delay() => random.Next(3) == 0 ? random.Next(1, 20) : 0;
         shop.Node.Engine.Delay = Delay;
         var won = new Dictionary<string, bool>();
+        var isStrict = shop.Sim.Level.Behaviors.StrictWorkflowIds;
         foreach (var id in ids)
         {
             await shop.SendAsync(
@@ -218,7 +219,7 @@ public sealed class KeyedWorkflowTests
                 Event(id, "")
             );
             await shop.Sim.DelayAsync(random.Next(20));
-            won[id] = await StartAsync(shop, id, "b");
+            won[id] = await TryWinAsync(id);
             await shop.Sim.DelayAsync(random.Next(40));
             shop.Node.Crash();
             shop.Node = await shop.Sim.BootAsync();
@@ -227,6 +228,14 @@ public sealed class KeyedWorkflowTests
 
         foreach (var id in ids)
         {
+            if (won[id] && isStrict)
+            {
+                // The events of the other key become dead letters.
+                await shop.Sim.DelayAsync(1_000);
+                Assert.Equal("b:", await shop.FinishAsync(id));
+                continue;
+            }
+
             var ended = await shop.Flows.WaitAsync(KeyedShop.Flow, id);
             Assert.Equal((won[id] ? "b" : "a", "123"), (ended!.PartitionKey, ended.Result?.Text));
         }
@@ -235,6 +244,18 @@ public sealed class KeyedWorkflowTests
         Assert.Equal(12, (await shop.RecordsAsync("workflow/")).Count);
         await shop.Sim.DelayAsync(130_000);
         Assert.Empty(await shop.RecordsAsync("workflow"));
+
+        async Task<bool> TryWinAsync(string id)
+        {
+            try
+            {
+                return await StartAsync(shop, id, "b");
+            }
+            catch (ArgumentException) when (isStrict)
+            {
+                return false;
+            }
+        }
     }
 
     private static ValueTask<bool> StartAsync(
