@@ -17,6 +17,30 @@ public sealed class ValidateCommandTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
+    [Theory]
+    [InlineData("addr: 'localhost:2501'", 1)]
+    [InlineData("addr: '10.0.0.2:2500', http: 'http://127.0.0.1:2501'", 1)]
+    [InlineData("addr: '10.0.0.2:2501'", 0)]
+    public async Task A_default_HTTP_port_that_another_node_uses_causes_a_warning(
+        string second,
+        int warnings
+    )
+    {
+        Write(
+            "cluster.yaml",
+            $$"""
+            nodes:
+              1: {addr: '127.0.0.1:2500', spec: [meta, master]}
+              2: { {{second}}, spec: [worker]}
+            """
+        );
+
+        var result = await Tool.RunAsync("validate", "cluster.yaml", "--json");
+
+        var file = result.Ends(ExitCode.Ok).Json.GetProperty("valid")[0];
+        Assert.Equal(warnings, file.GetProperty("warnings").GetArrayLength());
+    }
+
     [Fact]
     public async Task Manifests_packages_and_cluster_files_are_recognized()
     {

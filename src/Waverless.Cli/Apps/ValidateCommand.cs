@@ -92,8 +92,8 @@ internal static class ValidateCommand
         var content = File.ReadAllBytes(path);
         if (folder is null && IsClusterFile(content))
         {
-            ClusterFileReader.Read(content, shown);
-            return [new(shown, null, [])];
+            var conflicts = ClusterFileReader.Read(content, shown).FindHttpConflicts();
+            return [new(shown, null, [.. conflicts.Select(conflict => $"{shown}: {conflict}")])];
         }
 
         var parent = new FileInfo(path).Directory!.Name;

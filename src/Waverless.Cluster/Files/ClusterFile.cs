@@ -15,4 +15,30 @@ internal sealed record ClusterFile(ImmutableArray<ClusterNode> Nodes)
     public ImmutableArray<string> Warnings { get; init; } = [];
 
     public ClusterNode? Find(NodeId id) => Nodes.FirstOrDefault(node => node.Id == id);
+
+    /// <summary>
+    /// Describes the default HTTP addresses that other nodes use. They are no errors, because a host can
+    /// have other URLs or no web server.
+    /// </summary>
+    public IEnumerable<string> FindHttpConflicts()
+    {
+        var users = Nodes
+            .SelectMany(PortsOf, (node, port) => (Node: node, Port: port))
+            .ToLookup(one => one.Port, one => one.Node);
+        return from node in Nodes
+            where node.HttpAddress is null
+            from other in users[(HostNames.Normalize(node.Address.Host), node.Address.Port + 1)]
+            select $"node {node.Id} serves HTTP at {node.HttpUrl} by default, but node {other.Id} uses "
+                + $"that port. Change a port, or set 'http' of node {node.Id}";
+    }
+
+    private static IEnumerable<(string Host, int Port)> PortsOf(ClusterNode node)
+    {
+        yield return (HostNames.Normalize(node.Address.Host), node.Address.Port);
+        if (node.HttpAddress is not null)
+        {
+            var url = new Uri(node.HttpAddress);
+            yield return (HostNames.Normalize(url.DnsSafeHost), url.Port);
+        }
+    }
 }
