@@ -2,7 +2,6 @@ using System.Data;
 using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
@@ -29,6 +28,9 @@ internal sealed record ConnectionVerdict(string? Obstacle)
     public int? CommandTimeout { get; init; }
 
     public ServerParameter[] Parameters { get; init; } = [];
+
+    /// <summary>Whether commands must not depend on the JSON options of the context's data source.</summary>
+    public bool HasOwnJsonOptions { get; init; }
 }
 
 /// <summary>
@@ -126,6 +128,7 @@ internal sealed class ConnectionCheck
             refusesInitializer
         ) with
         {
+            HasOwnJsonOptions = isForeign && database.NeedsSharedSource,
             CommandTimeout =
                 own.ShouldSerialize("Command Timeout")
                 && own.CommandTimeout != database.Sources.Settings.CommandTimeout
@@ -188,9 +191,7 @@ internal sealed class ConnectionCheck
 
     private static bool IsSerialized(RelationalTypeMapping mapping) =>
         mapping is { StoreType: "json" or "jsonb", Converter: null }
-        && mapping.ClrType != typeof(string)
-        && mapping.ClrType != typeof(JsonDocument)
-        && mapping.ClrType != typeof(JsonElement);
+        && JsonParameters.NeedsOptions(mapping.ClrType);
 
     private static string IdentityOf(DbConnection connection)
     {

@@ -19,7 +19,6 @@ internal static partial class ConnectionSettings
             UNION SELECT unnest($1)) AS own
         WHERE name NOT IN ('application_name', 'client_encoding', 'search_path', 'temp_buffers',
                 'temp_tablespaces', 'local_preload_libraries', 'session_preload_libraries')
-            AND (name, current_setting(name, true)) IS DISTINCT FROM ('synchronous_commit', 'off')
             AND NOT starts_with(name, 'transaction_')
         ORDER BY name
         """;
@@ -93,7 +92,10 @@ internal static partial class ConnectionSettings
         foreach (var (name, value) in ReadSession(connection, own))
         {
             var shared = ValueOf(sources.Node, name);
-            if (value.Equals(shared))
+            if (
+                value.Equals(shared)
+                || (name == "synchronous_commit" && IsLessDurable(value, shared))
+            )
             {
                 continue;
             }
@@ -111,6 +113,13 @@ internal static partial class ConnectionSettings
         }
 
         return (FindLostEncoding(connection, own, sources), [.. applied]);
+    }
+
+    /// <summary>Compares two values of <c>synchronous_commit</c>.</summary>
+    private static bool IsLessDurable(object own, object? shared)
+    {
+        object?[] ascending = ["off", "local", "remote_write", "on", "remote_apply"];
+        return Array.IndexOf(ascending, own) < Array.IndexOf(ascending, shared);
     }
 
     /// <summary>

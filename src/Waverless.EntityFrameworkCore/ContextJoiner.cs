@@ -191,7 +191,9 @@ internal sealed class ContextJoiner<TContext>(ContextActivator<TContext> activat
             context.Database.SetCommandTimeout(seconds);
         }
 
-        ContextTransactions.Of(context)!.Parameters = verdict.Parameters is []
+        var transactions = ContextTransactions.Of(context)!;
+        transactions.HasOwnJsonOptions = verdict.HasOwnJsonOptions;
+        transactions.Parameters = verdict.Parameters is []
             ? null
             : new(database, verdict.Parameters);
     }

@@ -55,7 +55,13 @@ internal sealed class ContextParameters(FunctionDatabase database, ServerParamet
     {
         // Another command can run while the buffered rows of a query are read.
         await EndAsync(command.Connection, isAsync);
-        if (ContextTransactions.Of(command.Context)?.Parameters is { } own)
+        var transactions = ContextTransactions.Of(command.Context);
+        if (transactions is { HasOwnJsonOptions: true })
+        {
+            JsonParameters.ThrowIfSerialized(command.Command);
+        }
+
+        if (transactions?.Parameters is { } own)
         {
             await own.ApplyAsync(command.Connection, isAsync);
         }

@@ -35,6 +35,9 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
     /// <summary>Null unless the context has joined, and has other server parameters than functions.</summary>
     public ContextParameters? Parameters { get; set; }
 
+    /// <inheritdoc cref="ConnectionVerdict.HasOwnJsonOptions"/>
+    public bool HasOwnJsonOptions { get; set; }
+
     /// <summary>Whether the context is in a function whose transaction has not begun.</summary>
     public bool IsWaiting { get; private set; }
 

@@ -3,6 +3,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Npgsql;
+using NpgsqlTypes;
 using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Runtime;
@@ -46,6 +47,7 @@ public sealed class AppliedSettingTests : IAsyncDisposable
             "Kerberos Service Name=other",
             "Options=-c statement_timeout=9s -c work_mem=9MB -c DateStyle=German -c jit=off",
             "Options=-c synchronous_commit=off -c temp_buffers=9MB",
+            "Options=-c synchronous_commit=local",
         ];
         await StartAsync(level);
         foreach (var setting in settings)
@@ -225,6 +227,10 @@ public sealed class AppliedSettingTests : IAsyncDisposable
                 options.UseNpgsql($"{_database};Client Encoding=SQL_ASCII;Encoding=ISO-8859-1"),
             "sets 'Encoding'"
         );
+        await AssertRefusedAsync(
+            options => options.UseNpgsql($"{_database};Options=-c synchronous_commit=remote_apply"),
+            "sets 'synchronous_commit'"
+        );
 
         Task AssertRefusedAsync(Action<DbContextOptionsBuilder> configure, string expected)
         {
@@ -238,6 +244,39 @@ public sealed class AppliedSettingTests : IAsyncDisposable
                 return Task.CompletedTask;
             });
         }
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.CommandFailed)]
+    public async Task A_parameter_that_needs_the_JSON_options_of_another_data_source_is_refused()
+    {
+        await StartAsync("1.3");
+        await using var source = new NpgsqlDataSourceBuilder(_database).EnableDynamicJson().Build();
+        _configure = options => options.UseNpgsql(source);
+        var row = new Row { Id = 1 };
+
+        await RunAsync(async function =>
+        {
+            var db = function.Services.GetRequiredService<OrderDb>();
+            await SendAsync(NpgsqlDbType.Jsonb, "{}");
+            await SendAsync(NpgsqlDbType.Jsonb | NpgsqlDbType.Array, (string[])["{}"]);
+            await AssertRefusedAsync(NpgsqlDbType.Json, row);
+            await AssertRefusedAsync(NpgsqlDbType.Jsonb | NpgsqlDbType.Array, new[] { row });
+
+            Task SendAsync(NpgsqlDbType type, object value) =>
+                db.Database.ExecuteSqlRawAsync(
+                    "SELECT @doc",
+                    new NpgsqlParameter("doc", type) { Value = value }
+                );
+
+            async Task AssertRefusedAsync(NpgsqlDbType type, object value)
+            {
+                var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+                    SendAsync(type, value)
+                );
+                Assert.Contains("'doc' needs the JSON options", refusal.Message);
+            }
+        });
     }
 
     private static Task<string> ReadAsync(DbContext db, string sql = Session) =>
