@@ -54,7 +54,7 @@ internal sealed class Command : IDisposable
     public static async Task<string[]> RunAsync(string folder, params string[] command)
     {
         using var child = new Command(folder, command);
-        return await child.WaitAsync(TimeSpan.FromMinutes(30)) == 0
+        return await child.WaitAsync(TimeSpan.FromHours(1)) == 0
             ? [.. child.Lines]
             : throw new CheckException($"'{string.Join(' ', command)}' failed:\n{child.Tail}");
     }

@@ -19,7 +19,8 @@ internal sealed record Options
 {
     public IReadOnlyList<Release> Releases { get; private init; } = Release.All;
 
-    public IReadOnlyList<Form> Forms { get; private init; } = [Form.Binary, Form.Source];
+    /// <summary>Null selects the binary form, and for the latest release also the source form.</summary>
+    public Form? OnlyForm { get; private init; }
 
     /// <summary>Names such as "Hosting", or "update". Empty selects all.</summary>
     public IReadOnlyList<string> Projects { get; private init; } = [];
@@ -53,9 +54,9 @@ internal sealed record Options
         {
             ["--release", var names] => this with { Releases = [.. names.Split(',').Select(Find)] },
             ["--record", var names] => With(["--release", names]) with { IsRecording = true },
-            ["--form", "original"] => this with { Forms = [Form.Original] },
-            ["--form", "binary"] => this with { Forms = [Form.Binary] },
-            ["--form", "source"] => this with { Forms = [Form.Source] },
+            ["--form", "original"] => this with { OnlyForm = Form.Original },
+            ["--form", "binary"] => this with { OnlyForm = Form.Binary },
+            ["--form", "source"] => this with { OnlyForm = Form.Source },
             ["--project", var names] => this with { Projects = names.Split(',') },
             ["--method", var patterns] => this with { Methods = patterns.Split(',') },
             ["--cache", var folder] => this with { Cache = Path.GetFullPath(folder) },

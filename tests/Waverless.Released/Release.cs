@@ -3,8 +3,10 @@ namespace Waverless.Released;
 /// <summary>A released commit, and the settings with which today's packages behave like it.</summary>
 internal sealed record Release(string Name, string Commit, params string[] Settings)
 {
+    /// <summary>The latest release comes first.</summary>
     public static IReadOnlyList<Release> All { get; } =
     [
+        new("1.3.0", "e6c359739") { LevelChange = ("1.3", "1.3"), HasLowerPins = true },
         new("1.2.0", "01e1b7b1f") { LevelChange = ("1.2", "1.3") },
         new("1.1.0", "dad11712", "Waverless:Defaults=1.1"),
         new("1.0.0", "d34db605", "Waverless:Defaults=1.0"),
@@ -19,6 +21,9 @@ internal sealed record Release(string Name, string Commit, params string[] Setti
 
     /// <summary>The levels of a further rolling update. Null if the release has no levels.</summary>
     public (string Released, string Today)? LevelChange { get; private init; }
+
+    /// <summary>Whether the programs pin lower versions of dependencies than today's packages accept.</summary>
+    public bool HasLowerPins { get; private init; }
 
     /// <summary>The version of the release's packages in the local feed.</summary>
     public string PackageVersion => $"0.0.1-r{Commit}";

@@ -61,9 +61,16 @@ internal static class Repository
                 new XAttribute("Path", Path.GetRelativePath(folder, project))
             )
         ).Save(solution);
-        return Command.RunAsync(
+        return RunSdkAsync(
             folder,
-            ["dotnet", "build", solution, "-v:q", "-clp:ErrorsOnly;NoSummary", .. properties]
+            ["build", solution, "-v:q", "-clp:ErrorsOnly;NoSummary", .. properties]
         );
     }
+
+    /// <summary>Runs a command of the SDK, with only the processor time that tests leave.</summary>
+    public static Task RunSdkAsync(string folder, string[] arguments) =>
+        Command.RunAsync(
+            folder,
+            ["nice", "-n", "19", "env", "DOTNET_GCgen0size=4000000", "dotnet", .. arguments]
+        );
 }

@@ -10,6 +10,14 @@ internal sealed partial class Conversion(string root, Release release)
 
     private const string Sdk = "Waverless.Functions";
 
+    // The versions that 1.2.0 required.
+    private static readonly (string Packages, string Version)[] RaisedPins =
+    [
+        ("Google.Protobuf", "3.36.2"),
+        ("Npgsql.EntityFrameworkCore.PostgreSQL", "10.0.3"),
+        ("OpenTelemetry*", "1.21.0"),
+    ];
+
     private readonly HashSet<string> _packages = [.. Feed.Libraries(root).Select(Name)];
 
     // The assemblies to which a library has made its internals visible.
@@ -47,6 +55,11 @@ internal sealed partial class Conversion(string root, Release release)
             );
         }
 
+        if (release.HasLowerPins)
+        {
+            RaisePins();
+        }
+
         AddProgram(ProgramTree.UpdatedHost);
 
         // The assembly is committed, so it must not contain the path of its symbols.
@@ -77,7 +90,8 @@ internal sealed partial class Conversion(string root, Release release)
             || file.Contains("/Guides/", StringComparison.Ordinal)
         )
         {
-            code = code.Replace("[FullRun", "[", StringComparison.Ordinal);
+            code = code.Replace("[FullRun", "[", StringComparison.Ordinal)
+                .Replace("[DeepRun", "[", StringComparison.Ordinal);
         }
 
         // This class finds its project's folder by the name of the assembly.
@@ -129,6 +143,7 @@ internal sealed partial class Conversion(string root, Release release)
         {
             "Waverless.Samples.Tests" => null,
             "Waverless.Tidy.Tests" or "Waverless.Assemblies.Tests" => "checks the repository",
+            "Waverless.Released" or "Waverless.Releases.Tests" => "checks earlier releases",
             _ when tool is not null => $"references {Name(tool)}, which is not a library",
             _ when Items(project, "PackageReference").Contains("Microsoft.Playwright") =>
                 "needs a browser",
@@ -186,6 +201,25 @@ internal sealed partial class Conversion(string root, Release release)
 
         project.Save(file);
         File.Delete(Path.Combine(folder, "packages.lock.json"));
+    }
+
+    // The changelog requires this step of an application. The original form keeps its versions.
+    private void RaisePins()
+    {
+        var file = Path.Combine(root, "Directory.Packages.props");
+        var pins = XElement.Load(file);
+        pins.Add(
+            new XElement(
+                "ItemGroup",
+                new XAttribute("Condition", $"'$(WaverlessVersion)' != '{release.PackageVersion}'"),
+                RaisedPins.Select(pin => new XElement(
+                    "PackageVersion",
+                    new XAttribute("Update", pin.Packages),
+                    new XAttribute("Version", pin.Version)
+                ))
+            )
+        );
+        pins.Save(file);
     }
 
     private void AddProgram(string name, params XElement[] properties)

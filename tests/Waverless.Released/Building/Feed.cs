@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Xml.Linq;
 
 namespace Waverless.Released.Building;
@@ -13,6 +14,8 @@ internal sealed class Feed(string cache)
         "-p:GenerateDocumentationFile=false",
         "-p:ContinuousIntegrationBuild=false",
         "-p:EnableSourceControlManagerQueries=false",
+        // A later advisory for a dependency of a release would fail its build.
+        "-p:NuGetAudit=false",
     ];
 
     private readonly string _folder = Directory
@@ -57,7 +60,11 @@ internal sealed class Feed(string cache)
         {
             var root = Path.Combine(cache, release.Name, "libraries");
             await Repository.ExtractAsync(release, root);
-            await PackAsync(root, release.PackageVersion, QuickBuild);
+            await PackAsync(
+                root,
+                release.PackageVersion,
+                ["-p:ReadyToRunOnlyFor=none", .. QuickBuild]
+            );
         }
     }
 
@@ -87,7 +94,9 @@ internal sealed class Feed(string cache)
         var version = $"999.0.0-h{Repository.Hash(contents)}";
         if (!File.Exists(Marker(version)))
         {
-            await PackAsync(Repository.Root, version, []);
+            // Hundreds of processes load these assemblies, and would each compile them.
+            var platform = $"linux-{RuntimeInformation.OSArchitecture}".ToLowerInvariant();
+            await PackAsync(Repository.Root, version, [$"-p:ReadyToRunOnlyFor={platform}"]);
         }
 
         return version;
@@ -102,10 +111,9 @@ internal sealed class Feed(string cache)
         var artifacts = Directory.CreateDirectory(Path.Combine(root, "artifacts")).FullName;
         var solution = Path.Combine(artifacts, "libraries.slnx");
         await Repository.BuildAsync(solution, Libraries(root), properties);
-        await Command.RunAsync(
+        await Repository.RunSdkAsync(
             root,
             [
-                "dotnet",
                 "pack",
                 solution,
                 "--no-build",
@@ -114,7 +122,6 @@ internal sealed class Feed(string cache)
                 "-v:q",
                 $"-p:Version={version}",
                 $"-p:PackageOutputPath={_folder}",
-                "-p:ReadyToRunOnlyFor=none",
                 "-p:EnablePackageValidation=false",
                 "-p:IncludeSymbols=false",
                 .. properties,

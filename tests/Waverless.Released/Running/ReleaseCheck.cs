@@ -9,6 +9,7 @@ internal sealed class ReleaseCheck(
     ProgramTree tree,
     Options options,
     Differences differences,
+    Lanes lanes,
     Report report
 )
 {
@@ -17,48 +18,25 @@ internal sealed class ReleaseCheck(
     // Includes the start of the test process, which can take 15 s beside the samples of another release.
     private static readonly TimeSpan HangTimeout = TimeSpan.FromMinutes(1);
 
-    // Samples start whole clusters. With those of several releases at once, they exceed their time limits.
-    private static readonly SemaphoreSlim SamplesTurn = new(1);
-
     private readonly string _release = tree.Release.Name;
-    private string? _updatedHost;
 
-    public async Task RunAsync(Lazy<Task<string>> today)
+    /// <param name="today">The version of today's packages. Null if only the original form runs.</param>
+    public async Task RunAsync(Task<string>? today)
     {
         try
         {
-            await tree.PrepareAsync();
-            var projects = SelectProjects();
-            if (projects.Count == 0)
-            {
-                return;
-            }
-
-            await tree.BuildOriginalAsync(projects);
-            report.Print($"{_release}: {tree.Describe(projects)}");
-            if (options.Forms is not [Form.Original])
-            {
-                await tree.BuildTodayAsync(projects, await today.Value);
-                report.Print($"{_release}: compiled with today's packages");
-            }
-
-            _updatedHost = projects.Find(project => ShortName(project) == Update);
-            foreach (var project in projects.Where(project => project != _updatedHost))
-            {
-                await TestAsync(project);
-            }
+            List<string> projects = [];
+            await lanes.Builds.RunAsync(async () => projects = await BuildAsync(today));
+            await Task.WhenAll(
+                TestAsync(projects.FindAll(project => ShortName(project) != Update)),
+                UpdateAsync(projects.Find(project => ShortName(project) == Update))
+            );
         }
         catch (CheckException exception)
         {
             report.Fail(_release, exception.Message);
         }
     }
-
-    /// <summary>Runs the rolling updates, if <see cref="RunAsync"/> has built their host.</summary>
-    public Task UpdateAsync() =>
-        _updatedHost is null
-            ? Task.CompletedTask
-            : RollingUpdate.RunAsync(tree, _updatedHost, report);
 
     // Null for a project that only other projects use.
     private static string? ShortName(string project) =>
@@ -93,45 +71,73 @@ internal sealed class ReleaseCheck(
 
         return all.FindAll(project =>
             options.Includes(ShortName(project)!)
-            && (ShortName(project) != Update || options.Forms is not [Form.Original])
+            && (ShortName(project) != Update || options.OnlyForm != Form.Original)
         );
     }
 
-    private async Task TestAsync(string project)
+    private async Task<List<string>> BuildAsync(Task<string>? today)
     {
-        foreach (var form in options.Forms)
+        await report.TimeAsync(_release, "pack", tree.PrepareAsync);
+        var projects = SelectProjects();
+        if (projects.Count == 0)
         {
-            if (
-                form == Form.Source
-                && options.Forms.Contains(Form.Binary)
-                && tree.HasSameCode(project)
-            )
-            {
-                report.Print(
-                    $"{_release} source {ShortName(project)}: same code as the binary form"
-                );
-            }
-            else
-            {
-                var turn = ShortName(project) == "Samples" ? SamplesTurn : null;
-                await (turn?.WaitAsync() ?? Task.CompletedTask);
-                try
-                {
-                    await TestAsync(project, form, options.Methods);
-                }
-                finally
-                {
-                    turn?.Release();
-                }
-            }
+            return projects;
+        }
+
+        await report.TimeAsync(_release, "build original", () => tree.BuildOriginalAsync(projects));
+        report.Print($"{_release}: {tree.Describe(projects)}");
+        if (today is not null)
+        {
+            var version = await today;
+            await report.TimeAsync(
+                _release,
+                "build source",
+                () => tree.BuildTodayAsync(projects, version)
+            );
+            report.Print($"{_release}: compiled with today's packages");
+        }
+
+        return projects;
+    }
+
+    private Task UpdateAsync(string? host) =>
+        host is null
+            ? Task.CompletedTask
+            : lanes.Clusters.RunAsync(() =>
+                report.TimeAsync(_release, Update, () => RollingUpdate.RunAsync(tree, host, report))
+            );
+
+    private async Task TestAsync(List<string> projects)
+    {
+        await TestAsync(projects, options.OnlyForm ?? Form.Binary, _ => options.Methods);
+        if (options.OnlyForm is null && tree.Release == Release.All[0])
+        {
+            var same = projects.FindAll(tree.HasSameCode);
+            report.Print(
+                $"{_release} source: same code as the binary form in {string.Join(", ", same.Select(ShortName))}"
+            );
+            await TestAsync(projects.Except(same), Form.Source, _ => options.Methods);
         }
 
         // A test that the conversion has broken must also fail with the packages of its release.
-        var broken = Accepted(project, Form.Original).ConvertAll(line => line.Method);
-        if (broken.Count > 0 && options.Forms is not [Form.Original])
+        if (options.OnlyForm != Form.Original)
         {
-            await TestAsync(project, Form.Original, broken);
+            await TestAsync(
+                projects.Where(project => Accepted(project, Form.Original).Count > 0),
+                Form.Original,
+                project => Accepted(project, Form.Original).Select(line => line.Method)
+            );
         }
+    }
+
+    private Task TestAsync(
+        IEnumerable<string> projects,
+        Form form,
+        Func<string, IEnumerable<string>> methods
+    )
+    {
+        tree.Activate(form);
+        return Task.WhenAll(projects.Select(project => TestAsync(project, form, methods(project))));
     }
 
     private List<Difference> Accepted(string project, Form form) =>
@@ -151,7 +157,16 @@ internal sealed class ReleaseCheck(
         var lines = Accepted(project, form);
         var accepted = lines.ToDictionary(line => line.Method, line => line.Rows);
         var hanging = lines.Where(line => line.IsHang).Select(line => line.Method).ToList();
-        var results = await TestRun.RunAsync(tree, project, form, methods, hanging);
+        Dictionary<string, MethodResult> results = [];
+        await (ShortName(project) == "Samples" ? lanes.Clusters : lanes.Tests).RunAsync(() =>
+            report.TimeAsync(
+                _release,
+                ShortName(project)!,
+                async () => results = await TestRun.RunAsync(tree, project, form, methods, hanging)
+            )
+        );
+
+        // A hanging test uses no processor, and therefore no lane.
         foreach (var method in hanging)
         {
             var alone = await TestRun.RunAsync(tree, project, form, [method], [], HangTimeout);

@@ -28,6 +28,7 @@ internal sealed partial class TestRun
     private bool _hasFinished;
 
     /// <summary>Returns the results by method. If no method is included, all methods run.</summary>
+    /// <remarks>The form must be <see cref="ProgramTree.Activate">active</see>.</remarks>
     public static async Task<Dictionary<string, MethodResult>> RunAsync(
         ProgramTree tree,
         string project,
@@ -37,13 +38,13 @@ internal sealed partial class TestRun
         TimeSpan? timeout = null
     )
     {
-        tree.Activate(form);
         var program = Path.ChangeExtension(tree.AssemblyOf(project, form), null);
         var run = new TestRun();
 
         // Beside other samples, the nodes of a cluster miss their heartbeats.
-        string[] order =
-            ProgramTree.Name(project) == "Waverless.Samples.Tests" ? ["-parallelMode", "none"] : [];
+        var isSamples = ProgramTree.Name(project) == "Waverless.Samples.Tests";
+        string[] order = isSamples ? ["-parallelMode", "none"] : [];
+        string[] priority = isSamples ? [] : ["nice", "-n", "5"];
 
         // A test that hangs or crashes ends the process. A new process runs the remaining tests.
         while (!run._hasFinished)
@@ -51,6 +52,7 @@ internal sealed partial class TestRun
             using var child = new Command(
                 Path.GetDirectoryName(program)!,
                 [
+                    .. priority,
                     program,
                     "-automated",
                     // These tests check the released SDKs against a fake node, and use no package.

@@ -34,14 +34,13 @@ internal sealed class RollingUpdate(Hosts hosts, bool hasWorkflows)
         );
         if (tree.Release.LevelChange is var (before, after))
         {
+            // Today's hosts return to the level of the release before the rollback.
+            string[] levels = before == after ? [after] : [after, before];
             await RunAsync(
                 tree,
                 $"update from level {before} to {after}",
                 [old, $"Waverless:Defaults={before}"],
-                [
-                    [today, $"Waverless:Defaults={after}"],
-                    [today, $"Waverless:Defaults={before}"],
-                ],
+                [.. levels.Select(level => new[] { today, $"Waverless:Defaults={level}" })],
                 report
             );
         }
