@@ -22,7 +22,7 @@ internal sealed record Release(string Name, string Commit, params string[] Setti
     /// <summary>The levels of a further rolling update. Null if the release has no levels.</summary>
     public (string Released, string Today)? LevelChange { get; private init; }
 
-    /// <summary>Whether the programs pin lower versions of dependencies than today's packages accept.</summary>
+    /// <summary>Whether the programs pin lower dependencies than today's packages accept.</summary>
     public bool HasLowerPins { get; private init; }
 
     /// <summary>The version of the release's packages in the local feed.</summary>

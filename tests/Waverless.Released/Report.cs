@@ -47,7 +47,11 @@ internal sealed class Report
             Fail(".ci/released", "No test passed. Check the filters.");
         }
 
-        PrintTimes();
+        if (!_times.IsEmpty)
+        {
+            PrintTimes();
+        }
+
         Console.WriteLine(string.Concat(_failures.Select(name => $"\nfailed {name}")));
         Console.WriteLine($"{_passed} passed, {_failures.Count} failed");
         return _failures.IsEmpty ? 0 : 1;

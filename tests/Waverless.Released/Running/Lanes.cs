@@ -6,10 +6,10 @@ internal sealed class Lanes(int jobs) : IDisposable
     /// <summary>Samples and rolling updates. Beside another cluster, hosts miss their heartbeats.</summary>
     public Lane Clusters { get; } = new(1);
 
-    /// <summary>The other test projects, which have a lower priority.</summary>
+    /// <summary>The other test projects.</summary>
     public Lane Tests { get; } = new(jobs);
 
-    /// <summary>The builds of the releases, which have the lowest priority.</summary>
+    /// <summary>The builds of the releases, which have a lower priority.</summary>
     public Lane Builds { get; } = new(jobs);
 
     public void Dispose()

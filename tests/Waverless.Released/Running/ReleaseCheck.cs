@@ -113,9 +113,8 @@ internal sealed class ReleaseCheck(
         if (options.OnlyForm is null && tree.Release == Release.All[0])
         {
             var same = projects.FindAll(tree.HasSameCode);
-            report.Print(
-                $"{_release} source: same code as the binary form in {string.Join(", ", same.Select(ShortName))}"
-            );
+            var names = string.Join(", ", same.Select(ShortName));
+            report.Print($"{_release} source: same code as the binary form in {names}");
             await TestAsync(projects.Except(same), Form.Source, _ => options.Methods);
         }
 

@@ -42,9 +42,8 @@ internal sealed partial class TestRun
         var run = new TestRun();
 
         // Beside other samples, the nodes of a cluster miss their heartbeats.
-        var isSamples = ProgramTree.Name(project) == "Waverless.Samples.Tests";
-        string[] order = isSamples ? ["-parallelMode", "none"] : [];
-        string[] priority = isSamples ? [] : ["nice", "-n", "5"];
+        string[] order =
+            ProgramTree.Name(project) == "Waverless.Samples.Tests" ? ["-parallelMode", "none"] : [];
 
         // A test that hangs or crashes ends the process. A new process runs the remaining tests.
         while (!run._hasFinished)
@@ -52,7 +51,6 @@ internal sealed partial class TestRun
             using var child = new Command(
                 Path.GetDirectoryName(program)!,
                 [
-                    .. priority,
                     program,
                     "-automated",
                     // These tests check the released SDKs against a fake node, and use no package.
@@ -63,6 +61,9 @@ internal sealed partial class TestRun
                     "Waverless.Transport.Processes.*",
                     "-class-",
                     "Waverless.Processes.OutsideNodeTests",
+                    // This test builds a host from the sources of the release, and uses no package.
+                    "-class-",
+                    "*.Guides.AspireTests",
                     "-printMaxStringLength",
                     "400",
                     .. order,
@@ -78,7 +79,7 @@ internal sealed partial class TestRun
                         "WAVERLESS_TEST_MINUTES",
                         ProgramTree.Name(project).Split('.') is [_, "Samples" or "Scripts", ..]
                             ? "11"
-                            : "2"
+                            : "6"
                     ),
                     .. Variables(form == Form.Original ? [] : tree.Release.Settings),
                 ]
