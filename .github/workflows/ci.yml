@@ -25,7 +25,10 @@ jobs:
         with:
           global-json-file: global.json
       - uses: mamba-org/setup-micromamba@v2
+      - run: .ci/prepare-container
       - run: .ci/run
+        env:
+          WAVERLESS_REQUIRE_QUIC: "1"
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
@@ -33,6 +36,8 @@ jobs:
           path: artifacts/test-results
 
   other-systems:
+    # A release does not wait for these systems, which docs/start/platforms.md does not list as tested.
+    if: github.ref_type != 'tag'
     strategy:
       fail-fast: false
       matrix:

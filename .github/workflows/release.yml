@@ -11,9 +11,13 @@ jobs:
   checks:
     uses: ./.github/workflows/ci.yml
 
-  pack:
+  released:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
+    # The same container as in ci.yml.
+    container:
+      image: node:22-bookworm
+      options: --privileged --init
     steps:
       - uses: actions/checkout@v5
         with:
@@ -23,23 +27,35 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - name: Compare the tag with the version
-        run: |
-          version=$(dotnet msbuild src/Waverless.Core -getProperty:Version)
-          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
-            echo "::error::The tag is $GITHUB_REF_NAME; expected v$version, as in Directory.Build.props."
-            exit 1
-          fi
-      - run: dotnet pack -c Release -p:AllAnalyzers=true -p:GenerateSBOM=true
+      - uses: mamba-org/setup-micromamba@v2
+      - run: .ci/prepare-container
+      # Installs the programs that the tests start. A test that lacks one of them or libmsquic fails.
+      - run: .ci/deep released --seed 1
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: released-logs
+          path: artifacts/released/logs
+
+  pack:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - run: .ci/publish "$GITHUB_REF_NAME" check notes pack
       - uses: actions/upload-artifact@v4
         with:
           name: packages
           path: artifacts/package/release
           if-no-files-found: error
-      - run: .ci/released
 
   publish:
-    needs: [checks, pack]
+    needs: [checks, released, pack]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     environment: release
@@ -55,15 +71,14 @@ jobs:
       - uses: actions/download-artifact@v5
         with:
           name: packages
-          path: packages
-      - name: Push the packages
-        run: dotnet nuget push 'packages/*.nupkg' --source "$FEED" --api-key "$KEY" --skip-duplicate
+          path: artifacts/package/release
+      - run: .ci/publish "$GITHUB_REF_NAME" notes push
         env:
-          FEED: ${{ vars.NUGET_FEED }}
-          KEY: ${{ secrets.NUGET_API_KEY }}
-      - name: Create the release from the changelog
-        run: |
-          awk '/^## / { section++; next } section == 1' CHANGELOG.md >notes.md
-          gh release create "$GITHUB_REF_NAME" packages/*.nupkg --verify-tag --notes-file notes.md
+          NUGET_FEED: ${{ vars.NUGET_FEED }}
+          NUGET_API_KEY: ${{ secrets.NUGET_API_KEY }}
+      - name: Create the release on GitHub
+        run: >-
+          gh release create "$GITHUB_REF_NAME" artifacts/package/release/*.nupkg
+          --verify-tag --notes-file artifacts/release-notes.md
         env:
           GH_TOKEN: ${{ github.token }}
