@@ -14,10 +14,10 @@ internal sealed class StartupHook
     /// <summary>The environment variable with the settings, which spaces separate.</summary>
     public const string Variable = "RELEASE_SETTINGS";
 
-    private const string LogObserver = "Waverless.LogObserver";
-
     /// <summary>The warning about inferred clean-up, which no released test can have declared.</summary>
-    private const int CleanupInferred = 1920;
+    public const int CleanupInferred = 1920;
+
+    private const string LogObserver = "Waverless.LogObserver";
 
     private volatile bool _isFiltered;
 

@@ -104,6 +104,16 @@ internal sealed partial class Conversion(string root, Release release)
             );
         }
 
+        // The samples check their logs themselves, so the filter of StartupHook does not apply.
+        if (file == "samples/Shared/LogCheck.cs")
+        {
+            code = code.Replace(
+                "!expected.Contains(id)",
+                $"!expected.Contains(id) && id != {StartupHook.CleanupInferred}",
+                StringComparison.Ordinal
+            );
+        }
+
         // StartupHook reaches only hosts, and a process cannot mix level 1.0 with other levels.
         if (
             release.Settings.Length > 0

@@ -16,7 +16,7 @@ internal sealed partial class ProgramTree(Release release, Feed feed, string cac
     public const string RecordedProgram = "RecordedProgram";
 
     // Raise this number after a change of the conversion or the selection.
-    private const int CacheFormat = 3;
+    private const int CacheFormat = 4;
 
     // Two runs would change each other's link to the current form.
     private readonly FileStream _lock = File.Create(Path.Combine(cache, $"{release.Name}.lock"));
