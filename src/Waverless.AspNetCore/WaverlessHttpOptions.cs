@@ -38,8 +38,8 @@ public sealed class WaverlessHttpOptions
 
     /// <summary>
     /// API keys that grant all permissions. Clients send a key as <c>Authorization: Bearer KEY</c>
-    /// or <c>X-Api-Key: KEY</c>. If no keys or policies are configured, management requests from
-    /// other machines are rejected.
+    /// or <c>X-Api-Key: KEY</c>. If no keys or policies are configured, only local callers can manage the
+    /// node (see <see cref="LoopbackRole"/>).
     /// </summary>
     /// <value>Default: none.</value>
     public IList<string> ApiKeys { get; } = [];
@@ -106,8 +106,8 @@ public sealed class WaverlessHttpOptions
     public bool MapMetrics { get; set; } = true;
 
     /// <summary>
-    /// Whether <c>/metrics</c> can be read without authorization. If false, clients on other
-    /// machines need an API key or a signed-in user with access to the metrics.
+    /// Whether <c>/metrics</c> can be read without authorization. If false, clients that are not
+    /// local need an API key or a signed-in user with access to the metrics.
     /// </summary>
     /// <value>Default: false.</value>
     public bool AllowAnonymousMetrics { get; set; }

@@ -12,7 +12,7 @@ internal static class LevelLimits
         new() { Kv = OfBatches(behaviors), ChangeLogBytesMax = behaviors.ChangeLogBytesMax };
 
     /// <param name="behaviors">Behaviors of the host.</param>
-    /// <param name="isRepartitionable">Whether the engine can be repartitioned, and so stores large results.</param>
+    /// <param name="isRepartitionable">Whether the engine is of the kind that stores large results.</param>
     public static KvLimits OfNode(Behaviors behaviors, bool isRepartitionable)
     {
         var limits = OfBatches(behaviors);

@@ -22,7 +22,7 @@ internal static partial class PeerIdentity
     public static bool IsSameUser(Socket socket) =>
         !OperatingSystem.IsLinux() || UserOf(socket) == EffectiveUser();
 
-    /// <summary>Returns whether the other end of a socket belongs to this process's user or to root.</summary>
+    /// <summary>Returns whether a socket's other end belongs to this process's user or to root.</summary>
     /// <returns>
     /// Null if the system cannot tell. False also if the other end is closed or on another system.
     /// </returns>

@@ -7,7 +7,7 @@ using Microsoft.Win32.SafeHandles;
 namespace Waverless.Processes.Connections;
 
 /// <summary>Asks Linux which user owns a TCP socket. The manual page sock_diag(7) has the formats.</summary>
-/// <remarks>Unlike a search of /proc/net/tcp, a query takes the same time for any number of sockets.</remarks>
+/// <remarks>Unlike a search of /proc/net/tcp, a query is fast for any number of sockets.</remarks>
 internal static partial class TcpSocketOwners
 {
     private const int Netlink = 16;

@@ -20,6 +20,13 @@ public sealed class ManagementGuardTests
         );
 
     [Fact]
+    public async Task On_Linux_a_caller_over_HTTP_3_is_not_local() =>
+        Assert.Equal(
+            OperatingSystem.IsLinux() ? 403 : 200,
+            await StatusAsync(context => context.Request.Protocol = HttpProtocol.Http3)
+        );
+
+    [Fact]
     public async Task A_loopback_caller_without_a_key_cannot_make_changes() =>
         Assert.Equal(403, await StatusAsync(context => context.Request.Method = "POST"));
 

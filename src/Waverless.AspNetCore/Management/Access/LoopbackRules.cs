@@ -128,10 +128,17 @@ internal static class LoopbackRules
         && (options.MapManagement || options is { MapMetrics: true, AllowAnonymousMetrics: false })
         && !TcpSocketOwners.IsSupported;
 
-    // Middleware can replace the addresses of the connection, but not those of its socket.
-    private static bool HasOtherUser(HttpContext context) =>
-        context.Features.Get<IConnectionSocketFeature>()?.Socket is { } socket
-        && PeerIdentity.IsSameUserOrRoot(socket) == false;
+    private static bool HasOtherUser(HttpContext context)
+    {
+        // Middleware can replace the addresses of the connection, but not those of its socket.
+        if (context.Features.Get<IConnectionSocketFeature>()?.Socket is { } socket)
+        {
+            return PeerIdentity.IsSameUserOrRoot(socket) == false;
+        }
+
+        // QUIC has no socket for each connection, and must not be a way around the check.
+        return HttpProtocol.IsHttp3(context.Request.Protocol) && TcpSocketOwners.IsSupported;
+    }
 
     /// <summary>
     /// Returns whether the connection comes from this machine and shows no sign of a proxy. A

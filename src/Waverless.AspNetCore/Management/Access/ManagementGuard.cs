@@ -9,7 +9,7 @@ namespace Waverless.AspNetCore.Management;
 /// <summary>
 /// Authorizes requests to the management routes, which can run code on the node. A request with an
 /// API key gets that key's role. A request without a key must come from an authorized signed-in user
-/// or from this machine, and must not be a cross-site request.
+/// or from a local caller, and must not be a cross-site request.
 /// </summary>
 internal sealed class ManagementGuard(
     WaverlessHttpOptions options,

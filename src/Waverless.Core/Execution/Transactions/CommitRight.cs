@@ -12,7 +12,7 @@ internal sealed class CommitRight(CommitRights rights, CommitRights.Waiter waite
 
     public bool IsHeld => Volatile.Read(ref _ended) == 0;
 
-    /// <summary>Whether the runs have outlasted the right. Also works if the node's clock is stopped.</summary>
+    /// <summary>Whether the runs have outlasted the right. Also works with a stopped clock.</summary>
     public bool HasExpired { get; private set; }
 
     public void EndAfter(TimeSpan duration, TimeProvider clock) =>
