@@ -200,6 +200,39 @@ internal sealed class ConnectionCheck
         return (string)command.ExecuteScalar()!;
     }
 
+    /// <summary>Only a new connection shows what an initializer sets.</summary>
+    private static NpgsqlConnection OpenNew(DbContext context, DbDataSource? foreign)
+    {
+        (foreign as NpgsqlDataSource)?.Clear();
+        context.Database.OpenConnection();
+        return (NpgsqlConnection)context.Database.GetDbConnection();
+    }
+
+    /// <summary>Returns false as soon as a new connection has run no statement.</summary>
+    /// <remarks>
+    /// The first connection of a data source loads the types, and other code can return a used connection
+    /// to the cleared pool. An initializer runs on every connection.
+    /// </remarks>
+    private static bool HasInitializer(
+        DbContext context,
+        FunctionDatabase database,
+        DbDataSource? foreign
+    )
+    {
+        const int ConnectionsMax = 8;
+        for (var opened = 0; opened < ConnectionsMax; opened++)
+        {
+            var isUnused = IsUnused(OpenNew(context, foreign), database.Sources.Node);
+            context.Database.CloseConnection();
+            if (isUnused)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
     /// <summary>Returns true only if the server shows that a new connection has run no statement.</summary>
     /// <remarks>The server cannot list the parameters of applications that an initializer has set.</remarks>
     private static bool IsUnused(NpgsqlConnection connection, NpgsqlDataSource node)
@@ -242,18 +275,8 @@ internal sealed class ConnectionCheck
 
         var expected = IdentityOf(database.Begin().Connection!);
         using var outside = DataSources.SuppressAmbientTransaction();
-        if (refusesInitializer)
-        {
-            // The first connection of a data source loads the types.
-            context.Database.OpenConnection();
-            context.Database.CloseConnection();
-        }
-
-        // Only a new connection shows what an initializer sets.
-        (foreign as NpgsqlDataSource)?.Clear();
-        context.Database.OpenConnection();
-        var connection = (NpgsqlConnection)context.Database.GetDbConnection();
-        var isInitialized = refusesInitializer && !IsUnused(connection, database.Sources.Node);
+        var isInitialized = refusesInitializer && HasInitializer(context, database, foreign);
+        var connection = OpenNew(context, foreign);
         var actual = IdentityOf(connection);
 
         // The function can already have changed its own connection, so another one is compared.
@@ -268,7 +291,7 @@ internal sealed class ConnectionCheck
             );
         }
 
-        // Not stored, because other code can have returned a used connection to the cleared pool.
+        // Not stored, because other code can have used all the connections that were examined.
         return lost is null && isInitialized
             ? new(OwnSource)
             : known.GetOrAdd(key, new ConnectionVerdict(Describe(lost)) { Parameters = applied });

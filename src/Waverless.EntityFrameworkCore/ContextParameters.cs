@@ -23,6 +23,9 @@ internal sealed class ContextParameters(FunctionDatabase database, ServerParamet
     private static readonly ConditionalWeakTable<DbConnection, ContextParameters> Applied = [];
 
     private readonly List<ServerParameter> _parameters = [.. parameters];
+
+    // The parameters for which the current command has a value of the function.
+    private readonly List<ServerParameter> _overridden = [];
     private bool _isCheckedBeforeCommit;
     private bool _wasAborted;
 
@@ -102,6 +105,7 @@ internal sealed class ContextParameters(FunctionDatabase database, ServerParamet
         }
 
         _wasAborted = false;
+        _overridden.Clear();
         try
         {
             foreach (var one in _parameters.ToArray())
@@ -153,7 +157,13 @@ internal sealed class ContextParameters(FunctionDatabase database, ServerParamet
         bool isAsync
     )
     {
-        _parameters.Remove(one);
+        // The next command finds any other value by itself, unless a rollback has undone that value.
+        if (value == one.OfFunctions)
+        {
+            _parameters.Remove(one);
+        }
+
+        _overridden.Add(one);
         await RunAsync(connection, $"{Show(one)}; {Set(one, value)}", isAsync);
     }
 
@@ -161,7 +171,7 @@ internal sealed class ContextParameters(FunctionDatabase database, ServerParamet
     {
         try
         {
-            foreach (var one in _parameters.ToArray())
+            foreach (var one in _parameters.Except(_overridden).ToArray())
             {
                 var after = await RunAsync(
                     connection,

@@ -189,6 +189,56 @@ public sealed class AppliedSettingTests : IAsyncDisposable
     }
 
     [Theory]
+    [InlineData("Asia/Tokyo")]
+    [InlineData("Pacific/Chatham")]
+    public async Task A_rollback_of_the_functions_value_restores_that_of_the_context(string zone)
+    {
+        await StartAsync("1.3");
+        _configure = options => options.UseNpgsql($"{_database};{Chatham}");
+
+        await RunAsync(async function =>
+        {
+            var db = function.Services.GetRequiredService<OrderDb>();
+            var ofFunctions = await ReadRawAsync(function);
+            await using (var transaction = await db.Database.BeginTransactionAsync())
+            {
+                await db.Database.ExecuteSqlRawAsync("SET LOCAL lock_timeout = '3s'");
+                await ReadRawAsync(function, $"SET LOCAL timezone = '{zone}'");
+                Assert.Equal($"{zone} 3s", await ReadAsync(db));
+                Assert.Equal($"{zone} 3s", await ReadRawAsync(function));
+                await transaction.RollbackAsync();
+            }
+
+            Assert.Equal("Pacific/Chatham 7s", await ReadAsync(db));
+            Assert.Equal(ofFunctions, await ReadRawAsync(function));
+        });
+    }
+
+    [FullRunFact]
+    public async Task A_data_source_joins_while_other_code_uses_its_connections()
+    {
+        await StartAsync("1.3");
+        for (var round = 0; round < 5; round++)
+        {
+            await using var source = NpgsqlDataSource.Create($"{_database};Maximum Pool Size=3");
+            _configure = options => options.UseNpgsql(source);
+            var run = Task.Run(() =>
+                RunAsync(function => ReadAsync(function.Services.GetRequiredService<OrderDb>()))
+            );
+            await Task.WhenAll(run, UseAsync(), UseAsync());
+
+            async Task UseAsync()
+            {
+                while (!run.IsCompleted)
+                {
+                    await using var command = source.CreateCommand("SELECT 1");
+                    await command.ExecuteScalarAsync();
+                }
+            }
+        }
+    }
+
+    [Theory]
     [InlineData(null, 120)]
     [InlineData(5, 5)]
     public async Task The_command_timeout_applies_unless_the_options_have_one(
@@ -247,7 +297,7 @@ public sealed class AppliedSettingTests : IAsyncDisposable
     }
 
     [Fact]
-    [ExpectsLog(LogId.CommandFailed)]
+    [ExpectsLog(EfLogId.CommandFailed)]
     public async Task A_parameter_that_needs_the_JSON_options_of_another_data_source_is_refused()
     {
         await StartAsync("1.3");
