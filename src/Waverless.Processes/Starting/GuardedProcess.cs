@@ -174,8 +174,8 @@ internal sealed class GuardedProcess : IDisposable
         IDictionary<string, string?> environment
     )
     {
-        const string Restore = "WAVERLESS_RESTORE";
-        var removals = $"-u {Restore}";
+        const string Aliases = "WAVERLESS_ALIASES";
+        var removals = $"-u {Aliases}";
         var assignments = "";
         foreach (var (index, (name, value)) in variables.Index())
         {
@@ -184,13 +184,13 @@ internal sealed class GuardedProcess : IDisposable
                 || name.Any(one => !char.IsAsciiLetterOrDigit(one) && one != '_')
             )
             {
-                var alias = $"{Restore}_{index}";
+                var alias = $"{Aliases}_{index}";
                 var quoted = name.Replace(@"\", @"\\", StringComparison.Ordinal)
                     .Replace("'", @"\'", StringComparison.Ordinal);
                 environment[alias] = value;
                 removals += $" -u {alias}";
                 assignments += $" '{quoted}'=${{{alias}}}";
-                environment[Restore] = $"{removals} --{assignments}";
+                environment[Aliases] = $"{removals} --{assignments}";
             }
         }
     }

@@ -5,8 +5,8 @@ exec 3<&0
 if [ -n "$1" ]; then echo $$ > "$1/cgroup.procs" || exit 126; fi
 shift
 # Restores the variables whose names this shell has dropped. BusyBox lacks -S, but its shell drops none.
-if [ -n "$WAVERLESS_RESTORE" ] && /usr/bin/env -S '/bin/sh -c :' 2> /dev/null; then
-  set -- /usr/bin/env -S "$WAVERLESS_RESTORE" "$@"
+if [ -n "$WAVERLESS_ALIASES" ] && /usr/bin/env -S '/bin/sh -c :' 2> /dev/null; then
+  set -- /usr/bin/env -S "$WAVERLESS_ALIASES" "$@"
 fi
 # The remaining arguments start with the command that creates the session.
 "$@" 3<&- < /dev/null &
