@@ -74,7 +74,13 @@ public sealed class DependencyVersionTests
 
         var output = await _feed.Commands.RunAsync(folder, "dotnet", "restore");
 
-        Assert.DoesNotContain("warning", output, StringComparison.OrdinalIgnoreCase);
+        // A mirror can lack a patch version that one of Microsoft's packages requires of another.
+        Assert.DoesNotContain(
+            output.Split('\n'),
+            line =>
+                line.Contains("warning", StringComparison.OrdinalIgnoreCase)
+                && !line.Contains("NU1603: Microsoft.Extensions.", StringComparison.Ordinal)
+        );
     }
 
     private IEnumerable<(string Id, string Version)> Dependencies() =>
