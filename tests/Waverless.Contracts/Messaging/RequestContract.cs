@@ -162,6 +162,7 @@ public abstract class RequestContract : TransportContract
                 var (from, to) = number % 2 == 0 ? (One, Two) : (Two, One);
                 var message = new TransportMessage(Kind, Bytes.Of(number));
                 using var reply = await from.SendAsync(to.Local, message, default);
+                Assert.Null(reply.Error);
                 Assert.Equal(number, Bytes.Number(reply.Body));
             }
         );
