@@ -164,7 +164,7 @@ internal sealed partial class OracleHost
 
     private void Declare(IWaverlessBuilder waverless, int? partitions)
     {
-        waverless.UseDefaults("1.2");
+        waverless.UseDefaults(TestLevel.Latest);
         if (partitions is { } count)
         {
             waverless

@@ -1,7 +1,13 @@
 namespace Waverless.Testing.Tenancy;
 
 /// <summary>Two tenants run a random program with the same ids and different values.</summary>
-[ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.EventParked)]
+[ExpectsLog(
+    LogId.EventFailed,
+    LogId.DeadLetter,
+    LogId.EventParked,
+    LogId.EventLate,
+    LogId.EventsUnread
+)]
 public sealed class TenantOracleTests
 {
     private const int OperationCount = 240;
