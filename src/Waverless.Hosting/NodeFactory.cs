@@ -30,7 +30,6 @@ using Waverless.Scheduling;
 using Waverless.Storage;
 using Waverless.Storage.History;
 using Waverless.Storage.Recovery;
-using Waverless.Transactions;
 
 namespace Waverless.Hosting;
 

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Waverless.Binary;
 using Waverless.Runtime.Managed;
 using Waverless.Simulation;

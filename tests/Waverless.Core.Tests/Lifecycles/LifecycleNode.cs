@@ -1,12 +1,8 @@
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Flow;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
-using Waverless.Runtime.Managed;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;
 using Waverless.Timers;

@@ -1,5 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Jobs;

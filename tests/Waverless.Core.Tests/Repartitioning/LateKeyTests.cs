@@ -1,4 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Kv;
 using Waverless.Simulation;

@@ -1,8 +1,5 @@
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Binary;
-using Waverless.Compatibility;
 using Waverless.Runtime.Managed;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;

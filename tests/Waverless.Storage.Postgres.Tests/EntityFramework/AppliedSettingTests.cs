@@ -4,7 +4,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Npgsql;
 using NpgsqlTypes;
-using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Runtime;
 

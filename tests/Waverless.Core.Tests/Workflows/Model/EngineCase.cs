@@ -1,10 +1,7 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
