@@ -1,3 +1,4 @@
+using Waverless.Kv;
 using Waverless.Simulation;
 
 namespace Waverless.Lifecycles;
@@ -91,6 +92,10 @@ public sealed class ReferenceModelTests
     )]
     [InlineData(
         "Start w0; Cancel w0; Pause order 1; Signal* w0; Wait 1; Restart w0 1; Pause order; Wait 1"
+    )]
+    [InlineData(
+        "Start w0 + Signal w0; Pause order 1; Terminate w0; Start* w0 + Signal* w0; "
+            + "Terminate w0 + Restart w0 + Signal* w0; Pause order; Wait 3"
     )]
     public void A_rare_sequence_follows_the_tables_with_and_without_keys(string script)
     {
@@ -220,6 +225,12 @@ public sealed class ReferenceModelTests
                 await node.SettleAsync(0);
             }
 
+            if (!model.HasScopes && model.Paused.Contains("order") && operations.Any(IsSignal))
+            {
+                // At level 1.2, a run that starts within this time would receive a waiting event.
+                sim.Time.Advance(TimeSpan.FromMilliseconds(StoreClock.SkewMaxMs));
+            }
+
             expected.AddRange(model.Facts);
             actual.AddRange(await node.ReadFactsAsync());
             if (!expected.ToHashSet().SetEquals(actual))
@@ -231,6 +242,8 @@ public sealed class ReferenceModelTests
             }
         }
     }
+
+    private static bool IsSignal(Operation operation) => operation.Verb == Verb.Signal;
 
     private static (Operation[] Operations, int CrashAt) Parse(string round)
     {
