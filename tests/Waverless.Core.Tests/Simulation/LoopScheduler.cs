@@ -34,7 +34,7 @@ internal sealed class LoopScheduler(SimLoop loop) : TaskScheduler
     public Task Start(Func<Task> work) =>
         Task
             .Factory.StartNew(
-                work,
+                () => KeepOnLoop(work()),
                 CancellationToken.None,
                 TaskCreationOptions.DenyChildAttach,
                 this
@@ -69,4 +69,12 @@ internal sealed class LoopScheduler(SimLoop loop) : TaskScheduler
     protected override bool TryExecuteTaskInline(Task task, bool taskWasPreviouslyQueued) => false;
 
     protected override IEnumerable<Task> GetScheduledTasks() => [];
+
+    // Unwrap would continue such a task on the thread pool.
+    private static Task KeepOnLoop(Task task) =>
+        task.CreationOptions.HasFlag(TaskCreationOptions.RunContinuationsAsynchronously)
+            ? AwaitAsync(task)
+            : task;
+
+    private static async Task AwaitAsync(Task task) => await task;
 }
