@@ -135,8 +135,8 @@ internal sealed class SimLog(SimDatabase database, NodeId self) : ISharedLog
         database.BeforeCheckpoint?.Invoke(list.Count);
         return database.RunAsync(() =>
         {
-            var partition = database.Tables.Partitions[head.Id];
-            if (partition.Epoch != head.Epoch)
+            var partition = database.Tables.Partitions.GetValueOrDefault(head.Id);
+            if (partition?.Epoch != head.Epoch)
             {
                 return false;
             }
@@ -202,7 +202,12 @@ internal sealed class SimLog(SimDatabase database, NodeId self) : ISharedLog
 
     private LogOutcome Append(LogHead head, ulong before, ulong revision, byte[] entry)
     {
-        var partition = database.Tables.Partitions[head.Id];
+        // A promoted standby can lack the partition. PostgreSQL then finds no row, as for another epoch.
+        if (!database.Tables.Partitions.TryGetValue(head.Id, out var partition))
+        {
+            return LogOutcome.NotOwner;
+        }
+
         if (partition.Epoch != head.Epoch && database.Defect != SimDatabaseDefect.NoEpochCheck)
         {
             return LogOutcome.NotOwner;
