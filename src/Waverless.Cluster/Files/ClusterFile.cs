@@ -27,18 +27,17 @@ internal sealed record ClusterFile(ImmutableArray<ClusterNode> Nodes)
             .ToLookup(one => one.Port, one => one.Node);
         return from node in Nodes
             where node.HttpAddress is null
-            from other in users[(HostNames.Normalize(node.Address.Host), node.Address.Port + 1)]
+            from other in users[HostNames.EndpointOf(node.Address.Host, node.Address.Port + 1)]
             select $"node {node.Id} serves HTTP at {node.HttpUrl} by default, but node {other.Id} uses "
                 + $"that port. Change a port, or set 'http' of node {node.Id}";
     }
 
     private static IEnumerable<(string Host, int Port)> PortsOf(ClusterNode node)
     {
-        yield return (HostNames.Normalize(node.Address.Host), node.Address.Port);
+        yield return HostNames.EndpointOf(node.Address.Host, node.Address.Port);
         if (node.HttpAddress is not null)
         {
-            var url = new Uri(node.HttpAddress);
-            yield return (HostNames.Normalize(url.DnsSafeHost), url.Port);
+            yield return HostNames.EndpointOf(new Uri(node.HttpAddress));
         }
     }
 }

@@ -375,7 +375,7 @@ internal sealed class ClusterFileReader
     {
         const string Expected = "a different one for each";
         var listeners = nodes.ToLookup(node =>
-            (HostNames.Normalize(node.Address.Host), node.Address.Port)
+            HostNames.EndpointOf(node.Address.Host, node.Address.Port)
         );
         foreach (var twice in listeners.Where(group => group.Count() > 1))
         {
@@ -395,7 +395,7 @@ internal sealed class ClusterFileReader
         foreach (var node in nodes.Where(node => node.HttpAddress is not null))
         {
             var url = new Uri(node.HttpAddress!);
-            foreach (var other in listeners[(HostNames.Normalize(url.DnsSafeHost), url.Port)])
+            foreach (var other in listeners[HostNames.EndpointOf(url)])
             {
                 _errors.AddIneffective(
                     root,

@@ -23,8 +23,15 @@ internal static class HostNames
         return Uri.CheckHostName(host) == UriHostNameType.Dns && !labels[^1].All(char.IsAsciiDigit);
     }
 
-    /// <summary>Returns the same text for all spellings of a host. Does not query DNS.</summary>
-    public static string Normalize(string host)
+    /// <summary>Returns the same value for all spellings of a host and port. Does not query DNS.</summary>
+    public static (string Host, int Port) EndpointOf(string host, int port) =>
+        (Normalize(host), port);
+
+    /// <inheritdoc cref="EndpointOf(string, int)"/>
+    public static (string Host, int Port) EndpointOf(Uri url) =>
+        EndpointOf(url.DnsSafeHost, url.Port);
+
+    private static string Normalize(string host)
     {
         var name = host.TrimEnd('.').ToUpperInvariant();
         var ip = name == "LOCALHOST" ? IPAddress.Loopback : ParseAddress(host);
