@@ -13,7 +13,8 @@ namespace Waverless.Events;
 /// key does not take all free slots, and the difference when it ends.
 /// </remarks>
 /// <param name="wake">Called without a lock when a named limit offers a permit to a key.</param>
-internal sealed class FairSchedule(Action<KeyAccount> wake)
+/// <param name="isPaused">Returns whether a key or its function is paused. Takes no lock.</param>
+internal sealed class FairSchedule(Action<KeyAccount> wake, Predicate<string?> isPaused)
 {
     // Keys alternate by count if the clock does not advance.
     private const double RunTimeMin = 1e-6;
@@ -52,7 +53,7 @@ internal sealed class FairSchedule(Action<KeyAccount> wake)
             key ?? "",
             out _
         );
-        account ??= new KeyAccount(wake, key);
+        account ??= new KeyAccount(wake, isPaused, key);
         account.ShareCount++;
         ShareCount++;
         return account;

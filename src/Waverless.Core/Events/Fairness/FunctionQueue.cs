@@ -33,9 +33,14 @@ internal sealed class FunctionQueue : ILimitWaiter
 
     public FunctionQueue(FunctionAddress address, Action<FunctionQueue> start, EventParts parts)
     {
-        (Address, _startDrain, _parts, _schedule) = (address, start, parts, new(Wake));
-        (_policy, _free) = (new(address, _schedule, parts), new(parts));
-        (GuestDrains, ScheduledDrains) = (new(this), new(this));
+        Address = address;
+        _startDrain = start;
+        _parts = parts;
+        _schedule = new(Wake, IsPaused);
+        _policy = new(address, _schedule, parts);
+        _free = new(parts);
+        GuestDrains = new(this);
+        ScheduledDrains = new(this);
     }
 
     public FunctionAddress Address { get; }

@@ -3,7 +3,9 @@ using Waverless.Flow;
 namespace Waverless.Events;
 
 /// <summary>The events and the used run time of one fairness key, in all lanes of a function.</summary>
-internal sealed class KeyAccount(Action<KeyAccount> wake, string? key) : Ranked, ILimitWaiter
+internal sealed class KeyAccount(Action<KeyAccount> wake, Predicate<string?> isPaused, string? key)
+    : Ranked,
+        ILimitWaiter
 {
     private RankedHeap _shares;
 
@@ -27,6 +29,8 @@ internal sealed class KeyAccount(Action<KeyAccount> wake, string? key) : Ranked,
 
     /// <summary>The pause or limit that holds back this key. Null if there is none.</summary>
     public FlowWait? Wait { get; set; }
+
+    public bool HasWork => Index >= 0 && !isPaused(key);
 
     public void Wake() => wake(this);
 }

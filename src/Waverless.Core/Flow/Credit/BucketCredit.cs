@@ -19,6 +19,7 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
     private CreditShare _slots;
     private CreditShare _rate;
     private CircuitChange _circuit;
+    private ILimitWaiter? _keptFor;
     private long _acknowledged;
     private long _validUntil;
     private long _freeAt;
@@ -93,15 +94,19 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
     public void OnStarted(long cost)
     {
         (_cost, _refusedSince, _peak) = (cost, 0, Math.Max(_peak, bucket.Running));
-        (_started, _unusedSince, _keepUntil) = (_started + cost, 0, 0);
+        _started += cost;
+        _unusedSince = 0;
+        _keptFor = null;
     }
 
     /// <summary>
     /// Keeps credit that a key could not use because its function was busy. The time grows with each such
-    /// miss, so that the key has credit at one of its rounds, however rare they are.
+    /// miss, so that the key has credit at one of its rounds, however rare they are. The node returns the
+    /// credit early if the work is paused, deleted or moved to another node.
     /// </summary>
-    public void OnUnused(long cost, long now)
+    public void OnUnused(ILimitWaiter waiter, long cost, long now)
     {
+        _keptFor = waiter;
         _cost = cost;
         _unusedSince = _unusedSince == 0 ? now : _unusedSince;
         _keepUntil = now + CreditTimes.ReportInterval + Math.Min(2 * (now - _unusedSince), KeepMax);
@@ -213,7 +218,12 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
             IsLong ? (isWanted ? Math.Max(bucket.WaitingCost + bucket.Pins.Sum(), next) : 0) + spare
             : _lacksRate ? bucket.RateMax - unstarted
             : window.Cost + next;
-        _refusedSince = isWanted ? _refusedSince : 0;
+        if (!isWanted)
+        {
+            _refusedSince = 0;
+            _keptFor = null;
+        }
+
         var since =
             bucket.Waiters.First?.Value.Ticket.Since ?? (_refusedSince > 0 ? _refusedSince : now);
         _report = new CreditReport(new(bucket.Limit.Name, bucket.Key))
@@ -320,7 +330,8 @@ internal sealed class BucketCredit(LimitBucket bucket, bool isShared)
             .Where(ticket => ticket.IsImmediate)
             .Take(bucket.WaitingCalls);
 
-    private bool IsWanted(long now) => bucket.IsWanted || now < _keepUntil;
+    private bool IsWanted(long now) =>
+        bucket.IsWanted || (now < _keepUntil && _keptFor is { HasWork: true });
 
     private bool IsUnreported(CreditDemand reported, CreditShare share, long cost) =>
         reported.Wanted < reported.Max || (NextCost != cost && NextCost > share.Usable);

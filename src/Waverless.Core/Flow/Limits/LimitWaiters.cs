@@ -226,9 +226,12 @@ internal sealed class LimitWaiters
             {
                 if (ticket.IsWoken)
                 {
-                    if (ticket.Blocker is { Key: not null, Credit: { } credit })
+                    if (
+                        ticket.Blocker is { Key: not null, Credit: { } credit }
+                        && ticket.Waiter.HasWork
+                    )
                     {
-                        credit.OnUnused(ticket.Places[0].Value.Cost, _parts.Now);
+                        credit.OnUnused(ticket.Waiter, ticket.Places[0].Value.Cost, _parts.Now);
                     }
 
                     Remove(ticket.Waiter, _parts.Now);

@@ -105,5 +105,7 @@ internal sealed class TicketQueue(StepGroup group, string? key) : ILimitWaiter
     /// <summary>The limit that holds back this key, and will wake the queue. Null if none does.</summary>
     public FlowWait? Wait { get; set; }
 
+    public bool HasWork => Waiting.Count > 0;
+
     public void Wake() => group.Wake(this);
 }

@@ -373,6 +373,51 @@ public sealed class ClusterLimitTests(ITestOutputHelper output)
         );
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData("small")]
+    public void A_node_returns_the_kept_credit_of_a_key_whose_work_is_paused(string? pausedKey)
+    {
+        _sim.App("mail")
+            .Function(
+                "send",
+                f => f.OnMessage().Limit("api").Concurrency(1),
+                _ => _sim.Loop.DelayAsync(60)
+            );
+        Run(
+            new() { ConcurrencyPerKey = 1 },
+            async () =>
+            {
+                var store = _sim.Nodes[1].Store("mail");
+                foreach (var key in (string[])["a", "b", "c", "small"])
+                {
+                    await store.EnqueueTextAsync(
+                        "send",
+                        key,
+                        new MessageOptions { FairnessKey = key }
+                    );
+                    await _sim.Loop.DelayAsync(0.001);
+                }
+
+                // The key has missed its second turn, so its node keeps the credit for two minutes.
+                await _sim.Loop.DelayAsync(125);
+                var other = _sim
+                    .Nodes.Keys.Select(On)
+                    .First(node => node.StateOf("api").Running == 0);
+                Assert.Null((await other.CallAsync("small")).Permit);
+
+                var scope = new RuleScope("mail", "send", pausedKey);
+                await _sim.Nodes[1]
+                    .Node.RuleStore.ChangeAsync(scope, _ => new(true, null, null), default);
+                await _sim.Loop.DelayAsync(3);
+
+                var (permit, _) = await other.CallAsync("small");
+                Assert.NotNull(permit);
+                permit.Release();
+            }
+        );
+    }
+
     private Limiter On(uint id) => _sim.Nodes[id].Node.Limiter;
 
     private List<EndlessWork> StartOnAll(int runMs, params LimitUse[] uses) =>
