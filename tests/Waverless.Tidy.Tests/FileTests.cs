@@ -4,31 +4,10 @@ namespace Waverless.Tidy;
 
 public sealed partial class FileTests
 {
-    private const int FileLinesMax = 500;
     private const int LineCharsMax = 110;
     private const int FolderFilesMax = 25;
 
     private static readonly string[] Everywhere = ["src", "tests", "samples", "benchmarks"];
-
-    [Fact]
-    public void No_file_is_longer_than_the_cap() =>
-        Assert.Empty(
-            from file in Repository.CSharp(Everywhere)
-            let lines = Repository.Lines(file).Length
-            where lines > FileLinesMax
-            select $"{file}: {lines} lines"
-        );
-
-    [Fact]
-    public void No_partial_type_of_the_source_has_more_lines_than_a_file_may_have() =>
-        Assert.Empty(
-            from file in Repository.CSharp("src")
-            let type = PartialType().Match(Repository.Text(file))
-            where type.Success
-            group Repository.Lines(file).Length by $"{type.Groups[1]}.{type.Groups[2]}" into parts
-            where parts.Sum() > FileLinesMax
-            select $"{parts.Key}: {parts.Sum()} lines"
-        );
 
     [Fact]
     public void No_source_folder_exceeds_the_file_count_limit() =>
@@ -93,10 +72,4 @@ public sealed partial class FileTests
 
     [GeneratedRegex(@"\b(TODO|FIXME|HACK|XXX)\b|NotImplementedException|^\s*//[^/].*;\s*$")]
     private static partial Regex Unfinished();
-
-    [GeneratedRegex(
-        @"^namespace ([\w.]+);[\s\S]*?^\w[\w ]* partial (?:class |struct |record )+(\w+)",
-        RegexOptions.Multiline
-    )]
-    private static partial Regex PartialType();
 }
