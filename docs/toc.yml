@@ -167,6 +167,7 @@
 - name: Internals
   items:
     - { name: "Architecture", href: internals/architecture.md }
+    - { name: "Packages", href: internals/packages.md }
     - { name: "Seams", href: internals/seams.md }
     - { name: "Decisions", href: internals/adr/README.md }
     - { name: "Dashboard", href: internals/dashboard.md }
