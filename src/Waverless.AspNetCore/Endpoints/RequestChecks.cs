@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Management;
 using Waverless.AspNetCore.Problems;
+using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
@@ -140,5 +141,5 @@ internal static class RequestChecks
     }
 
     private static bool IsJson(HttpRequest request) =>
-        request.ContentType is { } type && WebPayload.IsJson(type);
+        request.ContentType is { } type && JsonSyntax.IsJsonType(type);
 }

@@ -4,8 +4,8 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
+using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Outputs;
 using Waverless.Sql;
 
 namespace Waverless.EntityFrameworkCore.Relational;

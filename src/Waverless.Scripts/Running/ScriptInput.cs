@@ -101,7 +101,7 @@ internal readonly record struct ScriptInput(ReadOnlyMemory<byte> Bytes, bool IsB
             return default;
         }
 
-        if (type is not null && WebPayload.IsJson(type))
+        if (type is not null && JsonSyntax.IsJsonType(type))
         {
             body = ToUtf8(body, type);
             return OfJson(

@@ -115,7 +115,7 @@ internal static class ScriptOutcome
         }
 
         var type = result.ContentType ?? call.Function.ContentType;
-        if (type is null || WebPayload.IsJson(type) || result.Body.Span[0] != '"')
+        if (type is null || JsonSyntax.IsJsonType(type) || result.Body.Span[0] != '"')
         {
             return result with { ContentType = type ?? WebJson.MediaType };
         }

@@ -33,7 +33,7 @@ internal sealed class TenantWorkSurvey(LayoutStore store, AppManifest version, i
                 && (
                     IsRemoval
                         ? baggage.Compartment is not null
-                        : baggage.Tenant is not null && !TimerNames.IsShared(name)
+                        : baggage.CarriedTenant is not null && !TimerNames.IsShared(name)
                 )
             )
             {

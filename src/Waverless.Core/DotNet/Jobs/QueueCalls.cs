@@ -2,6 +2,7 @@ using System.Buffers;
 using System.ComponentModel;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
+using Waverless.Binary;
 using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Jobs;
@@ -101,7 +102,10 @@ public static class QueueCalls
             output
         );
         return payload.Reader is null
-            ? (payload.Bytes.ToArray(), payload.ContentType is { } type && WebPayload.IsJson(type))
+            ? (
+                payload.Bytes.ToArray(),
+                payload.ContentType is { } type && JsonSyntax.IsJsonType(type)
+            )
             : throw new NotSupportedException(
                 $"A message to '{function}' requires the payload as bytes, not as a stream."
             );

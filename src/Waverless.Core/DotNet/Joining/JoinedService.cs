@@ -7,7 +7,6 @@ using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Sql;
 using Waverless.Transactions;
-using Waverless.Workflows;
 
 namespace Waverless.Runtime;
 
@@ -29,7 +28,7 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
     /// <summary>The context of the calling function or step. Null if there is none or it ended.</summary>
     public static FunctionContext? Current =>
         InvocationResources.Running is not { Gate.IsClosed: false } running ? null
-        : IsTurn(running) ? StepScope.Of(running)?.Context
+        : IsTurn(running) ? NestedTransaction.In(running)?.Context
         : running;
 
     public LossPolicy Losses => Commits.Behaviors.Losses;
@@ -53,7 +52,7 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
         && InvocationResources.Running
             is { Host: InvocationHost { Run: { IsAtomic: true } run } } running
         && run.Commits == Commits
-        && (!IsTurn(running) || StepScope.Of(running) is not null)
+        && (!IsTurn(running) || NestedTransaction.In(running) is not null)
             ? running
             : null;
 

@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
-using Waverless.Workflows;
 
 namespace Waverless.Runtime.Middleware;
 
@@ -69,7 +69,9 @@ internal sealed class MiddlewarePipeline(
 
     // A turn replays the workflow's code. Its steps pass through the middleware.
     private static bool IsTurn(Invocation call) =>
-        call.Function.IsWorkflow && WorkflowInput.Of(call.Event) is not null;
+        call.Function.IsWorkflow
+        && call.Event is { Kind: EventKind.Message } message
+        && EventHeaders.Has(message.Key.Span, EventTraits.Addressed);
 
     private static MiddlewareNext NextOf(int position) =>
         context => context.Run.ContinueAsync(context, position + 1);

@@ -18,8 +18,6 @@ namespace Waverless.Runtime.Managed;
 /// </summary>
 internal static class WebPayload
 {
-    private const string Json = "application/json";
-
     /// <summary>
     /// Returns the JSON metadata for the payload and response of an invocation. For HTTP requests,
     /// this is the metadata from the host's JSON options.
@@ -218,17 +216,8 @@ internal static class WebPayload
     /// <summary>Returns whether the payload is marked as JSON.</summary>
     public static bool IsJson(FunctionContext context) =>
         context.Payload.ContentType is { } type
-            ? IsJson(type)
+            ? JsonSyntax.IsJsonType(type)
             : Has(context, EventFlags.JsonRequest);
-
-    /// <summary>Returns whether a media type is a JSON type.</summary>
-    public static bool IsJson(string mediaType)
-    {
-        var end = mediaType.IndexOf(';', StringComparison.Ordinal);
-        var type = mediaType.AsSpan(0, end < 0 ? mediaType.Length : end).Trim();
-        return type.Equals(Json, StringComparison.OrdinalIgnoreCase)
-            || type.EndsWith("+json", StringComparison.OrdinalIgnoreCase);
-    }
 
     /// <summary>Returns whether the payload is the query string of a request.</summary>
     private static bool IsQuery(FunctionContext context) =>

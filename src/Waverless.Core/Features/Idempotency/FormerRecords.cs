@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 
@@ -162,7 +161,7 @@ internal sealed class FormerRecords(CommitPipeline commits, TimeSpan retention)
             if (Matches(message, into.WrittenSpan))
             {
                 // Only a job returns something that depends on which record matches.
-                match = (home, key, !isOwn || (match is not null && message.Job is not null));
+                match = (home, key, !isOwn || (match is not null && message.Tag is not null));
             }
         }
 
@@ -320,5 +319,5 @@ internal sealed class FormerRecords(CommitPipeline commits, TimeSpan retention)
 
     // The sender of a job needs the id of the earlier job, so the job queue reads its record.
     private static bool NeedsRead(Message message) =>
-        message is { Options.IdempotencyKey: not null, Job: null };
+        message is { Options.IdempotencyKey: not null, Tag: null };
 }

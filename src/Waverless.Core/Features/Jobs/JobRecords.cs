@@ -5,7 +5,6 @@ using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
-using Waverless.Workflows;
 
 namespace Waverless.Jobs;
 

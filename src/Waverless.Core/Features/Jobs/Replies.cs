@@ -1,7 +1,6 @@
 using System.Text;
 using Waverless.Events;
 using Waverless.Kv;
-using Waverless.Workflows;
 
 namespace Waverless.Jobs;
 
@@ -31,14 +30,13 @@ internal static class Replies
         long nowMs
     )
     {
-        var kind = hasSucceeded ? WorkflowInputKind.Result : WorkflowInputKind.Failure;
         var record = new EventRecord
         {
             Kind = EventKind.Message,
-            Key = new WorkflowInput(kind, caller.Step, Type: type).Encode(),
+            Key = EventHeaders.ForReply(hasSucceeded, caller.Step, type),
             Payload = result,
             OrderingKey = Encoding.UTF8.GetBytes(caller.Id),
-            PartitionKey = WorkflowIds.TenantOf(caller.Id),
+            PartitionKey = EventHeaders.ScopeOf(caller.Id),
             // A call and its reply do not increase the cascade depth, so that a workflow can make any
             // number of calls.
             Cascade = cause.Cascade with

@@ -1,7 +1,6 @@
 using System.Text;
 using Waverless.Concurrency;
 using Waverless.Invocations;
-using Waverless.Workflows;
 
 namespace Waverless.Outputs;
 
@@ -13,7 +12,7 @@ internal sealed class OutputWriter(
     Func<string, string> withoutSecrets,
     BackgroundTasks tasks,
     OutputMetrics metrics
-) : IStepBuffer
+) : IRunBuffer
 {
     public const int ItemBytesMax = 64 * 1024;
     public const int OutputBytesMax = 16 * 1024 * 1024;

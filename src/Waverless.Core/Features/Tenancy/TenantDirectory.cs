@@ -1,7 +1,6 @@
 using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
-using Waverless.Entities.Keys;
 using Waverless.Kv;
 
 namespace Waverless.Tenancy;
@@ -92,7 +91,7 @@ internal static class TenantDirectory
     {
         var prefixes = rules
             .Rules.Select(rule => PrefixOf(rule, tenant))
-            .Concat(rules.Rules.Length > 1 ? [IndexKeys.Prefix] : [])
+            .Concat(rules.Rules.Length > 1 ? [DerivedKeys.Prefix] : [])
             .Distinct()
             .ToList();
         foreach (

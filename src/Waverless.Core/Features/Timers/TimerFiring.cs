@@ -30,7 +30,7 @@ public sealed record TimerFiring(string Name, DateTimeOffset Scheduled, int Miss
 
     /// <summary>Returns the occurrence with the name that the timer's tenant has chosen.</summary>
     internal static TimerFiring? Of(EventRecord record) =>
-        Decode(record.Key.Span, record.Context.Baggage.Tenant);
+        Decode(record.Key.Span, record.Context.Baggage.CarriedTenant);
 
     /// <summary>
     /// Encodes a <see cref="TimerFiring"/> in little-endian format. A timer event stores these bytes

@@ -1,7 +1,7 @@
 namespace Waverless.Timers;
 
 /// <summary>Converts between the name that a tenant gives a timer and the stored name.</summary>
-/// <remarks>A tenant is a <c>Baggage.Tenant</c>. Code without a tenant uses stored names.</remarks>
+/// <remarks>A tenant is a <c>Baggage.CarriedTenant</c>. Code without a tenant uses stored names.</remarks>
 internal static class TimerNames
 {
     private const string Prefix = "tenant=";

@@ -2,9 +2,17 @@ using System.Text.Json;
 
 namespace Waverless.Binary;
 
-/// <summary>Recognizes JSON in data that has no media type.</summary>
+/// <summary>Recognizes JSON by its media type or by its text.</summary>
 internal static class JsonSyntax
 {
+    public static bool IsJsonType(string mediaType)
+    {
+        var end = mediaType.IndexOf(';', StringComparison.Ordinal);
+        var type = mediaType.AsSpan(0, end < 0 ? mediaType.Length : end).Trim();
+        return type.Equals("application/json", StringComparison.OrdinalIgnoreCase)
+            || type.EndsWith("+json", StringComparison.OrdinalIgnoreCase);
+    }
+
     /// <summary>Returns whether the text is one JSON value. A depth of 0 means 64.</summary>
     public static bool IsValid(ReadOnlySpan<byte> text, int depthMax)
     {

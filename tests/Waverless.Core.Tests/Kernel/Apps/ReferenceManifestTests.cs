@@ -78,7 +78,7 @@ public sealed class ReferenceManifestTests
         string? app = null
     )
     {
-        var path = Path.Combine(AppContext.BaseDirectory, "Apps", "Manifests", file);
+        var path = Path.Combine(AppContext.BaseDirectory, "Kernel", "Apps", "Manifests", file);
         return ManifestReader.Parse(File.ReadAllBytes(path), file, app);
     }
 }

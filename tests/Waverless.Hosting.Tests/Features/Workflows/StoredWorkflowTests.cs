@@ -21,7 +21,13 @@ public sealed class StoredWorkflowTests : IDisposable
     [InlineData("workflows-1.zip")]
     public async Task Workflows_of_an_earlier_version_continue(string sample)
     {
-        var zip = Path.Combine(AppContext.BaseDirectory, "Workflows", "Samples", sample);
+        var zip = Path.Combine(
+            AppContext.BaseDirectory,
+            "Features",
+            "Workflows",
+            "Samples",
+            sample
+        );
         await ZipFile.ExtractToDirectoryAsync(zip, _folder["data"], Ct);
 
         await WaitingWorkflows.ContinueAsync(In("data"));

@@ -9,7 +9,6 @@ using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
-using Waverless.Runtime.Managed;
 using Waverless.Tenancy;
 
 namespace Waverless.Jobs;
@@ -197,7 +196,7 @@ internal sealed class DetachedCalls(
     private static byte[] BodyOf(in Payload payload)
     {
         var bytes = payload.Bytes.ToArray();
-        var isJson = payload.ContentType is { } type && WebPayload.IsJson(type);
+        var isJson = payload.ContentType is { } type && JsonSyntax.IsJsonType(type);
         try
         {
             return
@@ -221,7 +220,7 @@ internal sealed class DetachedCalls(
             ? EventFlags.None
             : EventFlags.Request
                 | (
-                    request.Payload.ContentType is { } type && WebPayload.IsJson(type)
+                    request.Payload.ContentType is { } type && JsonSyntax.IsJsonType(type)
                         ? EventFlags.JsonRequest
                         : EventFlags.None
                 )

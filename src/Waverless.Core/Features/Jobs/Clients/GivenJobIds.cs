@@ -1,8 +1,7 @@
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 
-namespace Waverless.Tenancy;
+namespace Waverless.Jobs;
 
 /// <summary>Keeps a job in a batch from replacing the status of another tenant's job.</summary>
 internal sealed class GivenJobIds(CommitPipeline commits) : IMessageStage

@@ -1,4 +1,4 @@
-namespace Waverless.Outputs;
+namespace Waverless.Jobs;
 
 /// <summary>Marks a run that returns the result of an earlier run, which has appended output.</summary>
 internal sealed class EarlierOutput

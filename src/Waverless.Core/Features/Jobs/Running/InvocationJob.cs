@@ -3,7 +3,6 @@ using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Outputs;
 
 namespace Waverless.Jobs;
 

@@ -1,6 +1,5 @@
 using Waverless.Apps;
 using Waverless.Events;
-using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 
@@ -49,7 +48,7 @@ internal sealed class TenantAuthority : IKeyAuthority
             );
         var lacksTenant =
             (found.Key ?? sender.Baggage.Compartment) is null
-            && (NeedsTenant(message.Job?.Then) || NeedsTenant(message.Job?.OnFailure));
+            && message.Tag?.Followers.Any(NeedsTenant) == true;
         var error =
             message.KeyError
             ?? found.Error
@@ -67,10 +66,8 @@ internal sealed class TenantAuthority : IKeyAuthority
                 IsBound = true,
             };
 
-        bool NeedsTenant(FunctionAddress? next) =>
-            next is { } at
-            && catalog.TryFind(at.App, at.Function, out var one)
-            && one.NeedsTenant();
+        bool NeedsTenant(FunctionAddress follower) =>
+            catalog.TryFind(follower.App, follower.Function, out var one) && one.NeedsTenant();
     }
 
     public bool TryFind(DeployedFunction function, EventRecord record, out string? key)

@@ -75,7 +75,7 @@ internal static class TenantRule
             ? null
             : baggage.Compartment
                 ?? TenantSettings
-                    .Parse(Uri.UnescapeDataString(baggage.Tenant ?? ""), app.KeyType)
+                    .Parse(Uri.UnescapeDataString(baggage.CarriedTenant ?? ""), app.KeyType)
                     .Key;
 
     /// <summary>Returns why work cannot run with its partition key as the tenant, or null.</summary>

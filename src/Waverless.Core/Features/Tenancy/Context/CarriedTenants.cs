@@ -20,7 +20,7 @@ internal static class CarriedTenants
                 ambient?.Sender?.Scope(),
                 scope,
                 runsHooks: false
-            ).Tenant
+            ).CarriedTenant
             : null;
     }
 
@@ -34,7 +34,7 @@ internal static class CarriedTenants
         }
 
         return rule.Propagation.PassOn(
-                sender.Tenant,
+                sender.CarriedTenant,
                 "The tenant of CarryScoped() does not separate idempotency keys."
             ) ?? (rule.CarriedBySenders.HasTenant() ? "" : null);
     }

@@ -12,7 +12,7 @@ internal static class TenantBaggage
     {
         /// <summary>The tenant, escaped as in a URL. Null if there is none.</summary>
         /// <remarks>Other values can differ for each request, so they must not separate keys.</remarks>
-        public string? Tenant =>
+        public string? CarriedTenant =>
             baggage
                 .Scoped?.Split('&')
                 .FirstOrDefault(pair =>

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
-using Waverless.Entities.Keys;
 using Waverless.Kv;
 
 namespace Waverless.Tenancy;
@@ -97,7 +96,7 @@ internal sealed class KeyClasses
     /// <summary>Returns the key of an entity that an index state or a guard belongs to.</summary>
     private static byte[] SampleOfArea(ReadOnlySpan<byte> key)
     {
-        var sample = key[IndexKeys.Prefix.Length..key.LastIndexOf("/."u8)].ToArray();
+        var sample = key[DerivedKeys.Prefix.Length..key.LastIndexOf("/."u8)].ToArray();
         sample.AsSpan().Replace((byte)'*', (byte)'-');
         return sample;
     }

@@ -1,5 +1,4 @@
 using Waverless.Apps;
-using Waverless.Entities.Keys;
 using Waverless.Kv;
 
 namespace Waverless.Tenancy;
@@ -23,7 +22,7 @@ internal static class TenantKeyRules
                 || rule.Pattern.Intersects(PartitionRule.OfCompartments.Pattern)
                 || DerivedKeys.Contains(rule.Pattern.LiteralPrefix)
             select $"The pattern '{rule.Pattern}' cannot be shared or partitioned; expected keys that do not "
-                + $"begin with '@', '{CompartmentKeys.Prefix}' or '{IndexKeys.Prefix}'.",
+                + $"begin with '@', '{CompartmentKeys.Prefix}' or '{DerivedKeys.Prefix}'.",
             .. from shared in classes.Shared
             from rule in classes.Named
             where shared.Intersects(rule.Pattern)

@@ -3,8 +3,6 @@ using System.Runtime.CompilerServices;
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
-using Waverless.Entities.Maintenance;
-using Waverless.Entities.Storing;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Kv;
@@ -14,8 +12,8 @@ namespace Waverless.Tenancy;
 /// <summary>Gives host code access to the keys that its tenant has in one app.</summary>
 /// <param name="stored">The stored keys of the app.</param>
 /// <param name="selected">The tenant that the node has selected. Null for that of the calling code.</param>
-internal sealed class TenantStore(AppKvStore stored, AmbientCompartment? selected)
-    : IIndexingStore,
+internal sealed partial class TenantStore(AppKvStore stored, AmbientCompartment? selected)
+    : IPartitionedStore,
         IHasLossPolicy
 {
     public static AmbientCompartment Across => new(null, CompartmentAccess.Across);
@@ -25,8 +23,6 @@ internal sealed class TenantStore(AppKvStore stored, AmbientCompartment? selecte
     public LossPolicy Losses => stored.Losses;
 
     public Behaviors Behaviors => stored.Behaviors;
-
-    public AppEntities? Entities => stored.Entities;
 
     public AppLayouts Layouts => Tenant.VisibleLayouts;
 
@@ -48,13 +44,6 @@ internal sealed class TenantStore(AppKvStore stored, AmbientCompartment? selecte
             };
 
     private CommitPipeline Commits => stored.Commits;
-
-    /// <summary>Returns the store itself if its app has no tenants.</summary>
-    public static IIndexingStore Over(AppKvStore stored, AmbientCompartment? selected = null) =>
-        stored.Commits.Contexts.Tenants?.Excluded.Contains(stored.App) == false
-        && stored.App != PartitionId.MetadataApp
-            ? new TenantStore(stored, selected)
-            : stored;
 
     public IKvStore OutsideTransaction() => this;
 
@@ -206,15 +195,6 @@ internal sealed class TenantStore(AppKvStore stored, AmbientCompartment? selecte
                 ? await stored.CommitAsync(batch, ct)
             : selected is null ? throw view.Refusal(error)
             : CommitResult.Rejected(CommitRejection.Malformed, error);
-    }
-
-    public async ValueTask<CommitResult> EraseAsync(KvKey key, CancellationToken ct = default)
-    {
-        CallerContext.Leave();
-        return await stored.EraseAsync(
-            (await OpenAsync(ct)).ToStored(key, isWrite: selected is null),
-            ct
-        );
     }
 
     public async ValueTask<KvBlobWriter> OpenBlobWriteAsync(

@@ -24,7 +24,7 @@ internal sealed class RespelledTimers(IStorageEngine engine) : IBatchCheck
     )
     {
         var call = writer.Call!;
-        var (keys, tenant) = (KeysOf(call), writer.ReadBaggage().Tenant);
+        var (keys, tenant) = (KeysOf(call), writer.ReadBaggage().CarriedTenant);
         var names = batch
             .Records!.OfType<TimerChange>()
             .SelectMany(one => new[] { one.Name, TimerNames.Stored(one.Name, tenant) })

@@ -44,7 +44,7 @@ internal sealed record TimerChange(string Name, NamedTimer? Timer) : RecordChang
             );
         }
 
-        var tenant = hasTenants ? null : context.Baggage.Tenant;
+        var tenant = hasTenants ? null : context.Baggage.CarriedTenant;
         var fullName = TimerNames.Stored(name, tenant);
         var stored = TimerKeys.TimerOf(fullName, scope);
         if (TimerNames.SharedKeyOf(stored, tenant) is { } shared)

@@ -95,7 +95,8 @@ internal sealed class TimerReplacement(IStorageEngine engine, EventQueues queues
                 changes[new KvKey(key)] = new(key, timer, timer is null || earlier.WasDeleted);
                 if (
                     !earlier.WasDeleted
-                    && TimerNames.SharedKeyOf(key, timer?.Context.Baggage.Tenant) is { } shared
+                    && TimerNames.SharedKeyOf(key, timer?.Context.Baggage.CarriedTenant)
+                        is { } shared
                 )
                 {
                     changes[new KvKey(shared)] = new(shared, timer, WasDeleted: false)

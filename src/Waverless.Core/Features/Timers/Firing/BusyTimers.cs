@@ -1,7 +1,6 @@
 using System.Text;
 using Waverless.Events;
 using Waverless.Kv;
-using Waverless.Workflows;
 
 namespace Waverless.Timers;
 
@@ -62,23 +61,14 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
                     TimerKeys.WorkflowOf(own.Span)
                 )
                     is { Value: var id }
-                && Encoding.UTF8.GetString(id.Span) is var text
-                && await WorkflowNames.FindAsync(
-                    parts.Engine,
-                    catalog,
-                    function.Address,
-                    text,
-                    default
-                )
-                    is var stored
-                && await WorkflowNames.ReadAsync(
-                    parts.Engine,
-                    parts.Catalog.Current,
-                    stored,
-                    text,
-                    default
-                )
-                    is { HasEnded: false }
+                && await parts
+                    .Catalog.Plugins.Find<IReceiverDirectory>()!
+                    .IsOpenAsync(
+                        parts.Engine,
+                        parts.Catalog,
+                        function.Address,
+                        Encoding.UTF8.GetString(id.Span)
+                    )
             )
             {
                 return new KvKey(id);
@@ -95,7 +85,7 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
             _checks is not null
             && (
                 pending.Record.Kind == EventKind.Timer
-                || WorkflowInput.IsIn(pending.Record.Key.Span)
+                || EventHeaders.Has(pending.Record.Key.Span, EventTraits.Addressed)
             )
         )
         {

@@ -1,6 +1,4 @@
-using Waverless.Apps;
 using Waverless.Events;
-using Waverless.Kv;
 
 namespace Waverless.Workflows;
 
@@ -20,10 +18,6 @@ internal static class WorkflowIds
 
     /// <summary>Returns the tenant in a stored id. Null if it contains none.</summary>
     public static string? TenantOf(string stored) => EventHeaders.ScopeOf(stored);
-
-    /// <summary>Returns the partition that a stored id selects.</summary>
-    public static PartitionId DirectoryOf(this KeyPartitioner layout, string id) =>
-        layout.IdOfValue(TenantOf(id) ?? id);
 
     public static string Local(string stored) => stored[PrefixLength(stored)..];
 

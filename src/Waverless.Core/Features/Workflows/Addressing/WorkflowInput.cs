@@ -145,11 +145,5 @@ internal sealed record WorkflowInput(
     public static JobId SignalOf(string function, string id, PartitionId home) =>
         new($"{function}/{id}", home);
 
-    public byte[] Encode() =>
-        Encoding.UTF8.GetBytes(
-            string.Create(
-                CultureInfo.InvariantCulture,
-                $"flow{Separator}{Kind}{Separator}{Step}{Separator}{Name}{Separator}{Type}"
-            )
-        );
+    public byte[] Encode() => EventHeaders.ForReceiver(Kind.ToString(), Step, Name, Type);
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Waverless.Apps;
 using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -22,6 +23,18 @@ internal sealed class WorkflowDirectory : IReceiverDirectory
 
     public RecordClaim? ClaimOf(RecordOwner owner, string function, EventRecord record) =>
         WorkflowInput.Of(record) is null ? null : ClaimOfId(owner, function, IdOf(record));
+
+    public async ValueTask<bool> IsOpenAsync(
+        IStorageEngine engine,
+        AppCatalog catalog,
+        FunctionAddress function,
+        string id
+    )
+    {
+        var stored = await WorkflowNames.FindAsync(engine, catalog.Current, function, id, default);
+        var status = await WorkflowNames.ReadAsync(engine, catalog.Current, stored, id, default);
+        return status is { HasEnded: false };
+    }
 
     public Task<string?>? ReadSenderKeyAsync(EventSite site, EventRecord record) =>
         SenderOf(record) is { } sender

@@ -457,7 +457,7 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
         ReceiveAbandonment();
         if (
             _isAbandoning
-            || settings.Expects(thrown)
+            || IsExpected(thrown)
             || (
                 isCancelled
                 && (thrown is OperationCanceledException || !Scopes.HasLeftCleanup(thrown))
@@ -474,4 +474,12 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
         );
         return true;
     }
+
+    /// <summary>Returns whether an exception fails a run. Any other exception is a bug.</summary>
+    private bool IsExpected(Exception thrown) =>
+        thrown is StepFailedException
+        || Array.Exists(settings.Failures, type => type.IsInstanceOfType(thrown))
+        || (
+            thrown is AggregateException { InnerExceptions: [_, ..] inner } && inner.All(IsExpected)
+        );
 }

@@ -20,17 +20,15 @@ internal sealed class StepScope(
     FunctionContext context,
     bool isOfStep,
     CancellationToken ct = default
-)
+) : NestedTransaction
 {
-    private static readonly AsyncLocal<StepScope?> Running = new();
-
     private readonly Lock _lock = new();
     private AsyncServiceScope? _scope;
     private ITransactionScope? _database;
     private FunctionContext? _own;
     private NestedStrand? _strand;
     private Task? _abandoned;
-    private IStepBuffer? _buffer;
+    private IRunBuffer? _buffer;
     private bool _isClosed;
     private bool _isReleased;
 
@@ -76,8 +74,7 @@ internal sealed class StepScope(
     public bool HasWrites =>
         ChangedRows is not null || Store is { HasWrites: true } or { IsConflicted: true };
 
-    /// <summary>The context through which services join the step. Null if the step has ended.</summary>
-    public FunctionContext? Context
+    public override FunctionContext? Context
     {
         get
         {
@@ -138,8 +135,7 @@ internal sealed class StepScope(
     /// <summary>
     /// Returns the scope of the step that the calling code belongs to. Null if there is none.
     /// </summary>
-    public static StepScope? Of(FunctionContext invocation) =>
-        Running.Value is { } scope && scope.BelongsTo(invocation) ? scope : null;
+    public static StepScope? Of(FunctionContext invocation) => (StepScope?)In(invocation);
 
     /// <summary>
     /// Sets this object as the current step scope for the calling asynchronous method and the code
@@ -147,7 +143,7 @@ internal sealed class StepScope(
     /// </summary>
     public void Enter()
     {
-        Running.Value = this;
+        MakeCurrent();
 
         // Sets a tenant in an AsyncLocal, also for a step that requests no service.
         _ = context.Call.Context.Baggage.Scoped is null ? null : Services;
@@ -196,7 +192,7 @@ internal sealed class StepScope(
     }
 
     /// <summary>Returns the attempt's buffer, and creates it on first use. Null after the step.</summary>
-    public IStepBuffer? OpenBuffer(Func<IStepBuffer> create)
+    public IRunBuffer? OpenBuffer(Func<IRunBuffer> create)
     {
         lock (_lock)
         {
@@ -207,7 +203,7 @@ internal sealed class StepScope(
     /// <inheritdoc cref="IRunBuffer.CloseAsync"/>
     public ValueTask<InvocationRefusedException?> FlushAsync() => _buffer?.CloseAsync() ?? default;
 
-    /// <inheritdoc cref="IStepBuffer.DiscardAsync"/>
+    /// <inheritdoc cref="IRunBuffer.DiscardAsync"/>
     public ValueTask DiscardAsync() => _buffer?.DiscardAsync() ?? default;
 
     /// <summary>Called if the attempt ends before its code.</summary>
@@ -254,7 +250,7 @@ internal sealed class StepScope(
         }
     }
 
-    private bool BelongsTo(FunctionContext invocation) => invocation == context;
+    protected override bool BelongsTo(FunctionContext invocation) => invocation == context;
 
     private async Task DisposeAfterAsync(Task idle)
     {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
+using Waverless.Events;
 using Waverless.Kv;
 
 namespace Waverless.Apps;
@@ -83,6 +84,9 @@ internal sealed class KeyPartitioner
     /// <summary>Returns the partition of a partition key. Partition 0 for null.</summary>
     public PartitionId IdOfValue(string? value) =>
         IdOf(value is null || Count == 1 ? 0 : PartitionOfValue(value));
+
+    /// <summary>Returns the partition that the stored id of a receiver selects.</summary>
+    public PartitionId DirectoryOf(string id) => IdOfValue(EventHeaders.ScopeOf(id) ?? id);
 
     /// <summary>Returns the partition key that a key contains. Empty if no rule matches.</summary>
     /// <remarks>A derived key has the partition key of its source.</remarks>

@@ -6,4 +6,7 @@ internal interface IRunBuffer
     /// <summary>Refuses further writes, and waits for the buffered ones. Must not throw.</summary>
     /// <returns>The error that fails an otherwise successful attempt, or null.</returns>
     ValueTask<InvocationRefusedException?> CloseAsync();
+
+    /// <summary>Called after the close if a step has failed and will run again. Must not throw.</summary>
+    ValueTask DiscardAsync();
 }

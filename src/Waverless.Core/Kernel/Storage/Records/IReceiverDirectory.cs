@@ -25,6 +25,14 @@ internal interface IReceiverDirectory : IPlugin
     /// <summary>Reads the partition key of the receiver that has sent an event. Null if none has.</summary>
     Task<string?>? ReadSenderKeyAsync(EventSite site, EventRecord record);
 
+    /// <summary>Returns whether the receiver with a stored id exists and has not ended.</summary>
+    ValueTask<bool> IsOpenAsync(
+        IStorageEngine engine,
+        AppCatalog catalog,
+        FunctionAddress function,
+        string id
+    );
+
     /// <summary>Returns the partition of an addressed event that was sent under another layout.</summary>
     ValueTask<int> PartitionOfAsync(EventSite site, EventRecord record);
 }

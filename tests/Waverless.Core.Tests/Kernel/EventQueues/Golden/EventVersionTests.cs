@@ -62,7 +62,10 @@ public sealed class EventVersionTests
     )
     {
         var lines = File.ReadAllLines(
-            Path.Combine(AppContext.BaseDirectory, $"Events/Golden/records-{release}.txt")
+            Path.Combine(
+                AppContext.BaseDirectory,
+                $"Kernel/EventQueues/Golden/records-{release}.txt"
+            )
         );
         Assert.Equal(count, lines.Length);
         foreach (var line in lines.Select(line => line.Split(' ')))

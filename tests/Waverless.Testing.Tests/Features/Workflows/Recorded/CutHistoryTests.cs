@@ -21,7 +21,13 @@ public sealed class CutHistoryTests
     public async Task Histories_keep_their_effects(string release, string? level, bool isDeclared)
     {
         var lines = await File.ReadAllLinesAsync(
-            Path.Combine(AppContext.BaseDirectory, "Workflows", "Recorded", $"cuts-{release}.txt")
+            Path.Combine(
+                AppContext.BaseDirectory,
+                "Features",
+                "Workflows",
+                "Recorded",
+                $"cuts-{release}.txt"
+            )
         );
         var histories = new CutHistories(
             waverless =>

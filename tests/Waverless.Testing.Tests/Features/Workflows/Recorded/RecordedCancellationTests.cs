@@ -16,6 +16,7 @@ public sealed class RecordedCancellationTests
     {
         var path = Path.Combine(
             AppContext.BaseDirectory,
+            "Features",
             "Workflows",
             "Recorded",
             $"{version}.txt"

@@ -18,6 +18,7 @@ public sealed class RecordedHistoryTests
         var lines = await File.ReadAllLinesAsync(
             Path.Combine(
                 AppContext.BaseDirectory,
+                "Features",
                 "Workflows",
                 "Recorded",
                 $"branches-{version}.txt"

@@ -1,3 +1,6 @@
+using System.Globalization;
+using System.Text;
+
 namespace Waverless.Events;
 
 /// <summary>
@@ -25,6 +28,16 @@ internal static class EventHeaders
         key.StartsWith("flow\n"u8) ? TraitsOfInput(key["flow\n"u8.Length..])
         : key.StartsWith("job\n"u8) || key.StartsWith("call\n"u8) ? EventTraits.KeepsResult
         : EventTraits.None;
+
+    /// <summary>Returns the header of a message that is <see cref="EventTraits.Addressed"/>.</summary>
+    public static byte[] ForReceiver(string kind, long step, string name, string? type) =>
+        Encoding.UTF8.GetBytes(
+            string.Create(CultureInfo.InvariantCulture, $"flow\n{kind}\n{step}\n{name}\n{type}")
+        );
+
+    /// <summary>Returns the header of the reply to a receiver's call.</summary>
+    public static byte[] ForReply(bool hasSucceeded, long step, string? type) =>
+        ForReceiver(hasSucceeded ? "Result" : "Failure", step, "", type);
 
     /// <summary>Returns the HTTP request in the key of a message. Empty if there is none.</summary>
     public static ReadOnlyMemory<byte> RequestIn(ReadOnlyMemory<byte> key)
