@@ -5,7 +5,7 @@ namespace Waverless.Tidy;
 public sealed class DependencyTests
 {
     /// <summary>
-    /// Allowed references between projects, as described in docs/internals/architecture.md.
+    /// Allowed references between projects, as described in docs/internals/packages.md.
     /// </summary>
     private static readonly Dictionary<string, string[]> Allowed = new()
     {

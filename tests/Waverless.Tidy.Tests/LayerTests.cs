@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using System.Xml.Linq;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
@@ -7,24 +8,49 @@ namespace Waverless.Tidy;
 
 /// <summary>
 /// The folders of Waverless.Core use each other in one direction. docs/internals/architecture.md lists
-/// their order, lowest first. The folders of the features and of the .NET runtime may use each other.
+/// their order, lowest first.
 /// </summary>
 public sealed partial class LayerTests
 {
     private const string Core = "src/Waverless.Core/";
 
-    private static readonly string Document = Repository.Text("docs/internals/architecture.md");
+    private static readonly string[] Sections = Repository
+        .Text("docs/internals/architecture.md")
+        .Split("\n## ");
 
-    private static string[] Layers =>
-        [
-            .. from Match row in Layer().Matches(Document)
-            from Match name in Name().Matches(row.Groups[1].Value)
-            select name.Groups[1].Value,
-        ];
+    private static readonly string[] AboveKernel = [.. FoldersIn("Above the kernel")];
+
+    private static readonly string[] Layers =
+    [
+        .. FoldersIn("The kernel").Select(folder => "Kernel/" + folder),
+        .. AboveKernel,
+    ];
 
     [Fact]
     public void Every_folder_of_Core_has_a_layer() =>
         Assert.Equal(Repository.CSharp(Core).Select(FolderOf).Distinct().Order(), Layers.Order());
+
+    [Fact]
+    public void The_compiler_checks_the_order_of_the_architecture_page()
+    {
+        var project = XDocument.Parse(
+            Repository.Text("tests/Waverless.Kernel/Waverless.Kernel.csproj")
+        );
+        var order = project.Descendants("Order").Single().Value;
+
+        // The build of Core itself checks the last folder.
+        Assert.Equal(AboveKernel[..^1], order.Split(';', StringSplitOptions.TrimEntries));
+    }
+
+    [Fact]
+    public void A_feature_has_the_same_folder_in_every_project() =>
+        Assert.Empty(
+            from file in Repository.CSharp("src", "tests")
+            let folders = file.Split('/')[2..^1]
+            where folders is ["Features", ..]
+            where !Layers.Contains(string.Join('/', folders.Take(2)))
+            select file
+        );
 
     [Fact]
     public void Types_use_only_lower_folders() =>
@@ -41,10 +67,16 @@ public sealed partial class LayerTests
         Assert.Equal(
             ["Low uses High", "Low uses Twice"],
             UpwardUses([
-                (Core + "Kv/Low.cs", "class Low { int Other => High.Max + this.Twice + Other; }"),
-                (Core + "Nodes/High.cs", "static class High { public const int Max = 1; }"),
                 (
-                    Core + "Nodes/Other.cs",
+                    Core + "Features/Jobs/Low.cs",
+                    "class Low { int Other => High.Max + this.Twice + Other; }"
+                ),
+                (
+                    Core + "Features/Timers/High.cs",
+                    "static class High { public const int Max = 1; }"
+                ),
+                (
+                    Core + "DotNet/Other.cs",
                     "static class Other { extension(Low l) { public int Twice => 2; } }"
                 ),
             ])
@@ -69,20 +101,8 @@ public sealed partial class LayerTests
         );
     }
 
-    private static List<string> UpwardUses(IEnumerable<(string Path, string Text)> files)
-    {
-        var layers = Layers;
-        return UpwardUses(
-            files,
-            path =>
-                FolderOf(path) is "Nodes"
-                    ? layers.Length
-                    : Math.Min(
-                        Array.IndexOf(layers, FolderOf(path)),
-                        Array.IndexOf(layers, "Runtime")
-                    )
-        );
-    }
+    private static List<string> UpwardUses(IEnumerable<(string Path, string Text)> files) =>
+        UpwardUses(files, path => Array.IndexOf(Layers, FolderOf(path)));
 
     private static List<string> UpwardUses(
         IEnumerable<(string Path, string Text)> files,
@@ -132,17 +152,19 @@ public sealed partial class LayerTests
             _ => null,
         };
 
-    // An adapter for earlier behavior has the layer of the folder that it adapts.
     private static string FolderOf(string file) =>
         file[Core.Length..].Split('/') switch
         {
-            ["Compatibility", var adapted, _, ..] => adapted,
+            ["Kernel" or "Features", _, _, ..] parts => $"{parts[0]}/{parts[1]}",
             var parts => parts[0],
         };
 
-    [GeneratedRegex(@"^\| \d+ \| ((?:`\w+`(?:, )?)+) \|", RegexOptions.Multiline)]
-    private static partial Regex Layer();
+    private static IEnumerable<string> FoldersIn(string heading)
+    {
+        var section = Sections.Single(text => text.StartsWith(heading, StringComparison.Ordinal));
+        return Row().Matches(section).Select(row => row.Groups[1].Value);
+    }
 
-    [GeneratedRegex(@"`(\w+)`")]
-    private static partial Regex Name();
+    [GeneratedRegex(@"^\| `([\w/]+)` \|", RegexOptions.Multiline)]
+    private static partial Regex Row();
 }

@@ -8,7 +8,7 @@ public sealed partial class LinkTests
     [Fact]
     public void Links_between_pages_lead_to_a_heading_that_exists()
     {
-        var pages = new[] { "docs", "deploy", "src" }
+        var pages = new[] { "docs", "deploy", "src", "tests/Waverless.Core.Tests" }
             .SelectMany(folder =>
                 Directory.EnumerateFiles(
                     Path.Combine(Repository.Root, folder),

@@ -20,36 +20,17 @@ public sealed partial class NamespaceTests
         "Company.Tests",
     ];
 
-    /// <summary>Public types whose released namespace is the name of another layer.</summary>
-    private static readonly string[] Released =
-    [
-        "AppTraits",
-        "AppVersion",
-        "CallsAttribute",
-        "EventQuery",
-        "FunctionCaller",
-        "FunctionEvent",
-        "FunctionPermissionExtensions",
-        "FunctionResponse",
-        "FunctionToolExtensions",
-        "ICommitListener",
-        "IFunctionRuntime",
-        "ILoadedApp",
-        "ToolAttribute",
-    ];
-
     /// <summary>
-    /// Subfolders group the files of a namespace by feature. They can have namespaces of their own.
+    /// Subfolders group the files of a namespace. They can have namespaces of their own. The namespaces of
+    /// Core and of the features are released, and name topics instead of folders.
     /// </summary>
     [Fact]
     public void Source_namespaces_match_their_folders() =>
         Assert.Empty(
             from file in Repository.CSharp("src")
+            where file.Split('/') is not ([_, "Waverless.Core", ..] or [_, _, "Features", ..])
             let found = Declaration().Match(Repository.Text(file)).Groups[1].Value
             where found.Length > 0 && !WellKnown.Contains(found)
-            where !Released.Contains(Path.GetFileNameWithoutExtension(file))
-            // A file such as KvBatch.Jobs.cs is a feature's part of a type from another folder.
-            where !Path.HasExtension(Path.GetFileNameWithoutExtension(file))
             let expected = Expected(file)
             where found != expected && !expected.StartsWith(found + '.', StringComparison.Ordinal)
             select $"{file}: namespace {found}, expected {expected}"
@@ -66,27 +47,8 @@ public sealed partial class NamespaceTests
     private static string Expected(string file)
     {
         var parts = file.Split('/')[1..^1];
-        var root = parts[0] switch
-        {
-            // A using directive of a released program can name this namespace.
-            "Waverless.Core" when parts is [_, "Idempotency", ..] => "Waverless.Invocations",
-            "Waverless.Core" => "Waverless",
-            "Waverless.Scripts.Guest" => "Waverless.Scripts",
-            var project => project,
-        };
-        var isLayer =
-            parts
-            is [
-                    "Waverless.Core",
-                    "Vocabulary"
-                    or "Measurements"
-                    or "Store"
-                    or "Pipeline"
-                    or "Execution",
-                    ..,
-                ]
-                or ["Waverless.Core", "Runtime", "Functions"];
-        return string.Join('.', parts[(isLayer ? 2 : 1)..].Prepend(root));
+        var root = parts[0] == "Waverless.Scripts.Guest" ? "Waverless.Scripts" : parts[0];
+        return string.Join('.', parts[1..].Prepend(root));
     }
 
     [GeneratedRegex(@"^namespace ([\w.]+);", RegexOptions.Multiline)]

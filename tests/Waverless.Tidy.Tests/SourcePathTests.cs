@@ -7,6 +7,7 @@ public sealed partial class SourcePathTests
 {
     [Theory]
     [InlineData("docs/internals/architecture.md")]
+    [InlineData("docs/internals/packages.md")]
     [InlineData("docs/internals/seams.md")]
     [InlineData("CONTRIBUTING.md")]
     public void Source_paths_named_in_the_docs_exist(string page)
