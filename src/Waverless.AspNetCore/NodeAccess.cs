@@ -62,8 +62,7 @@ internal sealed class NodeAccess(IServiceProvider services)
 
     /// <summary>Returns whether the tenant of the calling code may see a job.</summary>
     public bool IsVisible(Job job) =>
-        Tenants is not { } tenants
-        || job.IsVisibleTo(AmbientCompartment.As(tenants.IdType), Catalog);
+        Tenants is not { } tenants || job.IsVisibleTo(AmbientTenant.As(tenants.IdType), Catalog);
 
     /// <summary>The jobs of all nodes, for the management API.</summary>
     public JobResponses JobResponses => services.GetRequiredService<JobResponses>();
@@ -117,7 +116,7 @@ internal sealed class NodeAccess(IServiceProvider services)
 
     /// <summary>Returns the keys of an app as the tenant of the request sees them.</summary>
     public IIndexingStore VisibleStore(string app) =>
-        TenantStore.Over(StoredKeys(app), AmbientCompartment.Current);
+        TenantStore.Over(StoredKeys(app), AmbientTenant.Current);
 
     /// <summary>Null if the host has no tenants.</summary>
     public TenantSettings? Tenants => services.GetService<TenantSettings>();

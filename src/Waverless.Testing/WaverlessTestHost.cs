@@ -68,7 +68,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
 
     /// <summary>Events that have failed and will not be retried.</summary>
     public IDeadLetters DeadLetters =>
-        AmbientCompartment.Current.Key is null
+        AmbientTenant.Current.Key is null
             ? _node.DeadLetters
             : Services.GetRequiredService<IDeadLetters>();
 

@@ -52,7 +52,7 @@ internal sealed class CallerIdentity(IServiceProvider services, WaverlessHttpOpt
     public string? SeparatedOwnerOf(HttpContext context) =>
         _tenants is not null
         && options.TenantOf is null
-        && FairnessKeys.Of(AmbientCompartment.As(_tenants.IdType).Key) is { } tenant
+        && FairnessKeys.Of(AmbientTenant.As(_tenants.IdType).Key) is { } tenant
             ? OwnerOf(context, tenant)
             : null;
 

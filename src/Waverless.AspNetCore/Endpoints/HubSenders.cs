@@ -91,11 +91,11 @@ internal sealed class HubSenders : IHubFilter
                 ))
             )
             : null;
-        var (owner, compartment) = (sender.Owner?.Invoke(), sender.Compartment?.Invoke());
+        var (owner, tenant) = (sender.Owner?.Invoke(), sender.Tenant?.Invoke());
         return new(() => null, () => user, sender.Isolation)
         {
             Owner = () => owner,
-            Compartment = sender.Compartment is null ? null : () => compartment,
+            Tenant = sender.Tenant is null ? null : () => tenant,
         };
     }
 
@@ -103,7 +103,7 @@ internal sealed class HubSenders : IHubFilter
     {
         return new(Throw<IServiceProvider>, Throw<ClaimsPrincipal>, sender.Isolation)
         {
-            Compartment = sender.Compartment is null ? null : Throw<string>,
+            Tenant = sender.Tenant is null ? null : Throw<string>,
         };
 
         T Throw<T>() =>

@@ -64,7 +64,7 @@ internal sealed class RequestSenders : IStartupFilter
         {
             Owner = () =>
                 Read(http, rules, static (http, rules) => rules.Callers.OwnerOfWork(http)),
-            Compartment = rules.Tenants is null
+            Tenant = rules.Tenants is null
                 ? null
                 : () =>
                     Read(http, rules, static (http, rules) => rules.Tenants!.OfRequest(http).Key),

@@ -34,7 +34,7 @@ internal static class BlobResponse
 
         if (reader is null)
         {
-            var name = new Kv.KvKey(blob.Key.Utf8[CompartmentKeys.PrefixLength(blob.Key.Span)..]);
+            var name = new Kv.KvKey(blob.Key.Utf8[TenantKeys.PrefixLength(blob.Key.Span)..]);
             context.Response.Headers.Clear();
             await FunctionResponder.FailAsync(
                 context,

@@ -91,7 +91,7 @@ internal static class PartitionValue
         if (
             (
                 source.IsAssigned
-                    ? AmbientCompartment.As(source.AppKeyType).Key
+                    ? AmbientTenant.As(source.AppKeyType).Key
                     : place.Read(new(readValues(), query, true), default).Key
             )
                 is not { } key

@@ -306,7 +306,7 @@ public sealed class UserFunctions
         await using var scope = _mapped.CreateScope();
         var tenant = _mapped.Tenants is { } tenants
             ? tenants.OfRequest(_caller.CreateContext(null, scope.ServiceProvider, default)).Key
-                ?? AmbientCompartment.As(tenants.IdType).Key
+                ?? AmbientTenant.As(tenants.IdType).Key
             : null;
         var owner = _caller.Identify(_mapped.Callers.OwnerOfWork);
         var text = $"{key.Length} {key} {owner} {tenant}";

@@ -172,7 +172,7 @@ internal sealed class EventRequests(
 
             if (jobs.IsErasable(pending, function))
             {
-                var tenant = catalog.Current.CompartmentOf(wire.App, pending.Record);
+                var tenant = catalog.Current.TenantOf(wire.App, pending.Record);
                 jobs.BindToTenant(pending, tenant, caller.Token);
             }
 

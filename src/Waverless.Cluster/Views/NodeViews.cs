@@ -122,7 +122,7 @@ internal sealed class NodeViews
         ViewResponse response;
         try
         {
-            if (request.Tenant != (AmbientCompartment.Current.Key ?? ""))
+            if (request.Tenant != (AmbientTenant.Current.Key ?? ""))
             {
                 AmbientContext.BeginUnchecked(new(request.Tenant is "" ? null : request.Tenant));
             }
@@ -192,7 +192,7 @@ internal sealed class NodeViews
         var request = new ViewRequest
         {
             Name = view.Name,
-            Tenant = AmbientCompartment.Current.Key ?? "",
+            Tenant = AmbientTenant.Current.Key ?? "",
         };
         foreach (var (name, value) in query.Arguments)
         {

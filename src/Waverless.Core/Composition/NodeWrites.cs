@@ -25,7 +25,7 @@ internal sealed class NodeWrites
         var system = new SystemCommits(parts.Engine, node.Catalog, parts.Time, settings.Quota)
         {
             Lockouts = node.Rules.Lockouts,
-            Compartments = tenants,
+            Tenants = tenants,
             Quotas = quotas,
         };
         Collector = new BlobCollector(

@@ -115,7 +115,7 @@ internal sealed class RowInbox(
         var store = await records.EnsureIdAsync(address.App, StoreRecords.Store, default);
         await database.Inbox.InsertAsync(
             on,
-            new(store, address, run.Call.Compartment ?? ""),
+            new(store, address, run.Call.Tenant ?? ""),
             receipts,
             stored.Encode()
         );

@@ -152,7 +152,7 @@ internal sealed class RowOutbox(
         )
         {
             var message = new Message(function, default, new()) { Sender = new() };
-            message.Sender.Value = message.Sender.Value.InCompartment(tenant is "" ? null : tenant);
+            message.Sender.Value = message.Sender.Value.InTenant(tenant is "" ? null : tenant);
             if (
                 isSelected(new(function.App, message))
                 && store == await records.FindIdAsync(function.App, StoreRecords.Store, ct)

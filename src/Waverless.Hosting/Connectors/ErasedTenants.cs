@@ -18,7 +18,7 @@ internal sealed class ErasedTenants(
     /// <exception cref="StorageException">The tenant is closed, or the store failed.</exception>
     public async ValueTask<List<Message>> CheckAsync(List<Message> messages, CancellationToken ct)
     {
-        if (messages[0].Sender!.Value.Baggage.Compartment is not { } tenant)
+        if (messages[0].Sender!.Value.Baggage.Tenant is not { } tenant)
         {
             return messages;
         }

@@ -140,7 +140,7 @@ public sealed class SourceInbox
                 .GroupBy(one =>
                     (
                         one.Message.PartitionIn(catalog, app),
-                        one.Message.Sender!.Value.Baggage.Compartment
+                        one.Message.Sender!.Value.Baggage.Tenant
                     )
                 )
                 .Select(group => StoreInOrderAsync(group, ct))

@@ -145,7 +145,7 @@ internal sealed class SourceMessages(Connector source, CommitPipeline commits)
         }
 
         using var scope = tenant is null ? null : TenantScope.Begin(tenant);
-        var (context, error) = (commits.Contexts.CompartmentContext, default(string));
+        var (context, error) = (commits.Contexts.TenantContext, default(string));
         try
         {
             context = commits.Contexts.OfHost(null);
@@ -157,12 +157,6 @@ internal sealed class SourceMessages(Connector source, CommitPipeline commits)
         }
 
         // As for a request, the payload cannot select a tenant.
-        return _contexts[tenant ?? ""] = (
-            context with
-            {
-                Access = CompartmentAccess.Denied,
-            },
-            error
-        );
+        return _contexts[tenant ?? ""] = (context with { Access = TenantAccess.Denied }, error);
     }
 }

@@ -97,7 +97,7 @@ internal sealed class Exporter : IDisposable
             _store.MissingWork = "Messages or calls kept passing between the partitions.";
         }
 
-        if (_snapshots.Open.Count == 0 && scope.Compartment is null)
+        if (_snapshots.Open.Count == 0 && scope.Tenant is null)
         {
             throw new KeyNotFoundException($"There is no {scope}.");
         }
@@ -105,7 +105,7 @@ internal sealed class Exporter : IDisposable
         if (
             (
                 lockouts.Active.FirstOrDefault(one => one.Scope.Overlaps(scope))?.Reason
-                ?? lockouts.FindRefusal(scope.App, scope.Compartment, version)
+                ?? lockouts.FindRefusal(scope.App, scope.Tenant, version)
             ) is
             { } reason
         )
@@ -120,7 +120,7 @@ internal sealed class Exporter : IDisposable
         _json.WriteNumber("version", 1);
         WriteText(
             "tenant",
-            _store.Scope.Compartment is { } tenant ? PartitionKeyText.Display(tenant) : null
+            _store.Scope.Tenant is { } tenant ? PartitionKeyText.Display(tenant) : null
         );
         _json.WriteString("created", _store.Node.Parts.Time.GetUtcNow().UtcDateTime);
         _json.WriteStartArray("stores");
@@ -182,7 +182,7 @@ internal sealed class Exporter : IDisposable
             }
 
             if (
-                _store is { Scope.Compartment: null, MissingWork: null }
+                _store is { Scope.Tenant: null, MissingWork: null }
                 && await _snapshots.FindUndeliveredAsync(snapshot.Id, snapshot.Reader.Number)
                     is { Target: var to }
             )
@@ -216,7 +216,7 @@ internal sealed class Exporter : IDisposable
     private async ValueTask WriteKeyAsync(ScopeSnapshot snapshot, StoredApp app, KvEntry entry)
     {
         var local = new KvKey(
-            entry.Key.Utf8[(app.Rules is null ? 0 : CompartmentKeys.PrefixLength(entry.Key.Span))..]
+            entry.Key.Utf8[(app.Rules is null ? 0 : TenantKeys.PrefixLength(entry.Key.Span))..]
         );
         if (DerivedKeys.Contains(local.Span))
         {
@@ -225,7 +225,7 @@ internal sealed class Exporter : IDisposable
         }
 
         var (key, blob) = (
-            _store.Scope.Compartment is null ? entry.Key : local,
+            _store.Scope.Tenant is null ? entry.Key : local,
             BlobDescriptor.Decode(entry.Value.Span)
         );
         _store.CountKey(entry.Value);

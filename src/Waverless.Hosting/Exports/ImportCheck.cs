@@ -213,7 +213,7 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
     /// <summary>Returns the partition of a tenant's work in another layout. Null if unknown.</summary>
     private int? Relocate(StoredApp app, WorkItem item)
     {
-        if (store.Scope.Compartment is not { } tenant)
+        if (store.Scope.Tenant is not { } tenant)
         {
             return null;
         }
@@ -221,7 +221,7 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
         var owner = new RecordOwner(tenant, app.Rules, store.Plugins);
         var isAtHome = item.Event is { } record
             ? record.PartitionKey == tenant
-                || (record.Has(EventTraits.Addressed) && owner.CompartmentsIn(record).Any())
+                || (record.Has(EventTraits.Addressed) && owner.TenantsIn(record).Any())
             : item.Kind?.FollowsOwner(owner, item.Records[0]) == true;
         return isAtHome ? app.Layout.IdOfValue(tenant).Number : null;
     }
@@ -261,7 +261,7 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
                 && store.FindExpiryTriggers(app.Name, key.Entry.Key) is [_, ..] functions
             )
             {
-                functions.ForEach(one => Pauses.Add(one, FairnessKeys.Of(store.Scope.Compartment)));
+                functions.ForEach(one => Pauses.Add(one, FairnessKeys.Of(store.Scope.Tenant)));
                 Expired.Add((line.Offset, line.Number));
                 _quotas.Add(line, app, key with { Kind = null, Indexes = [] }, bytes);
             }
@@ -280,7 +280,7 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
         }
 
         if (
-            store.Scope.Compartment is not null
+            store.Scope.Tenant is not null
             && key is { Kind: null, Prefix.Utf8.IsEmpty: true }
             && (await FindUnknownIndexesAsync(app, key.Partition)).Find(one =>
                 one.Pattern.Matches(key.Entry.Key.Span)
@@ -396,7 +396,7 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
 
     private async ValueTask<bool> IsOwnedAsync(ImportLine line, WorkItem item)
     {
-        var (partition, tenant) = (item.Target.Partition, store.Scope.Compartment);
+        var (partition, tenant) = (item.Target.Partition, store.Scope.Tenant);
         var owner = await store.OwnerInAsync(partition.App);
         if (item.Event is { } record)
         {
@@ -406,7 +406,7 @@ internal sealed class ImportCheck(ScopeStore store, ImportFile file, ImportOptio
                         or EventState.Delayed
                         or EventState.Dead
                 && (item.Target.Once is not { } once || IdempotencyScope.IsRecordKey(once.Key.Span))
-                && (tenant is null || owner.CompartmentsIn(record).All(named => named == tenant))
+                && (tenant is null || owner.TenantsIn(record).All(named => named == tenant))
                 && Accepts(owner.Of(item.Target.Function, record))
                 && await store
                     .Plugins.Of<IEventRecords>()

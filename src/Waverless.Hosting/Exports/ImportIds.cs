@@ -27,7 +27,7 @@ internal sealed class ImportIds(ScopeStore store) : IDisposable
         if (item.Event?.Source is { } id)
         {
             Reserve(id.Source, id.Revision);
-            if (store.Scope.Compartment is not null)
+            if (store.Scope.Tenant is not null)
             {
                 _homes.Add(item.Target.Partition);
                 AddName(line.Number, item.Target, id);

@@ -29,7 +29,7 @@ internal sealed record ImportedKey(
     public static ImportedKey Of(ScopeStore store, StoredApp app, ImportLine line)
     {
         var (key, limits) = (ToStored(store, app, line), store.Node.Commits.Limits);
-        var prefix = app.Rules is null ? 0 : CompartmentKeys.PrefixLength(key.Span);
+        var prefix = app.Rules is null ? 0 : TenantKeys.PrefixLength(key.Span);
         var entry = new KvEntry(
             new(key.Utf8[prefix..]),
             line.Type == "blob" ? default : line.Value,
@@ -111,7 +111,7 @@ internal sealed record ImportedKey(
 
     private static KvKey ToStored(ScopeStore store, StoredApp app, ImportLine line)
     {
-        var (key, tenant) = (line.Key, store.Scope.Compartment);
+        var (key, tenant) = (line.Key, store.Scope.Tenant);
         if (app.Rules is null)
         {
             return tenant is null
@@ -136,9 +136,9 @@ internal sealed record ImportedKey(
         return classes.Of(key.Span) switch
         {
             _ when key.Span.StartsWith("~tenant/"u8) => throw line.Error(
-                $"The key '{key}' is reserved. Omit '{CompartmentKeys.Prefix}' and the tenant."
+                $"The key '{key}' is reserved. Omit '{TenantKeys.Prefix}' and the tenant."
             ),
-            KeyClass.Private => new((byte[])[.. CompartmentKeys.PrefixOf(tenant), .. key.Span]),
+            KeyClass.Private => new((byte[])[.. TenantKeys.PrefixOf(tenant), .. key.Span]),
             KeyClass.Named
                 when new RecordOwner(tenant, app.Rules, store.Plugins).OwnsKey(key.Span) => key,
             _ => throw line.Error(

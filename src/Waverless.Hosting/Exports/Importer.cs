@@ -79,7 +79,7 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
             using var snapshot = await ScopeSnapshot.OpenAsync(store, partition);
             var found = await snapshot
                 .KeysAsync()
-                .Where(one => !DerivedKeys.Contains(CompartmentKeys.Local(one.Key.Span)))
+                .Where(one => !DerivedKeys.Contains(TenantKeys.Local(one.Key.Span)))
                 .Select(_ => "keys")
                 .Concat(
                     snapshot
@@ -204,7 +204,7 @@ internal sealed class Importer(ScopeStore store, ImportFile file, ImportCheck ch
             first.Prefixed(kind.Area + IndexKeys.State),
             await _buffer.CommitOfAsync(first.Partition)
         );
-        if (store.Scope.Compartment is null || !first.Prefix.Span.IsEmpty)
+        if (store.Scope.Tenant is null || !first.Prefix.Span.IsEmpty)
         {
             commit.Put(key.Span, kind.CompleteState);
             return;

@@ -85,7 +85,7 @@ internal sealed partial class ScopeEraser(ScopeStore store)
 
     private static async Task EraseHistoryAsync(ScopeStore store, TimeSpan retention)
     {
-        var (node, tenant) = (store.Node, store.Scope.Compartment!);
+        var (node, tenant) = (store.Node, store.Scope.Tenant!);
         await store.AskNodesAsync("history");
         if (node.Cluster is { } cluster)
         {
@@ -114,7 +114,7 @@ internal sealed partial class ScopeEraser(ScopeStore store)
         var rules = store.Node.RuleStore;
         foreach (
             var (scope, _) in rules
-                .Rules.All.Where(one => one.Key.Key == store.Scope.Compartment)
+                .Rules.All.Where(one => one.Key.Key == store.Scope.Tenant)
                 .ToList()
         )
         {
@@ -166,7 +166,7 @@ internal sealed partial class ScopeEraser(ScopeStore store)
         {
             isFound = true;
             _commit.Delete(entry.Key.Span);
-            if (IsCounted && !DerivedKeys.Contains(CompartmentKeys.Local(entry.Key.Span)))
+            if (IsCounted && !DerivedKeys.Contains(TenantKeys.Local(entry.Key.Span)))
             {
                 store.CountKey(entry.Value);
             }

@@ -39,8 +39,7 @@ internal sealed class ScopeSnapshot(ScopeStore store, PartitionId id, IReadSnaps
     public async IAsyncEnumerable<KvEntry> KeysAsync()
     {
         var entries =
-            store.Scope.Compartment is not { } tenant
-                ? ScanAsync(KvRange.Prefix(default), KeyArea.Data)
+            store.Scope.Tenant is not { } tenant ? ScanAsync(KvRange.Prefix(default), KeyArea.Data)
             : (await store.FindAppAsync(id.App)).Rules is { } rules
                 ? TenantDirectory.ReadAsync(
                     rules,
@@ -113,7 +112,7 @@ internal sealed class ScopeSnapshot(ScopeStore store, PartitionId id, IReadSnaps
     public async IAsyncEnumerable<KvEntry> UnclaimedAsync()
     {
         if (
-            store.Scope.Compartment is not { } tenant
+            store.Scope.Tenant is not { } tenant
             || (await store.FindAppAsync(id.App)).Rules is null
         )
         {

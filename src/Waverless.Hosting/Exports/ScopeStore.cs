@@ -100,7 +100,7 @@ internal sealed class ScopeStore(
         _apps.TryGetValue(name, out var app) ? app : _apps[name] = await ReadAppAsync(name);
 
     public async ValueTask<RecordOwner> OwnerInAsync(string app) =>
-        new(Scope.Compartment, (await FindAppAsync(app)).Rules, Plugins);
+        new(Scope.Tenant, (await FindAppAsync(app)).Rules, Plugins);
 
     public bool Owns(Sql.OutboxEntry entry)
     {
@@ -112,7 +112,7 @@ internal sealed class ScopeStore(
                     == entry
                         .Message.Bind(catalog, entry.App, null)
                         .ContextWith(catalog, entry.App, default)
-                        .Baggage.Compartment
+                        .Baggage.Tenant
             );
     }
 
@@ -168,10 +168,9 @@ internal sealed class ScopeStore(
                 using var snapshot = await Node.Engine.SnapshotAsync(app.IdOf(number), default, ct);
                 if (
                     snapshot.Number > 0
-                    || Scope.Compartment is null
+                    || Scope.Tenant is null
                     || (
-                        app.Rules is not null
-                        && number == app.Layout.IdOfValue(Scope.Compartment).Number
+                        app.Rules is not null && number == app.Layout.IdOfValue(Scope.Tenant).Number
                     )
                 )
                 {
@@ -190,7 +189,7 @@ internal sealed class ScopeStore(
             .Empty.With("step", step)
             .With("id", id)
             .With("app", Scope.App)
-            .With("tenant", Scope.Compartment)
+            .With("tenant", Scope.Tenant)
             .With("version", $"{Lockout?.Version ?? 0}");
         var views = services.GetRequiredService<NodeViews>();
         Nodes = Node.Cluster is { } cluster
@@ -269,7 +268,7 @@ internal sealed class ScopeStore(
     public async Task ReopenAsync()
     {
         await CheckLayoutsAsync();
-        await (Scope.Compartment is null ? SetFencesAsync(isClosed: false) : Task.CompletedTask);
+        await (Scope.Tenant is null ? SetFencesAsync(isClosed: false) : Task.CompletedTask);
         await Node.RuleStore.ChangeAsync(
             RulePage.OfLockouts,
             page => _ = page.Lockouts.Remove(Lockout!) ? 0 : throw Unavailable(Lockouts.Overtaken),
@@ -327,14 +326,12 @@ internal sealed class ScopeStore(
         ).ReadPlanAsync();
         var deployed = Node.Catalog.Current.Apps.GetValueOrDefault(name);
         var layout = plan?.ToPartitioner(name) ?? deployed?.Partitions ?? new(1, []) { Epoch = 0 };
-        var rules = Node.Commits.SystemCommits.Compartments?.RulesOf(Node.Catalog.Current, name);
+        var rules = Node.Commits.SystemCommits.Tenants?.RulesOf(Node.Catalog.Current, name);
         return plan is null or { Step: LayoutStep.None }
             ? new(
                 name,
                 layout,
-                rules is not null && layout.Rules.Contains(PartitionRule.OfCompartments)
-                    ? layout
-                    : rules
+                rules is not null && layout.Rules.Contains(PartitionRule.OfTenants) ? layout : rules
             )
             : throw Repartitioned(name);
     }

@@ -42,7 +42,7 @@ internal sealed class ScopeView(IServiceProvider services) : INodeView
             case "history":
                 services
                     .GetRequiredService<LogRing>()
-                    .Erase(scope.Compartment!, store.Node.Execution.Ids.Last);
+                    .Erase(scope.Tenant!, store.Node.Execution.Ids.Last);
                 break;
             case "resume":
                 return new(
@@ -72,7 +72,7 @@ internal sealed class ScopeView(IServiceProvider services) : INodeView
         return query["step"] == "history" && store.Node.History is { } history
             ? await Views.HistoryErasure.RunAsync(
                 history,
-                () => history.EraseTenantAsync(DataScope.HashOf(scope.Compartment!))
+                () => history.EraseTenantAsync(DataScope.HashOf(scope.Tenant!))
             )
             : new(
                 Encoding.UTF8.GetBytes(

@@ -45,7 +45,7 @@ internal sealed class ContextServices(
         {
             Services = services,
             Carried = services.GetService<CarriedServices>(),
-            Compartments = HostTenantContexts.Create(services),
+            TenantSource = HostTenantContexts.Create(services),
             Hooks = [.. services.GetServices<HeaderHook>()],
             Sources = ContextBehaviors.SourcesOf(
                 behaviors,

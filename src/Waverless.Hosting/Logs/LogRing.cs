@@ -71,7 +71,7 @@ internal sealed class LogRing(TimeProvider time) : ILogTarget
         var line = new LogLine(0, time.GetUtcNow(), level, category, Truncate(text))
         {
             Invocation = call,
-            Tenant = AmbientContext.Current?.KnownCompartment,
+            Tenant = AmbientContext.Current?.KnownTenant,
             Trace = Activity.Current is { IdFormat: ActivityIdFormat.W3C } activity
                 ? activity.TraceId.ToHexString()
                 : null,

@@ -36,7 +36,7 @@ internal sealed class LocksView(Node node) : MergedView<LockList, LockList>("loc
     private static string IdOf(LockState one) => $"{one.Name.Partition}/{one.Name.Key}";
 
     private static ReadOnlySpan<byte> KeyOf(LockState one) =>
-        CompartmentKeys.Local(one.Name.Key.Utf8, TenantRows.Selected).Span;
+        TenantKeys.Local(one.Name.Key.Utf8, TenantRows.Selected).Span;
 
     private string? TenantOf(LockState one) =>
         TenantRows.OfKey(

@@ -67,7 +67,7 @@ internal sealed class DraftRun(Node node, AppVersion version, ILoadedApp loaded)
         {
             var tenant = TenantRule.Select(
                 function,
-                node.Parts.Contexts.CompartmentContext,
+                node.Parts.Contexts.TenantContext,
                 partitionKey
             );
             if (tenant.Error is { } error)
@@ -135,7 +135,7 @@ internal sealed class DraftRun(Node node, AppVersion version, ILoadedApp loaded)
             [
                 .. _preview.Writes.Select(write => new ScriptWrite(
                     Encoding.UTF8.GetString(
-                        Mask(CompartmentKeys.Local(write.Key.Utf8, run.Call.Compartment)).Span
+                        Mask(TenantKeys.Local(write.Key.Utf8, run.Call.Tenant)).Span
                     ),
                     Mask(write.Value),
                     IsDelete: write.Value is null

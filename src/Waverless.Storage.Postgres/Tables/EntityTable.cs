@@ -58,7 +58,7 @@ internal sealed record EntityTable(
 
     /// <summary>Returns whether a stored key can belong to an entity of the type.</summary>
     public bool Matches(ReadOnlySpan<byte> stored) =>
-        Kind.Pattern.Matches(CompartmentKeys.Local(stored));
+        Kind.Pattern.Matches(TenantKeys.Local(stored));
 
     private static string? FindLeak(Type type, SensitiveContract contract)
     {

@@ -42,7 +42,7 @@ internal sealed class TableComparison(TableStore store, PartitionCopy copy, Tabl
         byte[][] prefixes =
         [
             table.Kind.Pattern.LiteralPrefix.ToArray(),
-            Encoding.ASCII.GetBytes(CompartmentKeys.Prefix),
+            Encoding.ASCII.GetBytes(TenantKeys.Prefix),
         ];
         foreach (var prefix in prefixes)
         {

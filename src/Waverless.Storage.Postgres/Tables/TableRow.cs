@@ -29,7 +29,7 @@ internal sealed record TableRow(int Partition, byte[] StoredKey)
     /// <summary>Hash of the tenant and the data, which new code can change without a new revision.</summary>
     public long Hash { get; init; }
 
-    public string Key => Encoding.UTF8.GetString(CompartmentKeys.Local(StoredKey));
+    public string Key => Encoding.UTF8.GetString(TenantKeys.Local(StoredKey));
 
     public bool IsDeletion => Revision == 0;
 
@@ -49,8 +49,8 @@ internal sealed class RowConverter(
     private readonly KeyPartitioner _tenants = new(
         1,
         table.Kind.Rule is { } own
-            ? [PartitionRule.OfCompartments, own]
-            : [PartitionRule.OfCompartments, .. rules]
+            ? [PartitionRule.OfTenants, own]
+            : [PartitionRule.OfTenants, .. rules]
     );
 
     public IReadOnlyList<PartitionRule> Rules => rules;
@@ -64,7 +64,7 @@ internal sealed class RowConverter(
         }
 
         var entry = new KvEntry(
-            new KvKey(CompartmentKeys.Local(key).ToArray()),
+            new KvKey(TenantKeys.Local(key).ToArray()),
             stored.AsMemory(^StoredValue.Bytes(stored).Length..),
             StoredValue.Revision(stored),
             StoredValue.DeadlineMs(stored)

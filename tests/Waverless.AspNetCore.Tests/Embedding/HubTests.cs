@@ -64,7 +64,7 @@ public sealed class HubTests
         var (answer, context) = Assert.Single(left);
         Assert.Equal("north: eva north front", answer);
         await Eventually.HoldsAsync(() => context.Sender is null);
-        Assert.Null(context.Compartment.Key);
+        Assert.Null(context.Tenant.Key);
 
         await max.StopAsync();
         await Eventually.HoldsAsync(() => left.Count == 2);

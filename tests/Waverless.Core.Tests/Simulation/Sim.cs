@@ -53,7 +53,7 @@ internal sealed class Sim
     public List<TestApp> Apps { get; } = [];
 
     /// <summary>Null if the nodes have no tenants.</summary>
-    public Invocations.ICompartmentSource? Tenants { get; set; }
+    public Invocations.ITenantSource? Tenants { get; set; }
 
     /// <summary>Runtime with the apps' functions, which is kept when nodes restart.</summary>
     public ScriptedRuntime Runtime { get; } = new();

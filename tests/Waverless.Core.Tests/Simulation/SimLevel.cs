@@ -66,13 +66,13 @@ internal sealed class SimLevel
     }
 
     /// <param name="tenants">Null if the node has no tenants.</param>
-    public ContextRule CreateContexts(ICompartmentSource? tenants = null)
+    public ContextRule CreateContexts(ITenantSource? tenants = null)
     {
         var services = new ServiceCollection().BuildServiceProvider();
         return new(Behaviors)
         {
             Services = services,
-            Compartments = tenants,
+            TenantSource = tenants,
             Sources = ContextBehaviors.SourcesOf(Behaviors, services, () => new CultureSource()),
         };
     }

@@ -74,10 +74,6 @@ internal sealed class Notes(string prefix = Notes.KeyPrefix)
     private sealed class LastRun(Invocation call) : ICommitParticipant
     {
         public void Append(Commit commit, PartitionId home, in InvocationResult result) =>
-            commit.Put(
-                KeyOf(call.Compartment, "last"),
-                call.Payload.Bytes.ToArray(),
-                KeyArea.System
-            );
+            commit.Put(KeyOf(call.Tenant, "last"), call.Payload.Bytes.ToArray(), KeyArea.System);
     }
 }

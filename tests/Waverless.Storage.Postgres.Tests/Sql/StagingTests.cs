@@ -85,7 +85,7 @@ public sealed class StagingTests
                     commit.Put(((KvKey)$"~tenant/acme/{key}").Span, default);
                     commit.LimitTenant(
                         "acme",
-                        new(1, [Apps.PartitionRule.OfCompartments]),
+                        new(1, [Apps.PartitionRule.OfTenants]),
                         new() { Keys = 1 }
                     );
                     break;

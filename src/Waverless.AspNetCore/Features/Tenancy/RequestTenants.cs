@@ -23,7 +23,7 @@ internal static class RequestTenants
         }
 
         // The callback can use a service that asks for the tenant again.
-        var without = AmbientContext.BeginWithoutCompartment();
+        var without = AmbientContext.BeginWithoutTenant();
         try
         {
             return read(http) is { Length: > 0 } text ? tenants.ParseOnly([text]) : default;
@@ -38,17 +38,14 @@ internal static class RequestTenants
     /// <exception cref="InvocationRefusedException">The calling code has another tenant.</exception>
     public static void Enter(this TenantSettings tenants, HttpContext http)
     {
-        var key = TenantRule.ForUser(
-            tenants.OfRequest(http),
-            AmbientCompartment.As(tenants.IdType).Key
-        );
-        AmbientContext.BeginTenant(new(key, CompartmentAccess.Denied));
+        var key = TenantRule.ForUser(tenants.OfRequest(http), AmbientTenant.As(tenants.IdType).Key);
+        AmbientContext.BeginTenant(new(key, TenantAccess.Denied));
     }
 
     /// <summary>Responds to a request without a tenant. Returns null if there is a tenant.</summary>
     public static Task? RejectMissing(HttpContext http)
     {
-        if (AmbientCompartment.Current.Key is not null)
+        if (AmbientTenant.Current.Key is not null)
         {
             return null;
         }

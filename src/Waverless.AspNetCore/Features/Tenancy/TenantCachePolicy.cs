@@ -49,7 +49,7 @@ internal sealed class TenantCachePolicy(NodeAccess node) : IOutputCachePolicy
     {
         if (node.Tenants is not null)
         {
-            yield return new(Name, AmbientCompartment.Current.Key ?? "");
+            yield return new(Name, AmbientTenant.Current.Key ?? "");
         }
 
         var function = FunctionOf(http)?.Manifest;

@@ -27,7 +27,7 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
             : null;
         var after = _classes
             ?.Rules.Select(rule => rule.Pattern.Text)
-            .Append(CompartmentKeys.Prefix)
+            .Append(TenantKeys.Prefix)
             .ToHashSet();
         if (after?.SetEquals(before ?? []) ?? before is null)
         {
@@ -73,7 +73,7 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
     /// <summary>Returns a key that has no tenant and is not shared, or null.</summary>
     public async Task<string?> FindOrphanAsync(int number)
     {
-        var ofTenants = KvRange.Prefix(CompartmentKeys.Prefix);
+        var ofTenants = KvRange.Prefix(TenantKeys.Prefix);
         return await FindAsync(number, new(default, ofTenants.From, int.MaxValue))
             ?? await FindAsync(number, new(ofTenants.To, default, int.MaxValue));
     }
@@ -118,7 +118,7 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
         {
             foreach (var (pattern, _) in _classes.Rules)
             {
-                byte[] prefix = [.. CompartmentKeys.PrefixOf(tenant), .. pattern.LiteralPrefix];
+                byte[] prefix = [.. TenantKeys.PrefixOf(tenant), .. pattern.LiteralPrefix];
                 if (await FindAsync(number, KvRange.Prefix(new(prefix))) is { } hidden)
                 {
                     return $"The stored key {hidden} would be hidden from its tenant. Remove "
@@ -132,7 +132,7 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
 
     private ValueTask<SortedSet<string>> ListAsync(int number) =>
         TenantDirectory.ListAsync(
-            [PartitionRule.OfCompartments],
+            [PartitionRule.OfTenants],
             range => store.ScanAsync(number, KeyArea.Data, range)
         );
 
@@ -142,7 +142,7 @@ internal sealed class TenantSurvey(LayoutStore store, AppManifest version)
             .AllAsync(number, KeyArea.Data, range)
             .Where(entry =>
                 !_classes!.IsReachable(entry.Key.Span)
-                && !DerivedKeys.Contains(CompartmentKeys.Local(entry.Key.Span))
+                && !DerivedKeys.Contains(TenantKeys.Local(entry.Key.Span))
             )
             .Select(entry => KeyText.Format(entry.Key.Span))
             .FirstOrDefaultAsync();

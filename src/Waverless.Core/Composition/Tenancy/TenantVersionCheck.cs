@@ -8,7 +8,7 @@ internal sealed class TenantVersionCheck : IVersionCheck
 {
     /// <summary>Returns whether a version or the layout of the data has tenants.</summary>
     public bool IsNeeded(AppManifest version, PartitionLayout? stored) =>
-        version.Tenancy is not null || stored?.Rules.Contains(PartitionRule.OfCompartments) == true;
+        version.Tenancy is not null || stored?.Rules.Contains(PartitionRule.OfTenants) == true;
 
     public Task CheckAsync(
         LayoutStore store,
@@ -23,7 +23,7 @@ internal sealed class TenantVersionCheck : IVersionCheck
         }.CheckAsync(known, isDeployed);
 
     public async Task<string?> FindUnreachableAsync(LayoutStore store, DeployedApp app) =>
-        app.Manifest.HasCompartments
+        app.Manifest.HasTenants
         && await new TenantSurvey(store, app.Manifest).FindOrphanAsync(0) is { } orphan
             ? $"An earlier version has stored the key {orphan} without a tenant. Share the key, or "
                 + "move it below '~tenant/TENANT/' with the management API"

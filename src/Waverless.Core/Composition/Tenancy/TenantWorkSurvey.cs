@@ -32,7 +32,7 @@ internal sealed class TenantWorkSurvey(LayoutStore store, AppManifest version, i
                 TimerRecord.Decode(entry.Value.Span)?.Context.Baggage is { } baggage
                 && (
                     IsRemoval
-                        ? baggage.Compartment is not null
+                        ? baggage.Tenant is not null
                         : baggage.CarriedTenant is not null && !TimerNames.IsShared(name)
                 )
             )
@@ -83,7 +83,7 @@ internal sealed class TenantWorkSurvey(LayoutStore store, AppManifest version, i
             && (!WorkflowInput.IsIn(record.Key.Span) || WorkflowInput.IsStartIn(record.Key.Span))
             && (
                 IsRemoval
-                    ? record.Context.Baggage.Compartment is not null
+                    ? record.Context.Baggage.Tenant is not null
                     : !record.Kind.IsKeyChange()
                         && LosesCarried(function, record.Context, record.PartitionKey)
             );

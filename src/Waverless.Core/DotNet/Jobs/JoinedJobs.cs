@@ -18,10 +18,10 @@ internal sealed class JoinedJobs(Func<NodeJobs> jobs, INodeSource node, IWorkOut
     private bool _isUnconfined;
 
     /// <summary>The tenant of the calling code. Null if the code sees all jobs.</summary>
-    private AmbientCompartment? Tenant =>
+    private AmbientTenant? Tenant =>
         !_isUnconfined
         && Commits.Contexts.Tenants is { } tenants
-        && AmbientCompartment.As(tenants.IdType) is { IsAcross: false } caller
+        && AmbientTenant.As(tenants.IdType) is { IsAcross: false } caller
             ? caller
             : null;
 
@@ -78,7 +78,7 @@ internal sealed class JoinedJobs(Func<NodeJobs> jobs, INodeSource node, IWorkOut
             function,
             options ?? JobOptions.Default,
             payload,
-            sender: Commits.Contexts.CompartmentContext
+            sender: Commits.Contexts.TenantContext
         );
         await SendAsync(
             null,

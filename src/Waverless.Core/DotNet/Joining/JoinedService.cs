@@ -97,7 +97,7 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
         messages
             .Where(one => one.Options.OrderingKey is not null)
             .Select(one =>
-                one.Bind(Commits.Catalog, app, null, Commits.Contexts.CompartmentContext) with
+                one.Bind(Commits.Catalog, app, null, Commits.Contexts.TenantContext) with
                 {
                     Target = one.Resolve(app),
                 }

@@ -155,7 +155,7 @@ internal sealed class JoinedStore(Func<AppKvStore> store, INodeSource node, IWor
         var taken = await run.AcquireLockAsync(key, mode, ct);
         var holder = RunOf(run).Locks?.Find(taken.Id) ?? throw RunOf(run).LockLost();
         var held = new KvLock(
-            new(CompartmentKeys.Local(holder.Name.Key.Utf8, run.Call.PartitionKey)),
+            new(TenantKeys.Local(holder.Name.Key.Utf8, run.Call.PartitionKey)),
             mode,
             taken.Token,
             holder.Record,

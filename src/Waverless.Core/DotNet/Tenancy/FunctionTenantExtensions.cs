@@ -20,7 +20,7 @@ public static class FunctionTenantExtensions
     public static string? GetSenderTenant(this FunctionContext context)
     {
         ArgumentNullException.ThrowIfNull(context);
-        return FairnessKeys.Of(context.Call.Compartment ?? context.Call.CurrentBaggage.Compartment);
+        return FairnessKeys.Of(context.Call.Tenant ?? context.Call.CurrentBaggage.Tenant);
     }
 
     internal static void Apply(SettingTarget target, TenantMode mode)

@@ -130,7 +130,7 @@ internal sealed class JoinedTimers(Func<string> app, INodeSource node, IWorkOutb
     private AppTimers OfTenant(Type? idType)
     {
         var given = _key is null ? null : TenantSettings.Respell(TenantIds.Encode(_key), idType);
-        var key = AmbientCompartment.As(idType).Demand(nameof(ITimers), given);
+        var key = AmbientTenant.As(idType).Demand(nameof(ITimers), given);
         return InScope(new AppTimers(App, Commits, Ready, FairnessKeys.Of(key)));
     }
 

@@ -40,7 +40,7 @@ internal sealed class UnitCaller
         DemandSaved();
     }
 
-    public bool IsAcrossTenants { get; } = AmbientCompartment.Current.IsAcross;
+    public bool IsAcrossTenants { get; } = AmbientTenant.Current.IsAcross;
 
     /// <summary>Returns whether a service scope belongs to the caller, and so outlives each run.</summary>
     public bool Owns(IServiceProvider scope) =>

@@ -104,7 +104,7 @@ internal sealed class UnitOfWork(
             );
         if (
             (_app is not null && _app != call.Address.App)
-            || ((InvocationHost)context.Host).Run.SelectedCompartment is not null
+            || ((InvocationHost)context.Host).Run.SelectedTenant is not null
             || (_key is not null && call.App!.Manifest.EncodeKey(_key) != call.PartitionKey)
         )
         {

@@ -49,7 +49,7 @@ internal sealed class FormerRecords(CommitPipeline commits, TimeSpan retention)
 
         var current = (
             message.PartitionIn(commits.Catalog, app),
-            RecordScope.In(target.Partitions, message.PartitionKey, message.KeyCompartment)
+            RecordScope.In(target.Partitions, message.PartitionKey, message.KeyTenant)
         );
         var places = PlacesOf(
             target.Partitions,
@@ -58,7 +58,7 @@ internal sealed class FormerRecords(CommitPipeline commits, TimeSpan retention)
             layout => message.PartitionIn(target, layout)
         );
         places = KeySpellings.OtherOf(target, message) is { } other
-            ? places.Union(PlacesOfSpelling(target.Partitions, other, message.KeyCompartment))
+            ? places.Union(PlacesOfSpelling(target.Partitions, other, message.KeyTenant))
             : places;
         return target.OtherNamesOf(message.Target.Function) is [_, ..] names
             ? WithNames(places.Prepend(current), names).Skip(1)
@@ -148,7 +148,7 @@ internal sealed class FormerRecords(CommitPipeline commits, TimeSpan retention)
         var places = await SearchAsync(
             target.App,
             function,
-            message.KeyCompartment,
+            message.KeyTenant,
             scope => IdempotencyScope.OfMessage(message, app, scope),
             ct
         );

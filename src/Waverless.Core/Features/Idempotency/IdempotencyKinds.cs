@@ -16,7 +16,7 @@ internal static class IdempotencyKinds
 
     private static RecordClaim ClaimOfKey(RecordOwner owner, ReadOnlySpan<byte> key)
     {
-        if (owner.Compartment is not { } tenant)
+        if (owner.Tenant is not { } tenant)
         {
             return new(true);
         }

@@ -125,7 +125,7 @@ internal sealed class IdempotentBatch(CommitPipeline commits, FormerRecords form
             first is null
                 ? former.PlacesOf(layout, (home, scope), key, one => one.IdOfValue(key).Number)
                 : former
-                    .PlacesOf(app, first with { KeyCompartment = scope.Tenant })
+                    .PlacesOf(app, first with { KeyTenant = scope.Tenant })
                     .Where(at => at.Scope.Function is null)
         );
     }

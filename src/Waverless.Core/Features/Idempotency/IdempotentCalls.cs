@@ -61,7 +61,7 @@ internal sealed class IdempotentCalls(
         if (
             commits.Lockouts.FindRefusal(
                 function.Address.App,
-                function.NeedsTenant() ? key : request.Baggage.Compartment
+                function.NeedsTenant() ? key : request.Baggage.Tenant
             ) is
             { } closed
         )
@@ -103,7 +103,7 @@ internal sealed class IdempotentCalls(
             )
             {
                 WithoutMethod = withoutMethod,
-                Tenant = function.NeedsTenant() ? null : request.Baggage.Compartment,
+                Tenant = function.NeedsTenant() ? null : request.Baggage.Tenant,
                 JobKey = mayBeJob
                     ? IdempotencyScope.OfMessage(principal, function.Address, request.Key, at.Scope)
                     : null,

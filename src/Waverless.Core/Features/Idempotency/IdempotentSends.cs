@@ -17,11 +17,11 @@ internal sealed class IdempotentSends(ContextRule contexts, FormerRecords former
         Message message,
         in WorkContext writer
     ) =>
-        message is { Options.IdempotencyKey: not null, KeyCompartment: null }
+        message is { Options.IdempotencyKey: not null, KeyTenant: null }
         && contexts.TenantOfKey(message.ContextWith(catalog, app, writer).Baggage) is { } tenant
             ? message with
             {
-                KeyCompartment = tenant,
+                KeyTenant = tenant,
             }
             : message;
 
@@ -68,7 +68,7 @@ internal sealed class IdempotentSends(ContextRule contexts, FormerRecords former
     {
         if (draft.Message is { Options.IdempotencyKey: not null } message)
         {
-            var scope = RecordScope.In(draft.Layout, message.PartitionKey, message.KeyCompartment);
+            var scope = RecordScope.In(draft.Layout, message.PartitionKey, message.KeyTenant);
             draft.Once = new(
                 IdempotencyScope.OfMessage(message, draft.SenderApp, scope),
                 (long)former.Retention.TotalMilliseconds,

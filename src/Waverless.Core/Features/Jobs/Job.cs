@@ -97,7 +97,7 @@ public sealed record Job
     internal string? Tenant { get; init; }
 
     /// <summary>Returns whether code in a host with tenants may read and cancel the job.</summary>
-    internal bool IsVisibleTo(AmbientCompartment caller, CatalogSnapshot catalog) =>
+    internal bool IsVisibleTo(AmbientTenant caller, CatalogSnapshot catalog) =>
         caller.IsAcross
         || (
             Tenant is not null

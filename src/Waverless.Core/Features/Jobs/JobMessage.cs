@@ -49,10 +49,7 @@ internal static class JobMessage
         }
 
         message = message.Bind(catalog, app ?? target.App, inherited, sender);
-        key = JobId.KeyFor(
-            message.ContextWith(catalog, target.App, sender).Baggage.Compartment,
-            key
-        );
+        key = JobId.KeyFor(message.ContextWith(catalog, target.App, sender).Baggage.Tenant, key);
         return new JobId(key, (message with { Spread = key }).PartitionIn(catalog, target.App));
     }
 

@@ -454,7 +454,7 @@ internal sealed class JobRecords(
             StackTrace = record.StackTrace,
             User = tag.User,
             OwnTags = WorkTags.In(record.Context.Baggage),
-            Tenant = catalog.Current.CompartmentOf(home.App, record),
+            Tenant = catalog.Current.TenantOf(home.App, record),
         };
 
     private static DateTimeOffset Time(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(ms);

@@ -32,7 +32,7 @@ internal sealed record OutputAddress(string? Tenant, string Function, string Id,
 
     public static OutputAddress Of(Workflow run, string storedFunction) =>
         new(
-            WorkflowIds.TenantOf(run.StoredId) ?? run.Context.Baggage.Compartment,
+            WorkflowIds.TenantOf(run.StoredId) ?? run.Context.Baggage.Tenant,
             storedFunction,
             run.StoredId,
             run.CreatedAt.ToUnixTimeMilliseconds()

@@ -38,7 +38,7 @@ internal sealed class OutputWriters(JobRuns jobs, OutputMetrics metrics) : IPlug
             throw OutputWriter.Ended(run.Call);
         }
 
-        var tenant = run.Catalog.CompartmentOf(run.Call.Address.App, run.Call.Event!);
+        var tenant = run.Catalog.TenantOf(run.Call.Address.App, run.Call.Event!);
         return run.Attach(
             In(run).Create(run, new(tenant, "", job.Key, 0), 0, null, run.Log.WithoutSecrets)
         );

@@ -58,7 +58,7 @@ internal sealed record FoundWork(
             TimeOf(flow.CreatedAt) + Encoding.Latin1.GetString(statusKey),
             flow.Function.Function,
             (int)flow.State,
-            tenant ?? flow.Context.Baggage.Compartment,
+            tenant ?? flow.Context.Baggage.Tenant,
             flow.Tags
         )
         {

@@ -26,7 +26,7 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
 
     private CommitPipeline Commits => node.Commits;
 
-    private AmbientCompartment Caller => AmbientCompartment.As(Commits.Contexts.Tenants?.IdType);
+    private AmbientTenant Caller => AmbientTenant.As(Commits.Contexts.Tenants?.IdType);
 
     public async ValueTask<JobPage> ListJobsAsync(JobSearch search, CancellationToken ct = default)
     {
@@ -50,7 +50,7 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
 
     public async ValueTask<JobPage> ListJobsAsync(
         JobSearch search,
-        AmbientCompartment caller,
+        AmbientTenant caller,
         CancellationToken ct
     )
     {
@@ -62,7 +62,7 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
 
     public async ValueTask<WorkflowPage> ListWorkflowsAsync(
         WorkflowSearch search,
-        AmbientCompartment caller,
+        AmbientTenant caller,
         CancellationToken ct
     )
     {
@@ -136,7 +136,7 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
 
     private async ValueTask<(List<T>, string?)> ListAsync<T>(
         WorkSearch search,
-        AmbientCompartment caller,
+        AmbientTenant caller,
         CancellationToken ct
     )
     {
@@ -163,7 +163,7 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
 
     private async ValueTask<SearchFilter> OpenAsync(
         WorkSearch search,
-        AmbientCompartment caller,
+        AmbientTenant caller,
         CancellationToken ct
     )
     {
@@ -192,7 +192,7 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
         return filter;
     }
 
-    private string? TenantOf(WorkSearch search, AmbientCompartment caller)
+    private string? TenantOf(WorkSearch search, AmbientTenant caller)
     {
         if (Commits.Contexts.Tenants is not { } tenants)
         {

@@ -16,10 +16,10 @@ public interface ICurrentTenant
 
 internal sealed class CurrentTenant(TenantSettings tenants) : ICurrentTenant
 {
-    public bool HasTenant => AmbientCompartment.Current.Key is not null;
+    public bool HasTenant => AmbientTenant.Current.Key is not null;
 
     public string Id =>
-        FairnessKeys.Of(AmbientCompartment.As(tenants.IdType).Key)
+        FairnessKeys.Of(AmbientTenant.As(tenants.IdType).Key)
         ?? throw new InvalidOperationException(
             "The calling code has no tenant. Use TenantScope.Begin, or check HasTenant first."
         );

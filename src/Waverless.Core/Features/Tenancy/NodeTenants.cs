@@ -55,7 +55,7 @@ internal sealed class NodeTenants(
             if (TenantApps().Any(app => import.Scope.Matches(app.Manifest.Name, null)))
             {
                 found.Add(
-                    import.Scope.Compartment
+                    import.Scope.Tenant
                         ?? throw new StorageException(StorageError.Unavailable, import.Reason)
                 );
             }
@@ -71,7 +71,7 @@ internal sealed class NodeTenants(
     {
         CallerContext.Leave();
         var key = Respell(TenantIds.Encode(tenant))!;
-        if (Respell(AmbientCompartment.Current.Key) != key)
+        if (Respell(AmbientTenant.Current.Key) != key)
         {
             RequireAcross($"The usage of the tenant '{tenant}'");
         }
@@ -101,7 +101,7 @@ internal sealed class NodeTenants(
 
     public static void RequireAcross(string subject)
     {
-        if (!AmbientCompartment.Current.IsAcross)
+        if (!AmbientTenant.Current.IsAcross)
         {
             throw new InvalidOperationException(
                 $"{subject} is not available to this code. "
@@ -129,7 +129,7 @@ internal sealed class NodeTenants(
         CancellationToken ct
     ) =>
         TenantDirectory.ReadAsync(
-            CompartmentLayouts.Of(app),
+            TenantLayouts.Of(app),
             tenant,
             range => commits.Engine.ScanAsync(app.Partitions.IdOfValue(tenant), range, default, ct)
         );

@@ -12,7 +12,7 @@ internal static class TenantApps
     {
         /// <summary>Null if the app has no tenants.</summary>
         public KeyClasses? KeyClasses =>
-            app.Manifest.HasCompartments
+            app.Manifest.HasTenants
                 ? Classes.GetValue(app.Manifest, static manifest => KeyClasses.Of(manifest)!)
                 : null;
     }
@@ -21,7 +21,7 @@ internal static class TenantApps
     {
         /// <summary>The declared timer if it fires for each tenant. Otherwise null.</summary>
         public FunctionTimer? TenantTimer =>
-            function is { Manifest.Tenants: TenantMode.Each, App.Manifest.HasCompartments: true }
+            function is { Manifest.Tenants: TenantMode.Each, App.Manifest.HasTenants: true }
                 ? function.Manifest.Timer
                 : null;
     }

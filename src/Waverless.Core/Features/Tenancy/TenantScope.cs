@@ -9,7 +9,7 @@ public sealed class TenantScope : IDisposable
 {
     private readonly AmbientContext _ambient;
 
-    private TenantScope(AmbientCompartment tenant) => _ambient = AmbientContext.BeginTenant(tenant);
+    private TenantScope(AmbientTenant tenant) => _ambient = AmbientContext.BeginTenant(tenant);
 
     /// <summary>Begins a scope for one tenant, which lasts until it is disposed.</summary>
     /// <param name="tenant">Id of the tenant.</param>
@@ -20,7 +20,7 @@ public sealed class TenantScope : IDisposable
     /// <summary>Begins a scope without a tenant, in which lists and stores cover all tenants.</summary>
     /// <remarks>Keys have their stored names, such as <c>~tenant/acme/invoice_1</c>.</remarks>
     /// <exception cref="InvalidOperationException">The caller is a function of a tenant.</exception>
-    public static TenantScope BeginAcross() => new(new(null, CompartmentAccess.Across));
+    public static TenantScope BeginAcross() => new(new(null, TenantAccess.Across));
 
     /// <summary>Restores the previous tenant, and ends the scopes inside this scope.</summary>
     public void Dispose() => _ambient.EndWithInner();

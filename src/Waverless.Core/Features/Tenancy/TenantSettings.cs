@@ -7,7 +7,7 @@ using Waverless.Runtime;
 namespace Waverless.Tenancy;
 
 /// <summary>The declarations of <c>UseTenants</c>. Unchanged after the host has been built.</summary>
-internal sealed class TenantSettings : ICompartmentRule
+internal sealed class TenantSettings : IAppsWithTenants
 {
     /// <summary>Names of the apps without tenants.</summary>
     public HashSet<string> Excluded { get; } = new(StringComparer.Ordinal);
@@ -89,7 +89,7 @@ internal sealed class TenantSettings : ICompartmentRule
             {
                 IsKeyed = true,
                 KeyType = IdType,
-                Rules = [.. app.Rules, PartitionRule.OfCompartments],
+                Rules = [.. app.Rules, PartitionRule.OfTenants],
                 Tenancy = new([
                     .. Shared.Where(one => one.App == app.Name).Select(one => one.Pattern),
                 ]),

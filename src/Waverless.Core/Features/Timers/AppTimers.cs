@@ -132,7 +132,7 @@ internal sealed class AppTimers(
         {
             return await commits.Lockouts.ReadWholeAsync(
                 app,
-                AmbientCompartment.As(commits.Contexts.Tenants?.IdType).Key ?? scope,
+                AmbientTenant.As(commits.Contexts.Tenants?.IdType).Key ?? scope,
                 () => ListAsync(homes, scope, tenant, after, limit, ct)
             );
         }
@@ -251,7 +251,7 @@ internal sealed class AppTimers(
         if (
             TimerRecord.Decode(into.WrittenSpan) is not { } timer
             || timer.Function != function
-            || (AmbientCompartment.Current.Key is { } tenant && timer.PartitionKey != tenant)
+            || (AmbientTenant.Current.Key is { } tenant && timer.PartitionKey != tenant)
         )
         {
             return null;
@@ -289,7 +289,7 @@ internal sealed class AppTimers(
                 Scope = TimerKeys.ScopeOf(key),
                 Tenant = TimerNames.IsShared(name) ? null : tenant,
                 FairnessKey = record.FairnessKey,
-                SenderTenant = record.Context.Baggage.Compartment,
+                SenderTenant = record.Context.Baggage.Tenant,
             }
             : null;
 

@@ -39,7 +39,7 @@ internal sealed class NodeWorkflows(
 
     public WorkflowStarter Starter => new(this, commits, jobs, ready, _markers);
 
-    private AmbientCompartment Caller => AmbientCompartment.As(commits.Contexts.Tenants?.IdType);
+    private AmbientTenant Caller => AmbientTenant.As(commits.Contexts.Tenants?.IdType);
 
     public async ValueTask<string> StartAsync(
         string function,

@@ -55,7 +55,7 @@ internal sealed partial class AppKvStore(
     private bool IsClosed =>
         commits.Lockouts.WereUsed
         && app != PartitionId.MetadataApp
-        && commits.Lockouts.FindRefusal(app, AmbientCompartment.Current.Key) is not null;
+        && commits.Lockouts.FindRefusal(app, AmbientTenant.Current.Key) is not null;
 
     private bool IsOpen
     {
@@ -167,7 +167,7 @@ internal sealed partial class AppKvStore(
                 MarkBlobs(
                     StorePartition.ScanAsync(commits, app, Layouts, scan.NamedPartition, range, ct)
                 ),
-            compartment: null,
+            tenant: null,
             ct
         );
     }
@@ -176,7 +176,7 @@ internal sealed partial class AppKvStore(
     public async ValueTask<KvScanPage> ScanAsync(
         KvScan scan,
         Func<KvRange, ValueTask<KvPage>> read,
-        string? compartment,
+        string? tenant,
         CancellationToken ct
     )
     {
@@ -191,7 +191,7 @@ internal sealed partial class AppKvStore(
             layouts.IsKeyed && scan.NamedPartition is null
                 ? new PartitionId(app, -1)
                 : IdOf(layouts, scan.Partition);
-        var tokens = await ScanToken.CreateAsync(commits.Engine, partition, compartment, ct);
+        var tokens = await ScanToken.CreateAsync(commits.Engine, partition, tenant, ct);
         var range = scan.Continuation is { } text
             ? tokens.Parse(scan.Range, text, commits.Limits.KeyBytesMax)
             : scan.Range;

@@ -217,15 +217,8 @@ internal sealed class CommitPipeline(
     )
     {
         var (commit, _, app, _, partition, snapshot, nowMs, delayed) = built;
-        var compartment = origin.Context.Baggage.Compartment;
-        var closed = system.Guard(
-            commit,
-            snapshot,
-            app,
-            compartment,
-            origin.InheritedKey,
-            origin.Began
-        );
+        var tenant = origin.Context.Baggage.Tenant;
+        var closed = system.Guard(commit, snapshot, app, tenant, origin.InheritedKey, origin.Began);
         if (
             (closed ?? system.AddQuota(commit, snapshot, app, origin.Function is not null)) is
             { } refusal

@@ -94,9 +94,9 @@ internal readonly ref struct EventMatcher(
     )
     {
         var context = origin.ContextOf(key);
-        return owner?.Manifest.HasCompartments != true
+        return owner?.Manifest.HasTenants != true
             ? context
-            : context.InCompartment(WorkKeys.InDataKey(owner.Declared, key));
+            : context.InTenant(WorkKeys.InDataKey(owner.Declared, key));
     }
 
     private static bool IsTriggered(TriggerTarget target, in CommitOperation operation) =>
@@ -158,7 +158,7 @@ internal readonly ref struct EventMatcher(
             Key = isLocal ? commit.Buffer.MemoryOf(operation.Key) : Qualified(operation.Key),
             Cascade = origin.Cascade with { Depth = depth },
             Context = ContextOf(
-                pipeline.Contexts.Compartments is null
+                pipeline.Contexts.TenantSource is null
                     ? null
                     : pipeline.Catalog.Apps.GetValueOrDefault(partition.App),
                 origin,

@@ -32,7 +32,7 @@ internal static class LayoutWaits
 
         if (commits.Lockouts.WereUsed && app != PartitionId.MetadataApp)
         {
-            commits.Lockouts.ThrowIfClosed(app, AmbientCompartment.Current.Key);
+            commits.Lockouts.ThrowIfClosed(app, AmbientTenant.Current.Key);
         }
 
         if (app is null)

@@ -6,7 +6,7 @@ using Waverless.Kv.Transfer;
 
 namespace Waverless.Kv;
 
-/// <summary>Refuses access to a closed compartment from another compartment, or from none.</summary>
+/// <summary>Refuses access to a closed tenant from another tenant, or from none.</summary>
 internal static class LockoutChecks
 {
     /// <summary>Returns the rejection of a bound message, or null.</summary>
@@ -19,14 +19,14 @@ internal static class LockoutChecks
         commits.Lockouts.WereUsed
         && commits.Lockouts.FindRefusal(
             message.Resolve(app).App,
-            message.ContextWith(commits.Catalog, app, sender).Baggage.Compartment
+            message.ContextWith(commits.Catalog, app, sender).Baggage.Tenant
         )
             is { } reason
             ? CommitResult.Rejected(CommitRejection.Unavailable, reason)
             : null;
 
     /// <summary>Returns the partition in which to read a stored key.</summary>
-    /// <exception cref="StorageException">The key's app or compartment is closed.</exception>
+    /// <exception cref="StorageException">The key's app or tenant is closed.</exception>
     public static PartitionId OpenPartitionOf(
         this CommitPipeline commits,
         string app,
@@ -43,7 +43,7 @@ internal static class LockoutChecks
         ReadOnlySpan<byte> key
     ) =>
         commits.Lockouts is { WereUsed: true, Active.Count: > 0 } lockouts
-            ? lockouts.FindRefusal(app, CompartmentOf(commits, app, key))
+            ? lockouts.FindRefusal(app, TenantOf(commits, app, key))
             : null;
 
     /// <summary>Returns why a scan of stored keys can have read part of an import, or null.</summary>
@@ -59,15 +59,15 @@ internal static class LockoutChecks
             if (
                 import.Scope.Matches(partition.App, null)
                 && (
-                    import.Scope.Compartment is not { } compartment
+                    import.Scope.Tenant is not { } tenant
                     || (
-                        commits.SystemCommits.Compartments?.RulesOf(commits.Catalog, partition.App)
+                        commits.SystemCommits.Tenants?.RulesOf(commits.Catalog, partition.App)
                             is { } rules
                         && AppLayouts
                             .Of(commits.Catalog, partition.App)
-                            .Stored.IdOfValue(compartment)
+                            .Stored.IdOfValue(tenant)
                             .Number == partition.Number
-                        && rules.CanContain(range.From.Span, range.To.Span, compartment)
+                        && rules.CanContain(range.From.Span, range.To.Span, tenant)
                     )
                 )
             )
@@ -88,7 +88,7 @@ internal static class LockoutChecks
     ) =>
         commits.Lockouts.ImportsSince(began) is [] || app == PartitionId.MetadataApp
             ? null
-            : commits.Lockouts.FindImport(app, CompartmentOf(commits, app, key), began);
+            : commits.Lockouts.FindImport(app, TenantOf(commits, app, key), began);
 
     /// <summary>Ends a watch before a change that can be part of an import.</summary>
     /// <param name="commits">The node's pipeline.</param>
@@ -111,19 +111,15 @@ internal static class LockoutChecks
         }
     }
 
-    /// <summary>Fails a scan whose page has a stored key of a closed compartment.</summary>
+    /// <summary>Fails a scan whose page has a stored key of a closed tenant.</summary>
     public static ValueTask<KvPage> IfOpenAsync(
         this CommitPipeline commits,
         string app,
         ValueTask<KvPage> reading
     ) => commits.Lockouts.Active.Count > 0 ? CheckAsync(commits, app, reading) : reading;
 
-    private static string CompartmentOf(
-        CommitPipeline commits,
-        string app,
-        ReadOnlySpan<byte> key
-    ) =>
-        commits.SystemCommits.Compartments?.RulesOf(commits.Catalog, app) is { } rules
+    private static string TenantOf(CommitPipeline commits, string app, ReadOnlySpan<byte> key) =>
+        commits.SystemCommits.Tenants?.RulesOf(commits.Catalog, app) is { } rules
             ? Encoding.UTF8.GetString(rules.ValueIn(key))
             : "";
 

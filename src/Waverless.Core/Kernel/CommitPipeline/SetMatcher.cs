@@ -96,7 +96,7 @@ internal sealed class SetMatcher(
                 !operation.ChangesData
                 || operation is { Tag: CommitTag.DeleteIfRevision, Number: 0 }
                 || keys.PatternOf(operation.Key) is not { } pattern
-                || (!app.Manifest.HasCompartments && keys.CompartmentLength(operation.Key) > 0)
+                || (!app.Manifest.HasTenants && keys.TenantLength(operation.Key) > 0)
             )
             {
                 continue;

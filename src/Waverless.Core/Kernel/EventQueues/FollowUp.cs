@@ -37,9 +37,9 @@ internal static class FollowUp
             source.App != target.App ? null
             : function.App.TryFind(source.Function, out var ended) ? WorkKeys.Of(ended, cause)
             : cause.PartitionKey;
-        if (function.App.Manifest.HasCompartments)
+        if (function.App.Manifest.HasTenants)
         {
-            inherited ??= cause.Context.Baggage.Compartment;
+            inherited ??= cause.Context.Baggage.Tenant;
         }
 
         var (key, layout) = (WorkKeys.Of(function, payload, inherited), function.App.Partitions);

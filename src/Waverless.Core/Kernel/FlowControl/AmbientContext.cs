@@ -13,7 +13,7 @@ internal sealed class AmbientContext
 
     // Null for the context of an invocation or a request.
     private readonly string? _key;
-    private AmbientCompartment? _selected;
+    private AmbientTenant? _selected;
     private WorkContext _context;
     private AmbientSender? _sender;
 
@@ -27,31 +27,31 @@ internal sealed class AmbientContext
     {
         get
         {
-            var compartment = Compartment;
+            var tenant = Tenant;
             var context = _root._context.Named(_key) with
             {
                 Baggage = Sender?.Baggage?.Invoke() ?? _root._context.Baggage,
-                Access = compartment.Access,
+                Access = tenant.Access,
             };
-            return context.InCompartment(compartment.Key);
+            return context.InTenant(tenant.Key);
         }
     }
 
-    /// <summary>The compartment of the innermost selection, or else of the function or request.</summary>
-    public AmbientCompartment Compartment =>
+    /// <summary>The tenant of the innermost selection, or else of the function or request.</summary>
+    public AmbientTenant Tenant =>
         _selected
         ?? (
-            Sender?.Compartment is { } ofRequest
-                ? new(ofRequest(), CompartmentAccess.Denied)
-                : new(_root._context.Baggage.Compartment, _root._context.Access)
+            Sender?.Tenant is { } ofRequest
+                ? new(ofRequest(), TenantAccess.Denied)
+                : new(_root._context.Baggage.Tenant, _root._context.Access)
         );
 
-    /// <summary>Like <see cref="Compartment"/>, but reads no request and calls no code of the host.</summary>
-    public string? KnownCompartment =>
-        _selected is { } scope ? scope.Key : _root._context.Baggage.Compartment;
+    /// <summary>Like <see cref="Tenant"/>, but reads no request and calls no code of the host.</summary>
+    public string? KnownTenant =>
+        _selected is { } scope ? scope.Key : _root._context.Baggage.Tenant;
 
-    /// <summary>The compartment of the running function, whatever its code has selected.</summary>
-    public string? OwnCompartment => _root._context.Baggage.Compartment;
+    /// <summary>The tenant of the running function, whatever its code has selected.</summary>
+    public string? OwnTenant => _root._context.Baggage.Tenant;
 
     public bool HasSelection => _selected is not null;
 
@@ -69,12 +69,12 @@ internal sealed class AmbientContext
 
     public static AmbientContext BeginKey(string key) => Running.Value = new(key, Running.Value);
 
-    /// <summary>Selects a compartment, whichever function has called the code.</summary>
-    public static AmbientContext BeginUnchecked(AmbientCompartment compartment) =>
-        Running.Value = new(Current?._key, Current) { _selected = compartment };
+    /// <summary>Selects a tenant, whichever function has called the code.</summary>
+    public static AmbientContext BeginUnchecked(AmbientTenant tenant) =>
+        Running.Value = new(Current?._key, Current) { _selected = tenant };
 
-    public static AmbientContext BeginWithoutCompartment() =>
-        BeginUnchecked(new(null, CompartmentAccess.Denied));
+    public static AmbientContext BeginWithoutTenant() =>
+        BeginUnchecked(new(null, TenantAccess.Denied));
 
     /// <summary>Applies to the calling asynchronous method, and to the code that it calls.</summary>
     public static void Enter(in WorkContext context, AmbientSender? sender = null) =>
@@ -92,14 +92,14 @@ internal sealed class AmbientContext
         }
     }
 
-    /// <summary>Ends the function or request. Its remaining tasks cannot name a compartment.</summary>
+    /// <summary>Ends the function or request. Its remaining tasks cannot name a tenant.</summary>
     public static void End() =>
         Replace(
             Current?._root
-                is { _context.Baggage.Compartment: not null }
-                    or { _context.Access: CompartmentAccess.Denied }
-                    or { _sender.Compartment: not null }
-                ? new WorkContext { Access = CompartmentAccess.Denied }
+                is { _context.Baggage.Tenant: not null }
+                    or { _context.Access: TenantAccess.Denied }
+                    or { _sender.Tenant: not null }
+                ? new WorkContext { Access = TenantAccess.Denied }
                 : default
         );
 
@@ -127,15 +127,15 @@ internal sealed class AmbientContext
     }
 }
 
-/// <summary>The compartment of the calling code.</summary>
-/// <param name="Key">The compartment in the normal form of partition keys. Null if there is none.</param>
-/// <param name="Access">The rights of the code if it has no compartment.</param>
-internal readonly record struct AmbientCompartment(string? Key, CompartmentAccess Access = default)
+/// <summary>The tenant of the calling code.</summary>
+/// <param name="Key">The tenant in the normal form of partition keys. Null if there is none.</param>
+/// <param name="Access">The rights of the code if it has no tenant.</param>
+internal readonly record struct AmbientTenant(string? Key, TenantAccess Access = default)
 {
-    /// <summary>The compartment as a selection has spelled it.</summary>
-    public static AmbientCompartment Current => AmbientContext.Current?.Compartment ?? default;
+    /// <summary>The tenant as a selection has spelled it.</summary>
+    public static AmbientTenant Current => AmbientContext.Current?.Tenant ?? default;
 
-    public bool IsAcross => Access == CompartmentAccess.Across;
+    public bool IsAcross => Access == TenantAccess.Across;
 }
 
 /// <summary>A running function or HTTP request, as a source of values for the work that it starts.</summary>
@@ -151,8 +151,8 @@ internal sealed record AmbientSender(
     /// <summary>Returns the owner of the jobs that a request starts. Null for a function.</summary>
     public Func<string?>? Owner { get; init; }
 
-    /// <summary>Returns the compartment of a request in normal form. Null for a function.</summary>
-    public Func<string?>? Compartment { get; init; }
+    /// <summary>Returns the tenant of a request in normal form. Null for a function.</summary>
+    public Func<string?>? Tenant { get; init; }
 
     /// <summary>0 for a request.</summary>
     public ulong InvocationId { get; init; }

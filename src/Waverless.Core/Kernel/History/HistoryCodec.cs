@@ -94,7 +94,7 @@ internal static class HistoryCodec
                     Output = entry.Output.Redacted(),
                     Lines = [],
                     Keys = null,
-                    Context = RecordedCaller.OnlyCompartment(entry.Context.Baggage.Compartment),
+                    Context = RecordedCaller.OnlyTenant(entry.Context.Baggage.Tenant),
                     LacksCaller = entry.LacksCaller || !entry.Context.Baggage.IsEmpty,
                     IsRedacted = true,
                     IsErased = true,

@@ -93,16 +93,15 @@ internal sealed record HistoryEntry
     public string? PartitionKey { get; init; }
 
     /// <summary>Returns the tenant, or null. An entry from before the tenants has only its key.</summary>
-    public string? TenantIn(ICompartmentRule? tenants) =>
-        Context.Baggage.Compartment
-        ?? (tenants?.Divides(Function.App) == true ? PartitionKey : null);
+    public string? TenantIn(IAppsWithTenants? tenants) =>
+        Context.Baggage.Tenant ?? (tenants?.Divides(Function.App) == true ? PartitionKey : null);
 
     /// <summary>Returns whether the entry can be any tenant's, as one from before the tenants.</summary>
-    public bool LacksTenant(ICompartmentRule? tenants, CatalogSnapshot catalog) =>
+    public bool LacksTenant(IAppsWithTenants? tenants, CatalogSnapshot catalog) =>
         tenants?.Divides(Function.App) == true
         && TenantIn(tenants) is null
         && !(
             catalog.TryFind(Function.App, Function.Function, out var found)
-            && found.Manifest.SpansCompartments
+            && found.Manifest.SpansTenants
         );
 }

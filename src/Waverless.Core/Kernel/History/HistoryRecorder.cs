@@ -89,7 +89,7 @@ internal sealed class HistoryRecorder(
             record = Erasures.Apply(record, end.Call.Id);
             if (
                 record is []
-                || Lockouts?.FindRefusal(null, entry.Context.Baggage.Compartment) is not null
+                || Lockouts?.FindRefusal(null, entry.Context.Baggage.Tenant) is not null
             )
             {
                 return;
@@ -152,7 +152,7 @@ internal sealed class HistoryRecorder(
 
         var key = isFull && sensitive is null ? RecordedCaller.KeyOf(function, call) : null;
         var context = RecordedCaller.ContextOf(call, RecordsContext);
-        var tenant = RecordedCaller.CompartmentOf(function, call);
+        var tenant = RecordedCaller.TenantOf(function, call);
         var ended = failure ?? result;
         return new HistoryEntry
         {
@@ -169,9 +169,9 @@ internal sealed class HistoryRecorder(
             Context = isFull
                 ? context with
                 {
-                    Baggage = context.Baggage.With(BaggageTag.Compartment, tenant),
+                    Baggage = context.Baggage.With(BaggageTag.Tenant, tenant),
                 }
-                : RecordedCaller.OnlyCompartment(tenant),
+                : RecordedCaller.OnlyTenant(tenant),
             Attempt = call.Attempt,
             StartedMicros = nowMicros - micros,
             DurationMicros = micros,

@@ -33,7 +33,7 @@ internal sealed class InvocationHistory(IHistoryStore store, HistoryQueue queue)
     public RecentErasures? Erasures { get; init; }
 
     /// <summary>Null if the host has no tenants.</summary>
-    public ICompartmentRule? Tenants { get; init; }
+    public IAppsWithTenants? Tenants { get; init; }
 
     /// <summary>The deployed apps. Null if the history belongs to no node.</summary>
     public AppCatalog? Catalog { get; init; }

@@ -154,9 +154,7 @@ internal sealed class InvocationLog(
     private void WriteToHost(LogLevel level, string text)
     {
         // The lines of a guest arrive on a thread without the invocation's tenant.
-        var scope = call.Compartment is { } tenant
-            ? AmbientContext.BeginUnchecked(new(tenant))
-            : null;
+        var scope = call.Tenant is { } tenant ? AmbientContext.BeginUnchecked(new(tenant)) : null;
         try
         {
             Invocations.Log.Function(logger, level, call.Id, text);

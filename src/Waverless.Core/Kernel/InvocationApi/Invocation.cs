@@ -182,28 +182,28 @@ public sealed class Invocation : IStrand
     /// <summary>The context of work that the invocation starts.</summary>
     internal WorkContext Inherited =>
         (
-            App?.Manifest.HasCompartments != true && Compartment is null
+            App?.Manifest.HasTenants != true && Tenant is null
                 ? Context.OrImplied(
                     App?.Manifest.Confinement is { HasScheduling: false }
                         ? Address.App
                         : PartitionKey
                 )
                 : (Context with { FairnessKey = null, Baggage = Own(Context.Baggage) }).OrImplied(
-                    Compartment
+                    Tenant
                 )
         ) with
         {
-            Access = Function.SpansCompartments ? CompartmentAccess.Across : default,
+            Access = Function.SpansTenants ? TenantAccess.Across : default,
             Priority = HasOwnPriority ? EventPosition.NormalPriority : Context.Priority,
             FollowsEvent = Context.FollowsEvent || Event is not null,
         };
 
     /// <summary>The tenant in normal form. Null if there is none, and across tenants.</summary>
-    internal string? Compartment =>
-        App?.Manifest.HasCompartments != true ? Context.Baggage.Compartment : PartitionKey;
+    internal string? Tenant =>
+        App?.Manifest.HasTenants != true ? Context.Baggage.Tenant : PartitionKey;
 
     /// <summary>Replaces the sender's tenant in received baggage with that of the invocation.</summary>
-    internal Baggage Own(Baggage received) => received.With(BaggageTag.Compartment, Compartment);
+    internal Baggage Own(Baggage received) => received.With(BaggageTag.Tenant, Tenant);
 
     /// <summary>Whether the call came from another process. Used for tracing.</summary>
     internal bool IsFromOutside { get; init; }

@@ -29,13 +29,13 @@ internal sealed class ScanToken(
     /// <summary>Secret that the nodes of a cluster share. Null if there is none.</summary>
     public ReadOnlyMemory<byte>? SharedSecret { get; init; }
 
-    /// <summary>The only compartment that can use the tokens. Null if the scan has no compartment.</summary>
-    public string? Compartment { get; init; }
+    /// <summary>The only tenant that can use the tokens. Null if the scan has no tenant.</summary>
+    public string? Tenant { get; init; }
 
     public static async ValueTask<ScanToken> CreateAsync(
         IStorageEngine engine,
         PartitionId partition,
-        string? compartment,
+        string? tenant,
         CancellationToken ct
     )
     {
@@ -48,7 +48,7 @@ internal sealed class ScanToken(
             );
         return new ScanToken(secret, engine.Incarnation, partition)
         {
-            Compartment = compartment,
+            Tenant = tenant,
             SharedSecret = engine is ISharedTokenSecret shared
                 ? await shared.SharedTokenSecretAsync(ct)
                 : null,
@@ -159,9 +159,7 @@ internal sealed class ScanToken(
         hash.AppendData(numbers);
         Append(
             hash,
-            Encoding.UTF8.GetBytes(
-                Compartment is null ? partition.App : $"{partition.App}/{Compartment}"
-            )
+            Encoding.UTF8.GetBytes(Tenant is null ? partition.App : $"{partition.App}/{Tenant}")
         );
         Append(hash, range.From.Span);
         Append(hash, range.To.Span);

@@ -48,10 +48,7 @@ internal static class IndexIntegrity
                     ct
                 );
                 await audit.RunAsync();
-                if (
-                    apps.Current.Apps.GetValueOrDefault(partition.App)?.Manifest.HasCompartments
-                    == true
-                )
+                if (apps.Current.Apps.GetValueOrDefault(partition.App)?.Manifest.HasTenants == true)
                 {
                     await audit.RunForTenantsAsync();
                 }

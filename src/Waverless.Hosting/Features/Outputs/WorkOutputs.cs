@@ -8,15 +8,13 @@ namespace Waverless.Hosting.Outputs;
 
 internal sealed class WorkOutputs(NodeSource source, OutputSignals signals) : IWorkOutputs
 {
-    private AmbientCompartment? Caller =>
-        source.Commits.Contexts.Tenants is { } tenants
-            ? AmbientCompartment.As(tenants.IdType)
-            : null;
+    private AmbientTenant? Caller =>
+        source.Commits.Contexts.Tenants is { } tenants ? AmbientTenant.As(tenants.IdType) : null;
 
     public WorkOutput OfJob(string id) => OfJob(id, Caller);
 
     /// <summary>Selects a job of a tenant, or for null of any tenant.</summary>
-    public WorkOutput OfJob(string id, AmbientCompartment? caller)
+    public WorkOutput OfJob(string id, AmbientTenant? caller)
     {
         ArgumentNullException.ThrowIfNull(id);
         return new StoredOutput(source.Node, signals, $"job '{id}'", FindAsync);

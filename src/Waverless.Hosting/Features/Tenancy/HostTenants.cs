@@ -74,7 +74,7 @@ internal sealed class HostTenants(NodeSource nodes, IServiceProvider services) :
     private DataScope Select(string tenant, bool isRead)
     {
         var key = Node.Tenants.Respell(TenantIds.Encode(tenant));
-        if (!isRead || Node.Tenants.Respell(AmbientCompartment.Current.Key) != key)
+        if (!isRead || Node.Tenants.Respell(AmbientTenant.Current.Key) != key)
         {
             NodeTenants.RequireAcross(
                 $"The {(isRead ? "export" : "import or erasure")} of the tenant '{tenant}'"
@@ -97,8 +97,8 @@ internal sealed class HostTenants(NodeSource nodes, IServiceProvider services) :
     private static bool IsStartedBy(string? tenant, Invocation? call) =>
         call is not null
         && (
-            call.Context.Baggage.Compartment == tenant
-            || call.CurrentBaggage.Compartment == tenant
+            call.Context.Baggage.Tenant == tenant
+            || call.CurrentBaggage.Tenant == tenant
             || IsStartedBy(tenant, call.Parent)
         );
 }

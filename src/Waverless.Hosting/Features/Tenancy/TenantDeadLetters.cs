@@ -66,13 +66,10 @@ internal sealed class TenantDeadLetters(Node node, TenantSettings tenants) : IDe
             ? ChangeAllAsync(query, tenant, All.DropAsync, ct)
             : All.DropAllAsync(query, ct);
 
-    private string? DemandTenant() =>
-        AmbientCompartment.As(tenants.IdType).Demand(nameof(IDeadLetters));
+    private string? DemandTenant() => AmbientTenant.As(tenants.IdType).Demand(nameof(IDeadLetters));
 
     private DeadLetter? Own(DeadLetter letter, string tenant) =>
-        node.Catalog.Current.CompartmentOf(letter.Function.App, letter.Record) == tenant
-            ? letter
-            : null;
+        node.Catalog.Current.TenantOf(letter.Function.App, letter.Record) == tenant ? letter : null;
 
     private async ValueTask<bool> ChangeAsync(
         DeadLetterId id,

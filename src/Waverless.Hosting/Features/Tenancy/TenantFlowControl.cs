@@ -72,7 +72,7 @@ internal sealed class TenantFlowControl(IFlowControl all, TenantSettings tenants
     private string? DemandKey(string? given)
     {
         var (caller, key) = (
-            AmbientCompartment.As(tenants.IdType),
+            AmbientTenant.As(tenants.IdType),
             given is null ? null : PartitionKeyPlace.Respell(given, tenants.IdType)
         );
         return caller.IsAcross
@@ -83,7 +83,7 @@ internal sealed class TenantFlowControl(IFlowControl all, TenantSettings tenants
     }
 
     private IFlowControl DemandAcross() =>
-        AmbientCompartment.Current.IsAcross
+        AmbientTenant.Current.IsAcross
             ? all
             : throw new InvalidOperationException(
                 "Changes, limits and queues of IFlowControl need access to all tenants. Use "

@@ -11,7 +11,7 @@ namespace Waverless.Hosting.Views;
 internal static class TenantRows
 {
     /// <summary>The tenant as which the request runs. Null for all tenants.</summary>
-    public static string? Selected => AmbientCompartment.Current.Key;
+    public static string? Selected => AmbientTenant.Current.Key;
 
     public static bool Includes(string? tenant) => (Selected ?? tenant) == tenant;
 

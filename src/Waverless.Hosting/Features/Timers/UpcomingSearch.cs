@@ -154,7 +154,7 @@ internal sealed class UpcomingSearch(Node node, ViewQuery query, ViewPage page)
     private string? TenantOf(string app, StoredEvent message) =>
         node.Parts.Contexts.Tenants is not null
         && EventRecord.Decode(message.Record.Span) is { } record
-            ? node.Catalog.Current.CompartmentOf(app, record)
+            ? node.Catalog.Current.TenantOf(app, record)
             : null;
 
     private void Add(UpcomingRun run)

@@ -144,7 +144,7 @@ internal sealed class DeadLetterResponses(Node node, NodeViews views)
         {
             Id = letter.Id.ToString(),
             Tenant = TenantRows.IdOf(
-                node.Catalog.Current.CompartmentOf(letter.Function.App, letter.Record)
+                node.Catalog.Current.TenantOf(letter.Function.App, letter.Record)
             ),
             Function = letter.Function.ToString(),
             Event = letter.Event.ToString(),

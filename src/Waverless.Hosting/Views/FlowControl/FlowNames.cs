@@ -158,7 +158,7 @@ internal sealed class FlowNames(Node node)
         }
 
         // The suggestions for a tenant must not name the timers of other tenants.
-        var own = AmbientCompartment.Current.Key is { } tenant
+        var own = AmbientTenant.Current.Key is { } tenant
             ? node.Timers(app).ForKey(FairnessKeys.Of(tenant)!)
             : node.Timers(app);
         var timers = await own.ListAsync(limit: SuggestedTimersMax, ct: ct);

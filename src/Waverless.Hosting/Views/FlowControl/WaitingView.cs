@@ -37,9 +37,7 @@ internal sealed class WaitingView(Node node)
 
     // IFlowControl reads this view too, in a scope that can have another spelling of the tenant.
     private string? Caller =>
-        node.Parts.Contexts.Tenants is { } tenants
-            ? AmbientCompartment.As(tenants.IdType).Key
-            : null;
+        node.Parts.Contexts.Tenants is { } tenants ? AmbientTenant.As(tenants.IdType).Key : null;
 
     public override bool CoversPartitions => true;
 
@@ -213,7 +211,7 @@ internal sealed class WaitingView(Node node)
         var reason = HeldEvent.IsHeld(at.State, at.Position)
             ? new HeldEvent(at.Position, record).Wait
             : node.FunctionQueues.Explain(partition, function, pending);
-        var tenant = node.Catalog.Current.CompartmentOf(partition.App, record);
+        var tenant = node.Catalog.Current.TenantOf(partition.App, record);
         return reason is { } wait && (Caller ?? tenant) == tenant
             ? new(
                 pending.Id.ToString(),

@@ -51,7 +51,7 @@ internal sealed class ChangeRecord
     public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long deadlineMs = 0)
     {
         // The value of an index entry is not logged, because it is a copy of the entity's value.
-        if (value.Length > ValueBytesMax || DerivedKeys.Contains(CompartmentKeys.Local(key)))
+        if (value.Length > ValueBytesMax || DerivedKeys.Contains(TenantKeys.Local(key)))
         {
             Append(SetByReference, key, 0);
             return;

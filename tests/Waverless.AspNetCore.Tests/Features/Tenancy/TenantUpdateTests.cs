@@ -253,7 +253,7 @@ public sealed class TenantUpdateTests : IDisposable
                 Assert.Contains("'crm' has job statuses", export.MissingWork);
                 Assert.Equal(export.MissingWork, (await tenants.EraseAsync("a")).MissingWork);
                 var kept = Assert.Single((await history.ListAsync(new())).Entries);
-                Assert.Equal("b", kept.Context.Baggage.Compartment);
+                Assert.Equal("b", kept.Context.Baggage.Tenant);
             }
         );
     }

@@ -32,7 +32,7 @@ public sealed class TenantPlanTests
 
         Assert.Equal(hasAuthority, plan.Find<IKeyAuthority>() is not null);
         Assert.NotNull(plan.Find<IKeyMapping>());
-        Assert.NotNull(plan.Find<ICompartmentRule>());
+        Assert.NotNull(plan.Find<IAppsWithTenants>());
     }
 
     private static Plugins PlanOf(TenantContexts? tenants)

@@ -63,7 +63,7 @@ internal sealed class ClusterSim : IFaultTarget
     public List<TestApp> Apps { get; } = [];
 
     /// <summary>Null if the nodes have no tenants.</summary>
-    public Invocations.ICompartmentSource? Tenants { get; set; }
+    public Invocations.ITenantSource? Tenants { get; set; }
 
     public Action<ScriptedRuntime, uint>? PrepareRuntime { get; set; }
 

@@ -88,8 +88,7 @@ public sealed class AdoptedWorkflowTests : IDisposable
                     )
                     .AddWorkflow(
                         "app/child",
-                        (WorkflowContext _, string _) =>
-                            Task.FromResult(AmbientCompartment.Current.Key)
+                        (WorkflowContext _, string _) => Task.FromResult(AmbientTenant.Current.Key)
                     )
                     .AddWorkflow(
                         Function,
@@ -102,7 +101,7 @@ public sealed class AdoptedWorkflowTests : IDisposable
 
                             await flow.WaitForEvent("go");
                             var child = await flow.Call<string>("child", "");
-                            return $"{input} {AmbientCompartment.Current.Key} {child}";
+                            return $"{input} {AmbientTenant.Current.Key} {child}";
                         }
                     ),
             TestNode.Settings(("DataFolder", _folder["data"]), ("Defaults", "1.2"))

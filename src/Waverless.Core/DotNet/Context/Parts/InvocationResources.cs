@@ -170,7 +170,7 @@ internal struct InvocationResources(
         if (
             scope is not null
             || call.IsBatch
-            || (environment.Contexts.Tenants is not null && call.Compartment is null)
+            || (environment.Contexts.Tenants is not null && call.Tenant is null)
         )
         {
             AmbientContext.Enter(call.Inherited, SenderOf(call, scope));

@@ -34,12 +34,12 @@ internal sealed class IndexAudit(
     public async ValueTask RunForTenantsAsync()
     {
         foreach (
-            var tenant in await TenantDirectory.ListAsync([PartitionRule.OfCompartments], ScanAsync)
+            var tenant in await TenantDirectory.ListAsync([PartitionRule.OfTenants], ScanAsync)
         )
         {
             await new IndexAudit(snapshot, place, kinds, report, ct)
             {
-                Prefix = $"{CompartmentKeys.Prefix}{tenant}/",
+                Prefix = $"{TenantKeys.Prefix}{tenant}/",
             }.RunAsync();
         }
     }

@@ -18,7 +18,7 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
     private const int Attempts = 16;
 
     // A private key is changed as its tenant names it, because each tenant has its own indexes.
-    private readonly KvKey _key = new(CompartmentKeys.Local(key.Utf8, TenantOf(store, key)));
+    private readonly KvKey _key = new(TenantKeys.Local(key.Utf8, TenantOf(store, key)));
     private readonly KvKey _stored = key;
     private readonly HostEntityStore _source = new(
         TenantStore.Over(
@@ -339,7 +339,7 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
         );
 
     private static string? TenantOf(AppKvStore store, KvKey key) =>
-        PartitionRule.OfCompartments.Pattern.TryCapture(key.Span, 0, out var tenant)
+        PartitionRule.OfTenants.Pattern.TryCapture(key.Span, 0, out var tenant)
         && TenantStore.Over(store, TenantStore.Across).Tenant?.Classes.IsReachable(key.Span) == true
             ? Encoding.ASCII.GetString(key.Span[tenant])
             : null;

@@ -84,7 +84,7 @@ internal sealed class PlainWrites(CommitPipeline commits, EntityCatalog catalog)
             var stored = isShared ? rest : operation.Key;
             var key =
                 commits.Contexts.Tenants?.Excluded.Contains(owner) == false
-                    ? CompartmentKeys.Local(stored)
+                    ? TenantKeys.Local(stored)
                     : stored;
             foreach (var kind in (isShared ? catalog.Find(owner) : own)?.Kinds ?? [])
             {

@@ -11,7 +11,7 @@ internal sealed partial class TenantStore : IIndexingStore
     public AppEntities? Entities => stored.Entities;
 
     /// <summary>Returns the store itself if its app has no tenants.</summary>
-    public static IIndexingStore Over(AppKvStore stored, AmbientCompartment? selected = null) =>
+    public static IIndexingStore Over(AppKvStore stored, AmbientTenant? selected = null) =>
         stored.Commits.Contexts.Tenants?.Excluded.Contains(stored.App) == false
         && stored.App != PartitionId.MetadataApp
             ? new TenantStore(stored, selected)

@@ -77,7 +77,7 @@ internal sealed class DetachedCalls(
 
         if (function.App.Declared.IsKeyed)
         {
-            var sender = commits.Contexts.CompartmentContext.Named(request.FairnessKey);
+            var sender = commits.Contexts.TenantContext.Named(request.FairnessKey);
             var key = CallKey.Of(
                 function,
                 request.With(request.PartitionKey, read.Payload).With(sender)
@@ -170,7 +170,7 @@ internal sealed class DetachedCalls(
                 message with
                 {
                     Principal = separated,
-                    KeyCompartment = tenant,
+                    KeyTenant = tenant,
                 },
                 ct
             );

@@ -23,7 +23,7 @@ internal sealed class GivenJobIds(CommitPipeline commits) : IMessageStage
         var (engine, catalog) = (commits.Engine, commits.Catalog);
         foreach (var message in origin.Messages!.Where(one => one.HasGivenId))
         {
-            var tenant = message.ContextWith(catalog, app, origin.Context).Baggage.Compartment;
+            var tenant = message.ContextWith(catalog, app, origin.Context).Baggage.Tenant;
             var id = new JobId(message.Job!.Key, message.PartitionIn(catalog, app));
             if (
                 await new RecordReader(engine, id.Home).ReadEntryAsync(

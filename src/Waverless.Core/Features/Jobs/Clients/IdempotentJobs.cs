@@ -38,7 +38,7 @@ internal sealed class IdempotentJobs(InvocationRun run, JobQueue queue)
             0,
             run.Call.PartitionKey,
             run.Commits.Limits,
-            run.CompartmentContext
+            run.TenantContext
         );
         try
         {

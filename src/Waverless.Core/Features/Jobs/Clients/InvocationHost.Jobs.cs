@@ -16,7 +16,7 @@ internal sealed partial class InvocationHost
                 options,
                 payload,
                 run.Call.PartitionKey,
-                run.CompartmentContext
+                run.TenantContext
             )
             .ToString();
 

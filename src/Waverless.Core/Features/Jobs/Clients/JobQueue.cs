@@ -142,7 +142,7 @@ internal sealed class JobQueue(CommitPipeline commits, FormerRecords former, Job
         scope = RecordScope.In(
             catalog.Apps.GetValueOrDefault(app)?.Partitions,
             bound.PartitionKey,
-            bound.KeyCompartment
+            bound.KeyTenant
         );
         return bound;
     }
@@ -179,7 +179,7 @@ internal sealed class JobQueue(CommitPipeline commits, FormerRecords former, Job
         && await former.SearchAsync(
             target.App,
             function,
-            message.KeyCompartment,
+            message.KeyTenant,
             scope =>
                 IdempotencyScope.OfCall(target, principal, message.Options.IdempotencyKey!, scope),
             ct

@@ -83,7 +83,7 @@ internal sealed class NodeJobs(
                 null,
                 function,
                 options ?? JobOptions.Default,
-                sender: commits.Contexts.CompartmentContext
+                sender: commits.Contexts.TenantContext
             )
             .ToString();
 
@@ -140,7 +140,7 @@ internal sealed class NodeJobs(
         await commits.OpenAsync(ready, wanted.App, ct);
         return await commits.Lockouts.ReadWholeAsync(
             wanted.App,
-            AmbientCompartment.As(commits.Contexts.Tenants?.IdType).Key,
+            AmbientTenant.As(commits.Contexts.Tenants?.IdType).Key,
             () => new JobScan(commits.Engine, wanted).ReadAsync(commits.Catalog, ct)
         );
     }
@@ -289,7 +289,7 @@ internal sealed class NodeJobs(
                     Tenant = entry
                         .Message.Bind(commits.Catalog, entry.App, null)
                         .ContextWith(commits.Catalog, entry.App, default)
-                        .Baggage.Compartment,
+                        .Baggage.Tenant,
                     OwnTags = WorkTags.In(
                         entry.Message.BaggageWith(entry.Message.Sender?.Value.Baggage ?? default)
                     ),

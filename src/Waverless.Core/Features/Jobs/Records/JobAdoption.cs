@@ -28,7 +28,7 @@ internal sealed class JobAdoption : ILeftoverSearch
         {
             if (
                 EventRecord.Decode(bytes.Span)
-                    is { PartitionKey: { } tenant, Context.Baggage.Compartment: null } record
+                    is { PartitionKey: { } tenant, Context.Baggage.Tenant: null } record
                 && JobTag.Of(record) is { } tag
                 && await store.GetRecordAsync(home.Number, JobRecords.StoreKeyOf(tag.Key))
                     is { } status

@@ -22,7 +22,7 @@ internal sealed class JobTransfer(JobRecords jobs) : IEventMover, IEventRecords
     /// <remarks>A status without an event can be any tenant's, and is reported as missing work.</remarks>
     public async IAsyncEnumerable<KvEntry> FindUnclaimedAsync(
         IScopeReader scope,
-        string compartment,
+        string tenant,
         CatalogSnapshot catalog
     )
     {
@@ -48,13 +48,13 @@ internal sealed class JobTransfer(JobRecords jobs) : IEventMover, IEventRecords
             {
                 yield return entry with
                 {
-                    Value = JobJson.Write(job with { Tenant = compartment }),
+                    Value = JobJson.Write(job with { Tenant = tenant }),
                 };
             }
             else if (
                 !others.Contains(key)
                 && (
-                    job.IsVisibleTo(new(compartment), catalog)
+                    job.IsVisibleTo(new(tenant), catalog)
                     || !catalog.TryFind(scope.Id.App, job.Function.Function, out _)
                 )
             )

@@ -12,7 +12,7 @@ internal sealed class ErasureStage(JobRuns jobs, EventParts parts) : CommonStage
 
     public override ValueTask<EarlyEnd?> EnterAsync(EventWork work)
     {
-        var tenant = parts.Catalog.Current.CompartmentOf(work.Lane.Address.App, work.Event.Record);
+        var tenant = parts.Catalog.Current.TenantOf(work.Lane.Address.App, work.Event.Record);
         jobs.BindToTenant(work.Event, tenant, work.Lane.Partition.Ownership.Token);
         return default;
     }

@@ -18,9 +18,7 @@ internal sealed class TenantRuns
         {
             if (hasBegun && lockout.Kind == LockoutKind.Erasure)
             {
-                foreach (
-                    var (run, _) in _tenants.Where(one => one.Value == lockout.Scope.Compartment)
-                )
+                foreach (var (run, _) in _tenants.Where(one => one.Value == lockout.Scope.Tenant))
                 {
                     // The callbacks of a token are user code, which can block.
                     tasks.Start(() =>
@@ -38,7 +36,7 @@ internal sealed class TenantRuns
         _tenants[run] = tenant;
         foreach (var lockout in _lockouts.Active)
         {
-            if (lockout.Kind == LockoutKind.Erasure && lockout.Scope.Compartment == tenant)
+            if (lockout.Kind == LockoutKind.Erasure && lockout.Scope.Tenant == tenant)
             {
                 run.Erase();
             }

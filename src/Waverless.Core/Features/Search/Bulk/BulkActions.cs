@@ -26,7 +26,7 @@ internal sealed class BulkActions(Func<BulkServices> create)
     /// <summary>Tenant of the calling code in normal form. Null for all tenants.</summary>
     private string? Caller =>
         Commits.Contexts.Tenants is { } tenants
-            ? AmbientCompartment.As(tenants.IdType).Demand(nameof(IBulkActions))
+            ? AmbientTenant.As(tenants.IdType).Demand(nameof(IBulkActions))
             : null;
 
     private IEnumerable<string> Apps => Commits.Catalog.Apps.Keys.Order(StringComparer.Ordinal);

@@ -25,7 +25,7 @@ internal sealed class BulkWorkflows(CommitPipeline commits, NodeWorkflows workfl
         var hasTenants = commits.Contexts.Tenants?.Excluded.Contains(run.Function.App) == false;
         return new(run.Function.App, run.Function.Function, run.StoredId)
         {
-            Owner = (hasTenants ? run.Key : null) ?? run.Context.Baggage.Compartment,
+            Owner = (hasTenants ? run.Key : null) ?? run.Context.Baggage.Tenant,
             CreatedMs = run.CreatedAt.ToUnixTimeMilliseconds(),
             Version = run.HasEnded
                 ? VersionOf(await workflows.LocationOf(run.Function, run.StoredId).ReadAsync(ct))

@@ -8,7 +8,7 @@ namespace Waverless.Tenancy;
 /// <summary>Makes the tenant the partition key of all work in an app with tenants.</summary>
 internal sealed class TenantAuthority : IKeyAuthority
 {
-    public bool AppliesTo(DeployedFunction function) => function.App.Manifest.HasCompartments;
+    public bool AppliesTo(DeployedFunction function) => function.App.Manifest.HasTenants;
 
     public FoundKey Assign(
         DeployedFunction function,
@@ -47,7 +47,7 @@ internal sealed class TenantAuthority : IKeyAuthority
                 sender
             );
         var lacksTenant =
-            (found.Key ?? sender.Baggage.Compartment) is null
+            (found.Key ?? sender.Baggage.Tenant) is null
             && message.Tag?.Followers.Any(NeedsTenant) == true;
         var error =
             message.KeyError
@@ -83,7 +83,7 @@ internal sealed class TenantAuthority : IKeyAuthority
         {
             key =
                 WorkKeys.InDataKey(app.Declared, record.Key.Span)
-                ?? record.Context.Baggage.Compartment
+                ?? record.Context.Baggage.Tenant
                 ?? record.PartitionKey;
             return true;
         }

@@ -20,10 +20,7 @@ internal sealed class TenantFairness : ICommitAdmission
                 )
             )
             {
-                if (
-                    TenantRule.FindFairnessError(origin.Context.Baggage.Compartment, named) is
-                    { } error
-                )
+                if (TenantRule.FindFairnessError(origin.Context.Baggage.Tenant, named) is { } error)
                 {
                     return CommitResult.Rejected(
                         CommitRejection.NotDeliverable,

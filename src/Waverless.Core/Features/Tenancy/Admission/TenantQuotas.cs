@@ -14,7 +14,7 @@ internal sealed class TenantQuotas(
     AppQuota? fallback
 ) : IQuotaRule
 {
-    public bool Covers(DeployedApp app) => app.Manifest.HasCompartments;
+    public bool Covers(DeployedApp app) => app.Manifest.HasTenants;
 
     /// <summary>Returns the quota of a tenant in normal form, or of the shared keys for "".</summary>
     public AppQuota? Of(DeployedApp app, string tenant) =>
@@ -36,7 +36,7 @@ internal sealed class TenantQuotas(
             return null;
         }
 
-        var rules = CompartmentLayouts.Of(app);
+        var rules = TenantLayouts.Of(app);
         foreach (var tenant in TenantsIn(commit, rules, isFromFunction))
         {
             try
@@ -81,7 +81,7 @@ internal sealed class TenantQuotas(
             // The build of an index covers several tenants, and must not stop at a full tenant.
             var isExempt = isFromFunction
                 ? DerivedKeys.IsPerPartition(key)
-                : DerivedKeys.Contains(CompartmentKeys.Local(key));
+                : DerivedKeys.Contains(TenantKeys.Local(key));
             if (!key.IsEmpty && !isExempt)
             {
                 tenants.Add(Encoding.UTF8.GetString(rules.ValueIn(key)));

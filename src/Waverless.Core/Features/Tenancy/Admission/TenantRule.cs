@@ -28,10 +28,9 @@ internal static class TenantRule
     )
     {
         var type = function.App.Manifest.KeyType;
-        var own = TenantSettings.Respell(sender.Baggage.Compartment, type);
+        var own = TenantSettings.Respell(sender.Baggage.Tenant, type);
         var named = given is null ? default : TenantSettings.Parse(given, type);
-        var tenant =
-            own ?? (sender.Access == CompartmentAccess.Denied ? null : named.Key ?? inherited);
+        var tenant = own ?? (sender.Access == TenantAccess.Denied ? null : named.Key ?? inherited);
         var (isAcross, text) = (
             function.Manifest.Tenants == TenantMode.Across,
             FairnessKeys.Of(tenant)
@@ -73,7 +72,7 @@ internal static class TenantRule
     public static string? OfEarlierWork(AppManifest app, Baggage baggage) =>
         app.Tenancy is null
             ? null
-            : baggage.Compartment
+            : baggage.Tenant
                 ?? TenantSettings
                     .Parse(Uri.UnescapeDataString(baggage.CarriedTenant ?? ""), app.KeyType)
                     .Key;
@@ -81,7 +80,7 @@ internal static class TenantRule
     /// <summary>Returns why work cannot run with its partition key as the tenant, or null.</summary>
     public static string? FindStoredError(AppManifest app, string? key, EventRecord? record) =>
         key is null ? Missing
-        : record is { Context.Baggage: { Compartment: null, Scoped: not null } baggage }
+        : record is { Context.Baggage: { Tenant: null, Scoped: not null } baggage }
         && !record.Kind.IsKeyChange()
         && OfEarlierWork(app, baggage) is { } carried
         && carried != PartitionKeyText.Normalize(key)

@@ -36,7 +36,7 @@ internal sealed class TenantRunCheck : IRunInterceptor
 
         if (
             run.Function.App.Manifest.Confinement?.Owner is { } owner
-            && (RecordedCaller.CompartmentOf(run.Function, run.Call) ?? owner) != owner
+            && (RecordedCaller.TenantOf(run.Function, run.Call) ?? owner) != owner
         )
         {
             return new(

@@ -27,10 +27,10 @@ internal static class CarriedTenants
     /// <summary>Returns the tenant to which an idempotency key belongs. Null if keys are shared.</summary>
     public static string? TenantOfKey(this ContextRule rule, Baggage sender)
     {
-        if (rule.Compartments is not null)
+        if (rule.TenantSource is not null)
         {
             // The same text as for CarryScoped, whose records therefore stay valid.
-            return Uri.EscapeDataString(FairnessKeys.Of(sender.Compartment) ?? "");
+            return Uri.EscapeDataString(FairnessKeys.Of(sender.Tenant) ?? "");
         }
 
         return rule.Propagation.PassOn(

@@ -3,8 +3,8 @@ using Waverless.Invocations;
 
 namespace Waverless.Tenancy;
 
-/// <summary>Makes the tenant of the calling code, or of its user, the compartment of new work.</summary>
-internal sealed class TenantContexts(TenantSettings settings) : ICompartmentSource
+/// <summary>Passes the tenant of the calling code, or of its user, to new work.</summary>
+internal sealed class TenantContexts(TenantSettings settings) : ITenantSource
 {
     public TenantSettings Settings => settings;
 
@@ -14,11 +14,9 @@ internal sealed class TenantContexts(TenantSettings settings) : ICompartmentSour
     public WorkContext ForCall(in WorkContext sender, InvocationRequest request) =>
         settings.Source?.Claim is not null
         && request is { User: { } user, Trigger: not TriggerKind.Http }
-            ? sender.InCompartment(
-                TenantRule.ForUser(settings.OfUser(user), sender.Baggage.Compartment)
-            ) with
+            ? sender.InTenant(TenantRule.ForUser(settings.OfUser(user), sender.Baggage.Tenant)) with
             {
-                Access = CompartmentAccess.Denied,
+                Access = TenantAccess.Denied,
             }
             : sender;
 }

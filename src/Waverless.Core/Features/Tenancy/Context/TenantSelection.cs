@@ -10,14 +10,14 @@ internal static class TenantSelection
     extension(ContextRule rule)
     {
         /// <summary>Null if the host has not called <c>UseTenants</c>.</summary>
-        public TenantSettings? Tenants => (rule.Compartments as TenantContexts)?.Settings;
+        public TenantSettings? Tenants => (rule.TenantSource as TenantContexts)?.Settings;
     }
 
     extension(AmbientContext)
     {
         /// <exception cref="InvalidOperationException">The function has another tenant.</exception>
-        public static AmbientContext BeginTenant(AmbientCompartment tenant) =>
-            AmbientContext.Current?.OwnCompartment is { } own && own != tenant.Key
+        public static AmbientContext BeginTenant(AmbientTenant tenant) =>
+            AmbientContext.Current?.OwnTenant is { } own && own != tenant.Key
                 ? throw new InvalidOperationException(
                     $"The function runs for the tenant '{FairnessKeys.Of(own)}', and cannot leave that "
                         + "tenant. Send a message to a function with [AcrossTenants]."
@@ -25,13 +25,13 @@ internal static class TenantSelection
                 : AmbientContext.BeginUnchecked(tenant);
     }
 
-    extension(AmbientCompartment caller)
+    extension(AmbientTenant caller)
     {
         /// <summary>Returns the caller's tenant in the standard spelling of the host's ids.</summary>
         /// <exception cref="ArgumentException">The id is no value of the type.</exception>
-        public static AmbientCompartment As(Type? idType)
+        public static AmbientTenant As(Type? idType)
         {
-            var current = AmbientCompartment.Current;
+            var current = AmbientTenant.Current;
             return current with { Key = TenantSettings.Respell(current.Key, idType) };
         }
 
@@ -51,7 +51,7 @@ internal static class TenantSelection
                 )
             : caller.IsAcross ? given
             : caller.Key
-                ?? (caller.Access == CompartmentAccess.Denied ? null : given)
+                ?? (caller.Access == TenantAccess.Denied ? null : given)
                 ?? throw new InvalidOperationException(
                     $"{service} needs a tenant, but the calling code has none. Use TenantScope.Begin or "
                         + "TenantScope.BeginAcross."

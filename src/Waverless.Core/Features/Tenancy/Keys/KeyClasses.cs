@@ -26,8 +26,7 @@ internal sealed class KeyClasses
         Named =
         [
             .. rules.Where(rule =>
-                rule != PartitionRule.OfCompartments
-                && !DerivedKeys.Contains(rule.Pattern.LiteralPrefix)
+                rule != PartitionRule.OfTenants && !DerivedKeys.Contains(rule.Pattern.LiteralPrefix)
             ),
         ];
         Rules = [.. Shared.Select(pattern => new PartitionRule(pattern, -1)), .. Named];
@@ -89,8 +88,8 @@ internal sealed class KeyClasses
 
     /// <summary>Returns whether a stored key has the form in which tenants find it.</summary>
     public bool IsReachable(ReadOnlySpan<byte> stored) =>
-        PartitionRule.OfCompartments.Pattern.Matches(stored)
-            ? Of(CompartmentKeys.Local(stored)) == KeyClass.Private
+        PartitionRule.OfTenants.Pattern.Matches(stored)
+            ? Of(TenantKeys.Local(stored)) == KeyClass.Private
             : Of(stored) != KeyClass.Private;
 
     /// <summary>Returns the key of an entity that an index state or a guard belongs to.</summary>

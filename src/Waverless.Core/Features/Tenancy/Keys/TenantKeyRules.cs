@@ -19,10 +19,10 @@ internal static class TenantKeyRules
             .. from rule in classes.Rules
             where
                 rule.Pattern.App is not null
-                || rule.Pattern.Intersects(PartitionRule.OfCompartments.Pattern)
+                || rule.Pattern.Intersects(PartitionRule.OfTenants.Pattern)
                 || DerivedKeys.Contains(rule.Pattern.LiteralPrefix)
             select $"The pattern '{rule.Pattern}' cannot be shared or partitioned; expected keys that do not "
-                + $"begin with '@', '{CompartmentKeys.Prefix}' or '{DerivedKeys.Prefix}'.",
+                + $"begin with '@', '{TenantKeys.Prefix}' or '{DerivedKeys.Prefix}'.",
             .. from shared in classes.Shared
             from rule in classes.Named
             where shared.Intersects(rule.Pattern)

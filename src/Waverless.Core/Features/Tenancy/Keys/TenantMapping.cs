@@ -31,8 +31,8 @@ internal sealed class TenantMapping(TenantSettings settings) : IKeyMapping
     }
 
     // Only a run without a tenant can select one with a scope.
-    private AmbientCompartment CallerOf(Invocation call, AmbientContext? ambient) =>
-        call.Compartment is { } own ? new(own)
-        : ambient is { HasSelection: true } ? AmbientCompartment.As(settings.IdType)
-        : new(null, call.Function.SpansCompartments ? CompartmentAccess.Across : default);
+    private AmbientTenant CallerOf(Invocation call, AmbientContext? ambient) =>
+        call.Tenant is { } own ? new(own)
+        : ambient is { HasSelection: true } ? AmbientTenant.As(settings.IdType)
+        : new(null, call.Function.SpansTenants ? TenantAccess.Across : default);
 }

@@ -41,7 +41,7 @@ internal sealed class TenantScan(
         if (
             view is { Caller.IsAcross: true, AcceptsStored: false }
             && !IsEmpty(range)
-            && view.Classes.Rules.Append(PartitionRule.OfCompartments)
+            && view.Classes.Rules.Append(PartitionRule.OfTenants)
                 .SelectMany(rule =>
                     new[] { rule.Pattern.LiteralPrefix.ToArray(), IndexPrefixOf(rule) }
                 )
@@ -152,7 +152,7 @@ internal sealed class TenantScan(
             ?
             [
                 .. rule.Pattern.LiteralPrefix,
-                .. view.Prefix.AsSpan(CompartmentKeys.Prefix.Length..^1),
+                .. view.Prefix.AsSpan(TenantKeys.Prefix.Length..^1),
                 .. rule
                     .Pattern.Tokens.Skip(rule.Pattern.LiteralPrefix.IsEmpty ? 1 : 2)
                     .Take(1)
@@ -200,7 +200,7 @@ internal sealed class TenantScan(
     }
 
     private KvKey? ToLocal(KeyClass kind, KvKey stored) =>
-        view.Classes.Of(kind == KeyClass.Private ? CompartmentKeys.Local(stored.Span) : stored.Span)
+        view.Classes.Of(kind == KeyClass.Private ? TenantKeys.Local(stored.Span) : stored.Span)
         != kind
             ? default(KvKey?)
         : kind == KeyClass.Named

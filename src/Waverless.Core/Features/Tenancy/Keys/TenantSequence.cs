@@ -7,18 +7,18 @@ internal static class TenantSequence
 {
     /// <summary>Binds a sequence to the tenant of the calling code, if that code has a tenant.</summary>
     public static IAsyncEnumerable<T> Bind<T>(IAsyncEnumerable<T> items) =>
-        AmbientContext.Current is { Compartment: { Key: not null } tenant }
+        AmbientContext.Current is { Tenant: { Key: not null } tenant }
             ? new Sequence<T>(items, tenant)
             : items;
 
-    private sealed class Sequence<T>(IAsyncEnumerable<T> items, AmbientCompartment tenant)
+    private sealed class Sequence<T>(IAsyncEnumerable<T> items, AmbientTenant tenant)
         : IAsyncEnumerable<T>
     {
         public IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken cancellationToken) =>
             new Enumerator<T>(items.GetAsyncEnumerator(cancellationToken), tenant);
     }
 
-    private sealed class Enumerator<T>(IAsyncEnumerator<T> items, AmbientCompartment tenant)
+    private sealed class Enumerator<T>(IAsyncEnumerator<T> items, AmbientTenant tenant)
         : IAsyncEnumerator<T>
     {
         public T Current => items.Current;
@@ -26,7 +26,7 @@ internal static class TenantSequence
         public ValueTask<bool> MoveNextAsync()
         {
             var scope =
-                AmbientContext.Current?.KnownCompartment == tenant.Key
+                AmbientContext.Current?.KnownTenant == tenant.Key
                     ? null
                     : AmbientContext.BeginTenant(tenant);
             try

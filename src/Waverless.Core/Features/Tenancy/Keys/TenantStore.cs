@@ -12,11 +12,11 @@ namespace Waverless.Tenancy;
 /// <summary>Gives host code access to the keys that its tenant has in one app.</summary>
 /// <param name="stored">The stored keys of the app.</param>
 /// <param name="selected">The tenant that the node has selected. Null for that of the calling code.</param>
-internal sealed partial class TenantStore(AppKvStore stored, AmbientCompartment? selected)
+internal sealed partial class TenantStore(AppKvStore stored, AmbientTenant? selected)
     : IPartitionedStore,
         IHasLossPolicy
 {
-    public static AmbientCompartment Across => new(null, CompartmentAccess.Across);
+    public static AmbientTenant Across => new(null, TenantAccess.Across);
 
     public string App => DecoratedStore.Report(this, stored.App);
 
@@ -33,7 +33,7 @@ internal sealed partial class TenantStore(AppKvStore stored, AmbientCompartment?
             Commits.Contexts.Tenants!,
             Commits.Catalog,
             stored.App,
-            selected ?? AmbientCompartment.As(Commits.Contexts.Tenants!.IdType)
+            selected ?? AmbientTenant.As(Commits.Contexts.Tenants!.IdType)
         )!
             is var view
         && selected is null
@@ -79,11 +79,11 @@ internal sealed partial class TenantStore(AppKvStore stored, AmbientCompartment?
         foreach (var number in view.Layouts.Stored.AllPartitions())
         {
             var tenants = await TenantDirectory.ListAsync(
-                [PartitionRule.OfCompartments],
+                [PartitionRule.OfTenants],
                 stored.Open(view.Layouts.Stored, number, ct).ScanAsync
             );
             stores.AddRange(
-                tenants.Select(tenant => new TenantStore(stored, new AmbientCompartment(tenant)))
+                tenants.Select(tenant => new TenantStore(stored, new AmbientTenant(tenant)))
             );
         }
 

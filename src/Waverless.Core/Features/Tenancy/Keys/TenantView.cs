@@ -15,7 +15,7 @@ internal sealed record TenantView(
     string App,
     KeyClasses Classes,
     AppLayouts Layouts,
-    AmbientCompartment Caller
+    AmbientTenant Caller
 ) : IKeyView
 {
     /// <summary>Whether the caller is a function, which is refused with a status.</summary>
@@ -25,8 +25,7 @@ internal sealed record TenantView(
     public bool AcceptsStored { get; init; }
 
     /// <summary>Prefix of the tenant's private keys. Empty without a tenant.</summary>
-    public byte[] Prefix =>
-        field ??= Caller.Key is { } tenant ? CompartmentKeys.PrefixOf(tenant) : [];
+    public byte[] Prefix => field ??= Caller.Key is { } tenant ? TenantKeys.PrefixOf(tenant) : [];
 
     /// <summary>The layouts for entities and bulk writes. A tenant's keys are like one partition.</summary>
     public AppLayouts VisibleLayouts =>
@@ -40,7 +39,7 @@ internal sealed record TenantView(
         TenantSettings settings,
         CatalogSnapshot catalog,
         string app,
-        AmbientCompartment caller,
+        AmbientTenant caller,
         bool isOfRun = false
     ) =>
         (
@@ -95,7 +94,7 @@ internal sealed record TenantView(
             return AcceptsStored && key.Span.StartsWith(Prefix)
                 ? key
                 : throw Refusal(
-                    $"The key '{key}' is reserved. Omit '{CompartmentKeys.Prefix}' and the tenant."
+                    $"The key '{key}' is reserved. Omit '{TenantKeys.Prefix}' and the tenant."
                 );
         }
 
@@ -131,7 +130,7 @@ internal sealed record TenantView(
         : default(KvKey?);
 
     public KvKey Prefixed(KvKey key) =>
-        Caller.Key is { } tenant ? new(CompartmentKeys.Stored(tenant, key.Span)) : key;
+        Caller.Key is { } tenant ? new(TenantKeys.Stored(tenant, key.Span)) : key;
 
     /// <summary>Returns whether a stored key belongs to the caller's tenant.</summary>
     public bool IsOwn(ReadOnlySpan<byte> stored) =>
@@ -155,7 +154,7 @@ internal sealed record TenantView(
 
     /// <summary>Describes a stored key that no tenant would find.</summary>
     public string Unreachable(ReadOnlySpan<byte> key) =>
-        PartitionRule.OfCompartments.Pattern.Matches(key)
+        PartitionRule.OfTenants.Pattern.Matches(key)
             ? $"The key {KeyText.Format(key)} is shared or names its tenant; expected no prefix."
             : NeedsTenant($"The key {KeyText.Format(key)}");
 

@@ -25,7 +25,7 @@ internal sealed record TimerChange(string Name, NamedTimer? Timer) : RecordChang
             ? key
             : null;
         var hasTenants = catalog.Apps.GetValueOrDefault(app)?.Manifest.Tenancy is not null;
-        if (hasTenants && (context.Baggage.Compartment ?? key) != key)
+        if (hasTenants && (context.Baggage.Tenant ?? key) != key)
         {
             return CommitResult.Rejected(
                 CommitRejection.NotDeliverable,

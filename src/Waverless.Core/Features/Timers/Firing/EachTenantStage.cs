@@ -220,7 +220,7 @@ internal sealed class EachTenantStage(
             }
 
             var lockout = parts.Rules.Lockouts.Active.FirstOrDefault(one =>
-                one.Scope.Compartment == tenant
+                one.Scope.Tenant == tenant
             );
             if (lockout is null or { Kind: LockoutKind.Erasure })
             {

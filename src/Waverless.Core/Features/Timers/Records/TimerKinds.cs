@@ -28,7 +28,7 @@ internal static class TimerKinds
     ) =>
         !TimerKeys.IsTimer(key) || TimerKeys.IsDeclared(key) ? default
         : timer is not null
-        || owner.Compartment is null
+        || owner.Tenant is null
         || (owner.IsKeyed && TimerKeys.ScopeOf(key) is not null)
             ? owner.Is(TimerKeys.ScopeOf(key), timer?.Context)
         : new(false, key.ToArray());

@@ -14,7 +14,7 @@ internal readonly struct TenantWorkflows(IStorageEngine engine, CatalogSnapshot 
     public async ValueTask<string> FindIdAsync(
         FunctionAddress function,
         string id,
-        AmbientCompartment caller,
+        AmbientTenant caller,
         CancellationToken ct
     )
     {

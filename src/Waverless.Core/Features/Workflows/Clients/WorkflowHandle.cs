@@ -22,7 +22,7 @@ public sealed class WorkflowHandle<T>
     private readonly FunctionCaller _caller;
     private readonly string _function;
     private readonly JsonTypeInfo<T>? _type;
-    private readonly string? _tenant = AmbientCompartment.Current.Key;
+    private readonly string? _tenant = AmbientTenant.Current.Key;
 
     internal WorkflowHandle(
         FunctionCaller caller,
@@ -262,7 +262,7 @@ public sealed class WorkflowHandle<T>
     {
         if (
             _tenant is not null
-            && AmbientCompartment.Current.Key is { } current
+            && AmbientTenant.Current.Key is { } current
             && current != _tenant
             && _caller
                 .Catalog?.Apps.GetValueOrDefault(FunctionAddress.Parse(_function).App)

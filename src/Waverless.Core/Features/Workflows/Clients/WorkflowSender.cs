@@ -34,7 +34,7 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
             host.Catalog,
             host.Records,
             call,
-            host.CompartmentContext
+            host.TenantContext
         );
         var target = message.Resolve(call.Address.App);
         return AddAsync();
@@ -164,9 +164,9 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
         }
 
         Demand(host, message, conflict: null);
-        var sender = host.CompartmentContext;
-        var tenant = new AmbientCompartment(
-            message.PartitionKey ?? sender.Baggage.Compartment,
+        var sender = host.TenantContext;
+        var tenant = new AmbientTenant(
+            message.PartitionKey ?? sender.Baggage.Tenant,
             sender.Access
         );
         try

@@ -46,7 +46,7 @@ internal sealed class WorkflowStarter(
             commits.Catalog,
             jobs,
             sender: null,
-            commits.Contexts.CompartmentContext
+            commits.Contexts.TenantContext
         );
         var tenants = new TenantWorkflows(commits.Engine, commits.Catalog);
         return options.Id is null || tenants.AppOf(address) is null ? message
@@ -56,7 +56,7 @@ internal sealed class WorkflowStarter(
                 await tenants.FindIdAsync(
                     address,
                     options.Id,
-                    new(message.PartitionKey ?? AmbientCompartment.Current.Key),
+                    new(message.PartitionKey ?? AmbientTenant.Current.Key),
                     ct
                 )
             );

@@ -10,11 +10,7 @@ namespace Waverless.Workflows;
 /// Reads a page of workflows by scanning the partitions of all apps in turn. The page's continuation
 /// token consists of the partition and the key at which the scan stopped.
 /// </summary>
-internal sealed class WorkflowScan(
-    IStorageEngine engine,
-    WorkflowQuery query,
-    AmbientCompartment caller
-)
+internal sealed class WorkflowScan(IStorageEngine engine, WorkflowQuery query, AmbientTenant caller)
 {
     private readonly List<Workflow> _found = [];
     private int _scanned;
@@ -93,7 +89,7 @@ internal sealed class WorkflowScan(
                         != (
                             hasTenants
                                 ? WorkflowIds.TenantOf(IdIn(key)) ?? Read(partition, entry)?.Key
-                                : Read(partition, entry)?.Context.Baggage.Compartment
+                                : Read(partition, entry)?.Context.Baggage.Tenant
                         )
                 )
                 {

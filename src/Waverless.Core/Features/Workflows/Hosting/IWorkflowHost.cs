@@ -73,7 +73,7 @@ internal interface IWorkflowHost
     DeployedFunction Function { get; }
 
     /// <summary>Context with the tenant of the function, or of its current <c>TenantScope</c>.</summary>
-    WorkContext CompartmentContext { get; }
+    WorkContext TenantContext { get; }
 
     /// <summary>Commits system records of any partition. Returns false if a condition failed.</summary>
     /// <exception cref="InvocationRefusedException">The store rejected the commit.</exception>

@@ -104,7 +104,7 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node)
 
     public DeployedFunction Function => run.Function;
 
-    public WorkContext CompartmentContext => run.CompartmentContext;
+    public WorkContext TenantContext => run.TenantContext;
 
     public async ValueTask<bool> TryCommitAsync(PartitionId partition, Commit commit)
     {
@@ -135,7 +135,7 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node)
             before: 0,
             run.Call.PartitionKey,
             run.Commits.Limits,
-            run.CompartmentContext
+            run.TenantContext
         );
         run.EnsureTransaction().Writes.Check(batch.Commit, run.Commits);
     }

@@ -81,7 +81,7 @@ internal sealed class RunSuccession
     )
     {
         var (name, data) = input.ReadEvent();
-        var context = message.Context.Baggage.Compartment is { } tenant
+        var context = message.Context.Baggage.Tenant is { } tenant
             ? (message.Context with { FairnessKey = null }).OrImplied(tenant)
             : message.Context;
         var status = new Workflow

@@ -11,11 +11,11 @@ internal sealed class WorkflowDirectory : IReceiverDirectory
 {
     /// <summary>Decides by a stored id. If the id has no tenant, the workflow's status decides.</summary>
     public static RecordClaim ClaimOfId(RecordOwner owner, string function, string id) =>
-        owner.Compartment is null || WorkflowIds.TenantOf(id) is not null
+        owner.Tenant is null || WorkflowIds.TenantOf(id) is not null
             ? owner.Is(WorkflowIds.TenantOf(id))
             : new(false, WorkflowKeys.StatusOf(function, id));
 
-    public string?[] CompartmentsIn(EventRecord record) =>
+    public string?[] TenantsIn(EventRecord record) =>
         [
             WorkflowInput.Of(record) is null ? null : WorkflowIds.TenantOf(IdOf(record)),
             WorkflowIds.TenantOf(JobTag.Of(record)?.Caller?.Id ?? ""),

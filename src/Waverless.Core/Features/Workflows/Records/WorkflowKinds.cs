@@ -79,7 +79,7 @@ internal static class WorkflowKinds
             ClaimByKey(owner, record);
 
         public override IExportCheck? CreateExportCheck(DataScope scope) =>
-            scope.Compartment is null ? new ForeignCalls(scope.App) : null;
+            scope.Tenant is null ? new ForeignCalls(scope.App) : null;
 
         public override IEnumerable<(PartitionId Source, ulong Revision)> CommitsIn(KvEntry record)
         {

@@ -136,7 +136,7 @@ internal sealed class TurnContext
         ReadOnlyMemory<byte> input
     )
     {
-        if (AmbientContext.Current is not { } outer || outer.Compartment == default)
+        if (AmbientContext.Current is not { } outer || outer.Tenant == default)
         {
             return code(flow, input);
         }

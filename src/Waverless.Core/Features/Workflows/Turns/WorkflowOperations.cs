@@ -33,8 +33,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
 
     /// <summary>Whether the code of a workflow without a tenant has selected a tenant.</summary>
     private bool HasScope =>
-        turn.Call.Compartment is null
-        && turn.Host.CompartmentContext.Baggage.Compartment is not null;
+        turn.Call.Tenant is null && turn.Host.TenantContext.Baggage.Tenant is not null;
 
     /// <summary>Returns the operations for a further run of the same code, which has no effects.</summary>
     public WorkflowOperations For(WorkflowRun other) =>
@@ -398,7 +397,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
 
     // The commit takes place after the scope has ended.
     private Message WithScope(Message message) =>
-        HasScope ? message with { SenderBaggage = turn.Host.CompartmentContext.Baggage } : message;
+        HasScope ? message with { SenderBaggage = turn.Host.TenantContext.Baggage } : message;
 
     private void RefuseScope(string operation)
     {
@@ -421,7 +420,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                 turn.Host.Catalog,
                 turn.Host.Records,
                 turn.Call,
-                turn.Host.CompartmentContext
+                turn.Host.TenantContext
             );
 
     private string ChildId(long step)

@@ -39,9 +39,9 @@ internal sealed class DeployedFunction
             && manifest.Kvs.IsEmpty
             && manifest.Triggers.IsEmpty
             && manifest.Sends.IsEmpty;
-        if (app.Manifest.HasCompartments)
+        if (app.Manifest.HasTenants)
         {
-            NeedsFirstPartition = WritesUnpartitioned = manifest.SpansCompartments;
+            NeedsFirstPartition = WritesUnpartitioned = manifest.SpansTenants;
         }
         else if (app.Manifest.IsKeyed && manifest.PartitionBy is null)
         {

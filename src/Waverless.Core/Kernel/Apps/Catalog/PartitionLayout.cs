@@ -112,9 +112,9 @@ internal sealed class PartitionLayout
 /// </param>
 internal readonly record struct PartitionRule(KeyPattern Pattern, int Placeholder)
 {
-    /// <summary>Gives the keys under <see cref="CompartmentKeys.Prefix"/> their partition key.</summary>
-    public static PartitionRule OfCompartments { get; } =
-        new(KeyPattern.Parse(CompartmentKeys.Prefix + "{}/{*}"), 0);
+    /// <summary>Gives the keys under <see cref="TenantKeys.Prefix"/> their partition key.</summary>
+    public static PartitionRule OfTenants { get; } =
+        new(KeyPattern.Parse(TenantKeys.Prefix + "{}/{*}"), 0);
 
     /// <summary>Returns whether a key can match both rules, and get different partition keys.</summary>
     public bool ConflictsWith(PartitionRule other) =>

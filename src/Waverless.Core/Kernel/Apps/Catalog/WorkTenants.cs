@@ -2,24 +2,20 @@ using Waverless.Events;
 
 namespace Waverless.Apps;
 
-/// <summary>Finds the compartment of work: its partition key, or in other apps that of its sender.</summary>
-internal static class WorkCompartments
+/// <summary>Finds the tenant of work: its partition key, or in other apps that of its sender.</summary>
+internal static class WorkTenants
 {
-    /// <summary>Returns the compartment in which an event runs, or else that of its sender.</summary>
-    public static string? CompartmentOf(
-        this CatalogSnapshot catalog,
-        string app,
-        EventRecord record
-    ) =>
+    /// <summary>Returns the tenant in which an event runs, or else that of its sender.</summary>
+    public static string? TenantOf(this CatalogSnapshot catalog, string app, EventRecord record) =>
         record.PartitionKey is { } key
-        && catalog.Apps.GetValueOrDefault(app) is { Manifest.HasCompartments: true }
+        && catalog.Apps.GetValueOrDefault(app) is { Manifest.HasTenants: true }
             ? key
-            : record.Context.Baggage.Compartment;
+            : record.Context.Baggage.Tenant;
 
     /// <summary>Returns the context of work whose partition key is known.</summary>
     public static WorkContext ContextFor(
         this DeployedFunction function,
         in WorkContext sender,
         string? key
-    ) => function.App.Manifest.HasCompartments ? sender.InCompartment(key) : sender;
+    ) => function.App.Manifest.HasTenants ? sender.InTenant(key) : sender;
 }

@@ -45,8 +45,8 @@ public sealed record AppManifest
     /// <summary>Null unless the partition key of the app is the tenant.</summary>
     internal AppTenancy? Tenancy { get; init; }
 
-    /// <summary>Whether the partition key of the app's work and keys is their compartment.</summary>
-    internal bool HasCompartments => Tenancy is not null;
+    /// <summary>Whether the partition key of the app's work and keys is their tenant.</summary>
+    internal bool HasTenants => Tenancy is not null;
 
     /// <summary>Partition rules in addition to the rules of the functions' keys.</summary>
     internal ImmutableArray<PartitionRule> Rules { get; init; } = [];

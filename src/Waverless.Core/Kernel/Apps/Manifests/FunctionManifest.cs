@@ -112,8 +112,8 @@ public sealed record FunctionManifest
 
     internal TenantMode Tenants { get; init; }
 
-    /// <summary>Whether the function runs in no compartment, and can use all of them.</summary>
-    internal bool SpansCompartments => Tenants == TenantMode.Across;
+    /// <summary>Whether the function runs in no tenant, and can use all of them.</summary>
+    internal bool SpansTenants => Tenants == TenantMode.Across;
 
     /// <summary>
     /// Whether an event contains the value that the key had when the event was created (<c>value:

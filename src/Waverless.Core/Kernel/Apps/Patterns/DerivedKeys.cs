@@ -20,7 +20,7 @@ internal static class DerivedKeys
     /// the source key.
     /// </summary>
     public static bool HasSource(ReadOnlySpan<byte> key, ReadOnlySpan<byte> source) =>
-        CompartmentKeys.PrefixLength(source) is var prefix
+        TenantKeys.PrefixLength(source) is var prefix
         && key.StartsWith(source[..prefix])
         && Contains(key[prefix..])
         && key.EndsWith(source[prefix..])
@@ -49,7 +49,7 @@ internal static class DerivedKeys
 
     /// <summary>Returns whether a key only serializes the writers of a range of derived keys.</summary>
     public static bool IsGuard(ReadOnlySpan<byte> key) =>
-        CompartmentKeys.Local(key) is var local
+        TenantKeys.Local(key) is var local
         && Contains(local)
         && local.TrimEnd("0123456789"u8).EndsWith("/.unique/"u8)
         && SourceOf(local).IsEmpty;

@@ -24,12 +24,12 @@ internal sealed class KeyPatternIndex
     public int Count { get; }
 
     /// <summary>Whether patterns match keys without the prefix of their tenant.</summary>
-    private bool HasCompartments { get; init; }
+    private bool HasTenants { get; init; }
 
     /// <summary>Creates an index of triggers on the keys of one app.</summary>
     public static KeyPatternIndex Create(
         IEnumerable<TriggerTarget> targets,
-        bool hasCompartments = false
+        bool hasTenants = false
     )
     {
         // The triggers must be in the same order on every node.
@@ -40,7 +40,7 @@ internal sealed class KeyPatternIndex
         SetPrecedence(sorted);
         return new KeyPatternIndex(KeyPatternIndexNode.Build(sorted, 0), sorted.Length)
         {
-            HasCompartments = hasCompartments,
+            HasTenants = hasTenants,
         };
     }
 
@@ -55,7 +55,7 @@ internal sealed class KeyPatternIndex
             targets.AddRange(Targets(owner, user));
         }
 
-        return targets.Count == 0 ? Empty : Create(targets, owner.HasCompartments);
+        return targets.Count == 0 ? Empty : Create(targets, owner.HasTenants);
     }
 
     /// <summary>
@@ -68,7 +68,7 @@ internal sealed class KeyPatternIndex
     /// <see cref="KeyTriggerKind.New"/> trigger.
     /// </remarks>
     public Matches Find(ReadOnlySpan<byte> key) =>
-        new(_root, HasCompartments ? CompartmentKeys.Local(key) : key);
+        new(_root, HasTenants ? TenantKeys.Local(key) : key);
 
     private static void SetPrecedence(TriggerTarget[] sorted)
     {

@@ -60,9 +60,8 @@ internal sealed class PartitionKeySource(string name)
 
     /// <summary>Returns the key in an event, in normal form. Null if the event has none.</summary>
     public string? InEvent(EventRecord record) =>
-        IsAssigned
-        && record is { PartitionKey: { } compartment, Context.Baggage.Compartment: not null }
-            ? compartment
+        IsAssigned && record is { PartitionKey: { } tenant, Context.Baggage.Tenant: not null }
+            ? tenant
             : Find(record).Key;
 
     /// <summary>Searches a key change, a stored request, or the payload of another event.</summary>

@@ -95,7 +95,7 @@ internal static class PartitionSearch
         foreach (var rule in layout.Rules)
         {
             if (
-                (rule != PartitionRule.OfCompartments && Overlap(prefix, "~index/"u8))
+                (rule != PartitionRule.OfTenants && Overlap(prefix, "~index/"u8))
                 || (
                     CanMatch(rule, prefix, out var value)
                     && (value.IsEmpty || Ascii.Equals(value, key))

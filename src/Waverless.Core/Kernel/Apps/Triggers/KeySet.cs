@@ -69,7 +69,7 @@ internal sealed class KeySet
     /// <summary>Returns the pattern that matches a key. Null if the key belongs to no set.</summary>
     public KeyPattern? PatternOf(ReadOnlySpan<byte> key)
     {
-        key = key[CompartmentLength(key)..];
+        key = key[TenantLength(key)..];
         foreach (var pattern in Patterns)
         {
             if (pattern.Matches(key) && !DerivedKeys.AreHiddenFrom(pattern, key))
@@ -88,7 +88,7 @@ internal sealed class KeySet
     public KvKey KeyOf(KeyPattern wanted, ReadOnlySpan<byte> member, bool isPrefix = false)
     {
         var (known, key, index) = (PatternOf(member)!, new List<byte>(member.Length), 0);
-        key.AddRange(member[..CompartmentLength(member)]);
+        key.AddRange(member[..TenantLength(member)]);
         member = member[key.Count..];
         foreach (var token in wanted.Tokens)
         {
@@ -114,10 +114,10 @@ internal sealed class KeySet
     }
 
     /// <summary>Returns the length of a tenant's prefix in a key. 0 if there is none.</summary>
-    public int CompartmentLength(ReadOnlySpan<byte> key) =>
-        CompartmentKeys.PrefixLength(key) is > 0 and var length
+    public int TenantLength(ReadOnlySpan<byte> key) =>
+        TenantKeys.PrefixLength(key) is > 0 and var length
         && !Patterns.Any(static pattern =>
-            pattern.Text[0] == '~' && pattern.Intersects(PartitionRule.OfCompartments.Pattern)
+            pattern.Text[0] == '~' && pattern.Intersects(PartitionRule.OfTenants.Pattern)
         )
             ? length
             : 0;

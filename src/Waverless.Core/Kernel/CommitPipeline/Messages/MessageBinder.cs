@@ -31,7 +31,7 @@ internal sealed class MessageBinder
         )
         {
             key =
-                (!own.Manifest.HasCompartments ? null : origin.Context.Baggage.Compartment)
+                (!own.Manifest.HasTenants ? null : origin.Context.Baggage.Tenant)
                 ?? WorkKeys.InCommit(own.Declared, commit);
         }
 

@@ -29,9 +29,7 @@ internal static class FailureHandlers
 
         failed = failed with
         {
-            Context = failed.Context.InCompartment(
-                catalog.CompartmentOf(letter.Function.App, failed)
-            ),
+            Context = failed.Context.InTenant(catalog.TenantOf(letter.Function.App, failed)),
         };
         byte[]? payload = null;
         foreach (var function in catalog.Apps.Values.SelectMany(app => app.Functions.Values))

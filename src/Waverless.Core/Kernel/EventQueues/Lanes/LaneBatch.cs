@@ -178,7 +178,7 @@ internal sealed class LaneBatch(
             ? pending.Record.PartitionKey ?? (object)pending
         : WorkKeys.Of(_keyed, pending.Record);
 
-    // A batch has one compartment, one service scope and one culture.
+    // A batch has one tenant, one service scope and one culture.
     private (string?, string?, string?) SharedContextOf(PendingEvent pending) =>
         pending.Record.Context.Baggage is { IsEmpty: false } baggage
         && !ReferenceEquals(_batch, KeySet.Batch)

@@ -134,18 +134,16 @@ internal sealed class PendingEvent
     /// The result must not depend on the app's layout, because a lane can load events before that is known.
     /// Without a declaration, the key of an old message does depend on it.
     /// </remarks>
-    public void ScopeOrder(PartitionKeySource? source, bool hasCompartments)
+    public void ScopeOrder(PartitionKeySource? source, bool hasTenants)
     {
         // The ordering key of a receiver is its id, which is unique in the whole app.
         if (
-            (source is not null || hasCompartments)
+            (source is not null || hasTenants)
             && OrderScope is null
             && IsOrdered
             && Record.Kind == EventKind.Message
             && !Record.Has(EventTraits.Addressed)
-            && (
-                source?.InEvent(Record) ?? Record.PartitionKey ?? Record.Context.Baggage.Compartment
-            )
+            && (source?.InEvent(Record) ?? Record.PartitionKey ?? Record.Context.Baggage.Tenant)
                 is { } key
         )
         {

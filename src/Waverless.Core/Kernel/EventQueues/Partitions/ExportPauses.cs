@@ -21,11 +21,11 @@ internal sealed class ExportPauses
 
     /// <summary>Returns the end of the pauses that a writer must wait for, or null.</summary>
     /// <param name="app">App of the commit.</param>
-    /// <param name="writer">Context of the writer. Without a compartment, it can write for any.</param>
+    /// <param name="writer">Context of the writer. Without a tenant, it can write for any.</param>
     public Task? Find(string app, in WorkContext writer) =>
         Volatile.Read(ref _all).IsEmpty || app == PartitionId.MetadataApp
             ? null
-            : Match(app, writer.Baggage.Compartment);
+            : Match(app, writer.Baggage.Tenant);
 
     public void Begin(string id, DataScope scope, BackgroundTasks tasks)
     {
@@ -42,9 +42,9 @@ internal sealed class ExportPauses
     public bool End(string id) =>
         ImmutableInterlocked.TryRemove(ref _all, id, out var pause) && pause.End.TrySetResult();
 
-    private Task? Match(string app, string? compartment) =>
+    private Task? Match(string app, string? tenant) =>
         _all
-            .Values.Where(one => one.Scope.Matches(app, compartment))
+            .Values.Where(one => one.Scope.Matches(app, tenant))
             .Select(one => one.End.Task)
             .ToList()
             is [_, ..] ends

@@ -97,7 +97,7 @@ internal sealed record EventParts
             Rules.Lockouts.WereUsed
             && Rules.Lockouts.FindRefusal(
                 app,
-                Catalog.Current.CompartmentOf(app, pending.Record),
+                Catalog.Current.TenantOf(app, pending.Record),
                 began: 0
             )
                 is not null;

@@ -27,7 +27,7 @@ internal sealed class EventRules : IEventRules
     public bool IsUrgent(EventRecord record) => record.Has(EventTraits.Stops);
 
     public (string?, string?, string?) BatchScopeOf(Baggage baggage) =>
-        (baggage.Compartment, baggage.Scoped, baggage[BaggageTag.Culture]);
+        (baggage.Tenant, baggage.Scoped, baggage[BaggageTag.Culture]);
 
     public RetryRule RuleOf(FunctionRetry retry, ErrorClass error) =>
         retry.Of(error, isTooLargeFinal: true);

@@ -260,7 +260,7 @@ internal sealed partial class SetUpdate(EventParts parts, SetStore store, Pendin
             {
                 if (
                     SetRecords.DataKeyOf(record) is var key
-                    && pattern.Matches(key.Span[Keys.CompartmentLength(key.Span)..])
+                    && pattern.Matches(key.Span[Keys.TenantLength(key.Span)..])
                 )
                 {
                     yield return key;

@@ -33,7 +33,7 @@ internal sealed class LaneSpill(
     // The ordering keys of the spilled events that are findable.
     private HashSet<KvKey>? _findable;
 
-    private (ulong Version, PartitionKeySource? Source, bool HasCompartments) _scope;
+    private (ulong Version, PartitionKeySource? Source, bool HasTenants) _scope;
 
     /// <summary>Null until the lane has had a cancellation or termination that passes pauses.</summary>
     public SpilledStops? Stops { get; private set; }
@@ -62,7 +62,7 @@ internal sealed class LaneSpill(
                 catalog.TryFind(address.App, address.Function, out var found)
                     ? found.Manifest.PartitionBy
                     : null,
-                found?.App.Manifest.HasCompartments == true
+                found?.App.Manifest.HasTenants == true
             );
         }
 
@@ -78,7 +78,7 @@ internal sealed class LaneSpill(
             return;
         }
 
-        pending.ScopeOrder(_scope.Source, _scope.HasCompartments);
+        pending.ScopeOrder(_scope.Source, _scope.HasTenants);
     }
 
     /// <summary>Adds an event that was just committed, unless a read has already found it.</summary>

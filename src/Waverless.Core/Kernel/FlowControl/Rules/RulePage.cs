@@ -42,11 +42,7 @@ internal sealed class RulePage(int number)
             .Where(one => one.Value.IsPaused)
             .Select(one => one.Key)
             .Concat(
-                Lockouts.Select(one => new RuleScope(
-                    one.Scope.Closed.App,
-                    "",
-                    one.Scope.Compartment
-                ))
+                Lockouts.Select(one => new RuleScope(one.Scope.Closed.App, "", one.Scope.Tenant))
             );
 
     public static KvKey KeyOf(int number) => $"{Prefix}{number:D2}";
@@ -184,7 +180,7 @@ internal sealed class RulePage(int number)
     private static void Write(BinaryWriter writer, Lockout lockout)
     {
         writer.Write(lockout.Scope.App ?? "");
-        writer.Write(lockout.Scope.Compartment ?? "");
+        writer.Write(lockout.Scope.Tenant ?? "");
         writer.Write((byte)lockout.Kind);
         writer.Write(lockout.Version);
     }

@@ -33,14 +33,14 @@ internal static class RecordedCaller
             ? call.PartitionKey
             : null;
 
-    /// <summary>Returns the compartment for which an invocation runs, or null.</summary>
-    public static string? CompartmentOf(DeployedFunction function, Invocation call) =>
-        (!function.App.Manifest.HasCompartments ? null : call.PartitionKey)
-        ?? call.Context.Baggage.Compartment;
+    /// <summary>Returns the tenant for which an invocation runs, or null.</summary>
+    public static string? TenantOf(DeployedFunction function, Invocation call) =>
+        (!function.App.Manifest.HasTenants ? null : call.PartitionKey)
+        ?? call.Context.Baggage.Tenant;
 
     /// <summary>Returns the context of an entry without details, by which an erasure finds it.</summary>
-    public static WorkContext OnlyCompartment(string? compartment) =>
-        new() { Baggage = default(Baggage).With(BaggageTag.Compartment, compartment) };
+    public static WorkContext OnlyTenant(string? tenant) =>
+        new() { Baggage = default(Baggage).With(BaggageTag.Tenant, tenant) };
 
     /// <summary>
     /// Returns the context to record. Implied and long keys are omitted, because they can be sensitive.

@@ -43,9 +43,7 @@ internal static class ReplayedEvent
 
     // The input of a tenant's event lacks the prefix of the tenant.
     private static ReadOnlyMemory<byte> StoredKeyOf(HistoryEntry entry, byte[] input) =>
-        CompartmentKeys
-            .Local(entry.Cause.Key, entry.Context.Baggage.Compartment)
-            .Span.SequenceEqual(input)
+        TenantKeys.Local(entry.Cause.Key, entry.Context.Baggage.Tenant).Span.SequenceEqual(input)
             ? entry.Cause.Key
             : input;
 

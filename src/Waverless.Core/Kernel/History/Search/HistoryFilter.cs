@@ -14,7 +14,7 @@ internal sealed record HistoryFilter
     public string? Tenant { get; init; }
 
     /// <summary>Settings by which the tenant of an entry is found.</summary>
-    public ICompartmentRule? Tenants { get; init; }
+    public IAppsWithTenants? Tenants { get; init; }
 
     /// <summary>Node on which the invocation ended. Null for all nodes.</summary>
     public uint? Node { get; init; }

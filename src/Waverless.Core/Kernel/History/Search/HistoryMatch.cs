@@ -66,7 +66,7 @@ internal sealed class HistoryMatch(HistoryFilter filter)
             && (
                 _key is null
                 || key.StartsWith(_key)
-                || (filter.Tenants is not null && CompartmentKeys.Local(key).StartsWith(_key))
+                || (filter.Tenants is not null && TenantKeys.Local(key).StartsWith(_key))
             )
         );
 }

@@ -25,13 +25,13 @@ internal sealed class ContextRule(Behaviors behaviors)
     /// <summary>The services whose values a sender's scope passes on. Null if there are none.</summary>
     public CarriedServices? CarriedBySenders => Propagation.Select(Carried);
 
-    /// <summary>Null if the host has no compartments.</summary>
-    public ICompartmentSource? Compartments { get; init; }
+    /// <summary>Null if the host has no tenants.</summary>
+    public ITenantSource? TenantSource { get; init; }
 
-    /// <summary>The part of the calling code's context that decides the compartment. Runs no hooks.</summary>
-    public WorkContext CompartmentContext =>
-        Compartments is not null && AmbientContext.Current?.Inherited is { } context
-            ? context.InCompartment(Compartments.Normalize(context.Baggage.Compartment))
+    /// <summary>The part of the calling code's context that decides the tenant. Runs no hooks.</summary>
+    public WorkContext TenantContext =>
+        TenantSource is not null && AmbientContext.Current?.Inherited is { } context
+            ? context.InTenant(TenantSource.Normalize(context.Baggage.Tenant))
             : default;
 
     public HeaderHook[] Hooks { get; init; } = [];
@@ -76,11 +76,11 @@ internal sealed class ContextRule(Behaviors behaviors)
     )
     {
         var ambient = AmbientContext.Current;
-        var context = Compartments is null
+        var context = TenantSource is null
             ? Narrow(ambient?.Inherited ?? default, "An injected service")
-            : CompartmentContext;
+            : TenantContext;
         var baggage = context.Baggage;
-        if (Compartments is null && baggage.Compartment is not null && ambient!.HasSelection)
+        if (TenantSource is null && baggage.Tenant is not null && ambient!.HasSelection)
         {
             throw new InvalidOperationException(
                 "The calling code has a TenantScope, but the host has no tenants. Call UseTenants."
@@ -118,7 +118,7 @@ internal sealed class ContextRule(Behaviors behaviors)
         }
 
         var sender = OfHost(scope, request.User, request.Baggage.Owner is not null);
-        sender = Compartments?.ForCall(sender, request) ?? sender;
+        sender = TenantSource?.ForCall(sender, request) ?? sender;
         sender = Propagation.WithKey(sender, request.PartitionKey);
         if (sender.IsEmpty)
         {

@@ -113,7 +113,7 @@ internal sealed partial class FormatGate
     /// <summary>Returns the feature in a context that a node would misread, or null.</summary>
     public static string? FeatureOf(Baggage baggage, FormatLevel level) =>
         level >= FormatLevel.Tagged ? null
-        : baggage.Compartment is not null ? "tenants (UseTenants)"
+        : baggage.Tenant is not null ? "tenants (UseTenants)"
         : baggage.Owner is not null && baggage[BaggageTag.Header] is null
             ? "the owners of jobs (AuthorizeUsers)"
         : baggage[BaggageTag.Tags] is not null ? "tags"

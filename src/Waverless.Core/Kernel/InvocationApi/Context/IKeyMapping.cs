@@ -25,8 +25,8 @@ internal delegate ValueTask<KvPage> StoredScan(
 /// <summary>The keys of one app as one caller names them. Throws for forbidden keys.</summary>
 internal interface IKeyView
 {
-    /// <summary>A caller that works across compartments scans the stored keys directly.</summary>
-    AmbientCompartment Caller { get; }
+    /// <summary>A caller that works across tenants scans the stored keys directly.</summary>
+    AmbientTenant Caller { get; }
 
     KvKey ToStored(KvKey key, bool isWrite, bool maintainsIndexes);
 

@@ -2,11 +2,11 @@ using Waverless.Events;
 
 namespace Waverless.Invocations;
 
-/// <summary>Decides the compartment of the code that starts work.</summary>
-internal interface ICompartmentSource
+/// <summary>Decides the tenant of the code that starts work.</summary>
+internal interface ITenantSource
 {
-    /// <summary>Returns the standard spelling of a compartment that code has selected. Keeps null.</summary>
-    /// <exception cref="ArgumentException">The compartment is not valid.</exception>
+    /// <summary>Returns the standard spelling of a tenant that code has selected. Keeps null.</summary>
+    /// <exception cref="ArgumentException">The tenant is not valid.</exception>
     string? Normalize(string? selected);
 
     /// <summary>Returns the context of a call from host code, which can name a user.</summary>

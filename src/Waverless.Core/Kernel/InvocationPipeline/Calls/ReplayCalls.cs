@@ -79,11 +79,11 @@ internal sealed class ReplayCalls(
     /// <summary>Returns the key in the input, which the user can edit, or else the recorded key.</summary>
     private static string? KeyOf(DeployedFunction function, HistoryEntry entry, in Payload input)
     {
-        if (function.App.Manifest.HasCompartments)
+        if (function.App.Manifest.HasTenants)
         {
             return function.NeedsFirstPartition
                 ? null
-                : entry.PartitionKey ?? entry.Context.Baggage.Compartment;
+                : entry.PartitionKey ?? entry.Context.Baggage.Tenant;
         }
 
         var source = function.Manifest.PartitionBy;

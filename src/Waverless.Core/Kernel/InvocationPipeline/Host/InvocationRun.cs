@@ -156,14 +156,14 @@ internal sealed class InvocationRun : IDisposable
             ? ambient
             : null;
 
-    /// <summary>The compartment that a function without its own has selected, or null.</summary>
-    public string? SelectedCompartment =>
-        Commits.Contexts.Compartments is { } source && Call.Compartment is null
-            ? source.Normalize(Ambient?.Compartment.Key)
+    /// <summary>The tenant that a function without its own has selected, or null.</summary>
+    public string? SelectedTenant =>
+        Commits.Contexts.TenantSource is { } source && Call.Tenant is null
+            ? source.Normalize(Ambient?.Tenant.Key)
             : null;
 
-    /// <inheritdoc cref="ContextRule.CompartmentContext"/>
-    public WorkContext CompartmentContext => Context.InCompartment(SelectedCompartment);
+    /// <inheritdoc cref="ContextRule.TenantContext"/>
+    public WorkContext TenantContext => Context.InTenant(SelectedTenant);
 
     public bool IsAtomic { get; }
 
@@ -180,7 +180,7 @@ internal sealed class InvocationRun : IDisposable
         Commits.Lockouts.WereUsed
             ? Commits.Lockouts.FindRefusal(
                 Call.Address.App,
-                RecordedCaller.CompartmentOf(_function, Call),
+                RecordedCaller.TenantOf(_function, Call),
                 _began
             )
             : null;
@@ -374,7 +374,7 @@ internal sealed class InvocationRun : IDisposable
         {
             Baggage = rule.ReadsScopes ? rule.Read(baggage, ambient?.Sender?.Scope()) : baggage,
         };
-        context = context.InCompartment(SelectedCompartment);
+        context = context.InTenant(SelectedTenant);
         return context.PrefersTags && PartitionKeyText.IsTruncated(Call.PartitionKey)
             ? context.WithLongKey(CallKey.FindLongText(Call))
             : context;
@@ -444,7 +444,7 @@ internal sealed class InvocationRun : IDisposable
                 commit,
                 Catalog,
                 Call.Address.App,
-                Context.Baggage.Compartment,
+                Context.Baggage.Tenant,
                 Call.PartitionKey,
                 _began
             ) is

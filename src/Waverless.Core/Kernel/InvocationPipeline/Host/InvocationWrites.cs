@@ -90,7 +90,7 @@ internal readonly struct InvocationWrites(InvocationRun run)
             buffered,
             run.Call.PartitionKey,
             run.Commits.Limits,
-            run.CompartmentContext
+            run.TenantContext
         );
         ThrowIfRecordsLackKey(batch);
         if (run.IsAtomic)

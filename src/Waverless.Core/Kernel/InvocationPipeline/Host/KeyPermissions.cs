@@ -93,12 +93,10 @@ internal readonly struct KeyPermissions(InvocationRun run, DeployedFunction func
 
     /// <summary>Returns a stored key as the patterns of the function match it.</summary>
     private ReadOnlySpan<byte> ToDeclared(ReadOnlySpan<byte> key) =>
-        function.Plan.Find<ICompartmentRule>() is { } compartments
+        function.Plan.Find<IAppsWithTenants>() is { } tenants
         && QualifiedKey.TrySplit(key, out var other, out var rest)
-        && CompartmentKeys.PrefixLength(rest) is > 0 and var length
-        && compartments.Divides(
-            other.IsEmpty ? run.Call.Address.App : Encoding.UTF8.GetString(other)
-        )
+        && TenantKeys.PrefixLength(rest) is > 0 and var length
+        && tenants.Divides(other.IsEmpty ? run.Call.Address.App : Encoding.UTF8.GetString(other))
             ? other.IsEmpty
                 ? rest[length..]
                 : (byte[])[.. key[..^rest.Length], .. rest[length..]]

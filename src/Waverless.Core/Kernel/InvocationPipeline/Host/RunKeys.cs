@@ -20,7 +20,7 @@ internal static class RunKeys
         bool maintainsIndexes = false
     ) => run.IfOpen(Translate(run, key, isWrite, maintainsIndexes));
 
-    /// <summary>Returns a stored key, unless its app or its compartment is closed.</summary>
+    /// <summary>Returns a stored key, unless its app or its tenant is closed.</summary>
     public static KvKey IfOpen(this InvocationRun run, KvKey key) =>
         run.Commits.Lockouts.WereUsed
         && run.Commits.Locate(run.Call.Address.App, key) is var (partition, local)

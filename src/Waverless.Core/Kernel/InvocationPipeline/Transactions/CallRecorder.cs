@@ -50,7 +50,7 @@ internal sealed class CallRecorder(
             payload = read.Payload;
         }
 
-        var hash = log.Identify(callee, payload, partitionKey ?? run.SelectedCompartment);
+        var hash = log.Identify(callee, payload, partitionKey ?? run.SelectedTenant);
         var known =
             log.Find(ordinal) ?? (log.IsDurable ? await ReadStoredAsync(ordinal, ct) : null);
         if (known is not null)

@@ -161,8 +161,8 @@ internal sealed class ReadSet(InvocationRun run, int bytesMax = int.MaxValue)
     public bool IsInput(KeyScope scope)
     {
         if (
-            run.Function.App.Manifest.HasCompartments
-            && CompartmentKeys.PrefixLength(scope.From.Span) is > 0 and var prefix
+            run.Function.App.Manifest.HasTenants
+            && TenantKeys.PrefixLength(scope.From.Span) is > 0 and var prefix
         )
         {
             var from = new KvKey(scope.From.Utf8[prefix..]);
@@ -178,12 +178,9 @@ internal sealed class ReadSet(InvocationRun run, int bytesMax = int.MaxValue)
                 );
         }
         else if (
-            run.Function.App.Manifest.HasCompartments
+            run.Function.App.Manifest.HasTenants
             && scope.To is { } last
-            && PatternRanges.Overlaps(
-                PartitionRule.OfCompartments.Pattern,
-                new(scope.From, last, 0)
-            )
+            && PatternRanges.Overlaps(PartitionRule.OfTenants.Pattern, new(scope.From, last, 0))
         )
         {
             // The range can have been merged with any range of the tenant.

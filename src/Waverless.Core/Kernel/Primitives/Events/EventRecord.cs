@@ -67,7 +67,7 @@ public sealed record EventRecord
 
     /// <summary>The <see cref="Key"/> as the event's tenant names it.</summary>
     internal ReadOnlyMemory<byte> LocalKey =>
-        CompartmentKeys.Local(Key, Context.Baggage.Compartment ?? PartitionKey);
+        TenantKeys.Local(Key, Context.Baggage.Tenant ?? PartitionKey);
 
     /// <summary>
     /// The payload of a message, or the value of a key event with <c>value: at_event</c>.

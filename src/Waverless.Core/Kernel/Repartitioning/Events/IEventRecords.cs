@@ -7,10 +7,10 @@ namespace Waverless.Repartitioning;
 /// <summary>Keeps records in step with events that are exported, imported or erased.</summary>
 internal interface IEventRecords : IPlugin
 {
-    /// <summary>Returns the records whose compartment only their events show, as they are exported.</summary>
+    /// <summary>Returns the records whose tenant only their events show, as they are exported.</summary>
     IAsyncEnumerable<KvEntry> FindUnclaimedAsync(
         IScopeReader scope,
-        string compartment,
+        string tenant,
         CatalogSnapshot catalog
     ) => AsyncEnumerable.Empty<KvEntry>();
 

@@ -19,8 +19,8 @@ internal sealed class SystemCommits(
     AppQuota? quota
 )
 {
-    /// <summary>Null if the host has no compartments, or a custom storage engine.</summary>
-    public ICompartmentRule? Compartments { get; init; }
+    /// <summary>Null if the host has no tenants, or a custom storage engine.</summary>
+    public IAppsWithTenants? Tenants { get; init; }
 
     /// <summary>Null if each quota applies to a whole app.</summary>
     public IQuotaRule? Quotas { get; init; }
@@ -54,16 +54,14 @@ internal sealed class SystemCommits(
         Commit commit,
         CatalogSnapshot snapshot,
         string app,
-        string? compartment = null,
+        string? tenant = null,
         string? partitionKey = null,
         long? began = null
     )
     {
-        var rules = Compartments?.RulesOf(snapshot, app);
-        compartment = Compartments is null
-            ? null
-            : (rules is null ? null : partitionKey) ?? compartment;
-        return Lockouts.Guard(commit, app, rules, compartment, began) is { } reason
+        var rules = Tenants?.RulesOf(snapshot, app);
+        tenant = Tenants is null ? null : (rules is null ? null : partitionKey) ?? tenant;
+        return Lockouts.Guard(commit, app, rules, tenant, began) is { } reason
             ? CommitResult.Rejected(CommitRejection.Unavailable, reason)
             : null;
     }
@@ -97,7 +95,7 @@ internal sealed class SystemCommits(
         return null;
     }
 
-    /// <summary>Returns the quota of each partition of an app without compartments.</summary>
+    /// <summary>Returns the quota of each partition of an app without tenants.</summary>
     public AppQuota? QuotaOf(CatalogSnapshot snapshot, string app) =>
         snapshot.Apps.TryGetValue(app, out var deployed) ? QuotaOf(deployed) : quota;
 

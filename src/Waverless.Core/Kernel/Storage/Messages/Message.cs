@@ -29,11 +29,11 @@ internal sealed record Message(
         init => _rare = value == Principal ? _rare : _rare with { Principal = value };
     }
 
-    /// <summary>Compartment of the idempotency key. Null if keys are shared.</summary>
-    public string? KeyCompartment
+    /// <summary>Tenant of the idempotency key. Null if keys are shared.</summary>
+    public string? KeyTenant
     {
-        get => _rare.KeyCompartment;
-        init => _rare = value == KeyCompartment ? _rare : _rare with { KeyCompartment = value };
+        get => _rare.KeyTenant;
+        init => _rare = value == KeyTenant ? _rare : _rare with { KeyTenant = value };
     }
 
     /// <summary>Flags that the platform sets on the event.</summary>
@@ -223,7 +223,7 @@ internal sealed record Message(
     /// <param name="catalog">Deployed apps.</param>
     /// <param name="app">App of the sender.</param>
     /// <param name="inherited">Partition key of the sender. Null if it has none.</param>
-    /// <param name="writer">Context of the commit's writer, which has the compartment.</param>
+    /// <param name="writer">Context of the commit's writer, which has the tenant.</param>
     public Message Bind(
         CatalogSnapshot catalog,
         string app,
@@ -289,16 +289,16 @@ internal sealed record Message(
         };
     }
 
-    /// <summary>Returns the context that a bound message inherits, with its compartment.</summary>
+    /// <summary>Returns the context that a bound message inherits, with its tenant.</summary>
     public WorkContext ContextWith(CatalogSnapshot catalog, string app, in WorkContext writer)
     {
         var sender = Sender?.Value ?? writer;
         sender = sender with { Baggage = BaggageWith(sender.Baggage) };
-        return sender.InCompartment(
+        return sender.InTenant(
             PartitionKey is not null
-            && catalog.Apps.GetValueOrDefault(Resolve(app).App)?.Manifest.HasCompartments == true
+            && catalog.Apps.GetValueOrDefault(Resolve(app).App)?.Manifest.HasTenants == true
                 ? PartitionKey
-                : sender.Baggage.Compartment
+                : sender.Baggage.Tenant
         );
     }
 
@@ -372,7 +372,7 @@ internal sealed record Message(
     /// <summary>The fields that most messages lack.</summary>
     private sealed record Rare(
         string? Principal = null,
-        string? KeyCompartment = null,
+        string? KeyTenant = null,
         string? RequestLine = null,
         string? Error = null,
         string? KeyError = null,

@@ -16,10 +16,10 @@ internal readonly record struct EventSite(
 /// <remarks>A receiver's records decide the owner and the partition of its events.</remarks>
 internal interface IReceiverDirectory : IPlugin
 {
-    /// <summary>Returns the compartments of the receivers of an event and of its reply, or nulls.</summary>
-    string?[] CompartmentsIn(EventRecord record);
+    /// <summary>Returns the tenants of the receivers of an event and of its reply, or nulls.</summary>
+    string?[] TenantsIn(EventRecord record);
 
-    /// <summary>Decides an event that names no compartment. Null if the event has no receiver.</summary>
+    /// <summary>Decides an event that names no tenant. Null if the event has no receiver.</summary>
     RecordClaim? ClaimOf(RecordOwner owner, string function, EventRecord record);
 
     /// <summary>Reads the partition key of the receiver that has sent an event. Null if none has.</summary>

@@ -65,7 +65,7 @@ internal abstract class RecordKind(KvKey prefix, RecordExport export, string? ti
     /// <summary>Returns whether an import may delete a record only if the user asks for that.</summary>
     public virtual bool IsInUse(ReadOnlySpan<byte> key) => title is not null;
 
-    /// <summary>Returns whether another layout finds a record in the partition of its compartment.</summary>
+    /// <summary>Returns whether another layout finds a record in the partition of its tenant.</summary>
     public virtual bool FollowsOwner(RecordOwner owner, KvEntry record) =>
         !IsOwnerMark && ClaimOf(owner, record with { Value = default }).IsOwned;
 

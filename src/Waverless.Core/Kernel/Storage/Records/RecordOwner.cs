@@ -12,15 +12,15 @@ internal readonly record struct RecordClaim(bool IsOwned, byte[]? DecidedBy = nu
     public int RareBytes { get; init; }
 }
 
-/// <summary>Recognizes the records of one app that belong to a compartment, or to the app's users.</summary>
-/// <param name="compartment">The compartment in normal form. Null for all data and work of the app.</param>
-/// <param name="rules">Assigns keys to compartments. Null in an app without compartments.</param>
+/// <summary>Recognizes the records of one app that belong to a tenant, or to the app's users.</summary>
+/// <param name="tenant">The tenant in normal form. Null for all data and work of the app.</param>
+/// <param name="rules">Assigns keys to tenants. Null in an app without tenants.</param>
 /// <param name="plugins">Declare the system records. Data keys need none.</param>
-internal sealed class RecordOwner(string? compartment, KeyPartitioner? rules, Plugins plugins)
+internal sealed class RecordOwner(string? tenant, KeyPartitioner? rules, Plugins plugins)
 {
-    public string? Compartment => compartment;
+    public string? Tenant => tenant;
 
-    /// <summary>Whether the partition keys of the app are its compartments.</summary>
+    /// <summary>Whether the partition keys of the app are its tenants.</summary>
     public bool IsKeyed => rules is not null;
 
     private IReceiverDirectory? Receivers => plugins.Find<IReceiverDirectory>();
@@ -36,10 +36,10 @@ internal sealed class RecordOwner(string? compartment, KeyPartitioner? rules, Pl
     }
 
     public byte[] Encode() =>
-        [.. Encoding.UTF8.GetBytes($"{compartment}/"), .. rules?.EncodedRules ?? []];
+        [.. Encoding.UTF8.GetBytes($"{tenant}/"), .. rules?.EncodedRules ?? []];
 
     public bool OwnsKey(ReadOnlySpan<byte> key) =>
-        compartment is null || (rules is not null && Ascii.Equals(rules.ValueIn(key), compartment));
+        tenant is null || (rules is not null && Ascii.Equals(rules.ValueIn(key), tenant));
 
     /// <inheritdoc cref="RecordKind.CanEraseDeadline" path="/summary"/>
     public bool CanEraseDeadline(KeyArea area, ReadOnlySpan<byte> key) =>
@@ -53,12 +53,12 @@ internal sealed class RecordOwner(string? compartment, KeyPartitioner? rules, Pl
 
     /// <summary>Decides an event of a function.</summary>
     public RecordClaim Of(string function, EventRecord record) =>
-        (CompartmentsIn(record).FirstOrDefault() ?? record.Context.Baggage.Compartment) is { } named
+        (TenantsIn(record).FirstOrDefault() ?? record.Context.Baggage.Tenant) is { } named
             ? Is(named)
             : Receivers?.ClaimOf(this, function, record) ?? Is(null);
 
-    /// <summary>Returns the compartments whose data or receiver an event addresses.</summary>
-    public IEnumerable<string> CompartmentsIn(EventRecord record) =>
+    /// <summary>Returns the tenants whose data or receiver an event addresses.</summary>
+    public IEnumerable<string> TenantsIn(EventRecord record) =>
         new[]
         {
             rules is null ? null : record.PartitionKey,
@@ -68,13 +68,13 @@ internal sealed class RecordOwner(string? compartment, KeyPartitioner? rules, Pl
                 ? Encoding.UTF8.GetString(value)
                 : null,
         }
-            .Concat(Receivers?.CompartmentsIn(record) ?? [])
+            .Concat(Receivers?.TenantsIn(record) ?? [])
             .OfType<string>();
 
-    /// <summary>Decides a record by its compartment, which is null if the record has none.</summary>
-    public RecordClaim Is(string? found) => new(compartment is null || found == compartment);
+    /// <summary>Decides a record by its tenant, which is null if the record has none.</summary>
+    public RecordClaim Is(string? found) => new(tenant is null || found == tenant);
 
     /// <summary>Decides work by its partition key, or else by its context.</summary>
     public RecordClaim Is(string? partitionKey, WorkContext? context) =>
-        Is((rules is null ? null : partitionKey) ?? context?.Baggage.Compartment);
+        Is((rules is null ? null : partitionKey) ?? context?.Baggage.Tenant);
 }

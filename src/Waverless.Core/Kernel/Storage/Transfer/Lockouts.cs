@@ -35,7 +35,7 @@ internal sealed record Lockout(DataScope Scope, LockoutKind Kind, long Version)
 
 /// <summary>The node's copy of the lockouts, which are stored with the flow rules. Thread-safe.</summary>
 /// <remarks>
-/// A commit names its compartments and the version with which its run began. The store compares that version
+/// A commit names its tenants and the version with which its run began. The store compares that version
 /// with the partition's fences, so a late run or an outdated node cannot write.
 /// </remarks>
 internal sealed class Lockouts
@@ -89,19 +89,19 @@ internal sealed class Lockouts
         lockouts.Except(before).ToList().ForEach(begun => Changed?.Invoke(begun, true));
     }
 
-    /// <summary>Returns why work cannot use an app or a compartment, or null.</summary>
+    /// <summary>Returns why work cannot use an app or a tenant, or null.</summary>
     /// <param name="app">The app, or null.</param>
-    /// <param name="compartment">The compartment in normal form, or null.</param>
+    /// <param name="tenant">The tenant in normal form, or null.</param>
     /// <param name="began">The version with which the work began. The default finds active lockouts.</param>
-    public string? FindRefusal(string? app, string? compartment, long began = long.MaxValue) =>
+    public string? FindRefusal(string? app, string? tenant, long began = long.MaxValue) =>
         _last is null
             ? null
-            : FindRefusal(new(app, null), began) ?? FindRefusal(new(null, compartment), began);
+            : FindRefusal(new(app, null), began) ?? FindRefusal(new(null, tenant), began);
 
-    /// <exception cref="StorageException">The app or the compartment is closed.</exception>
-    public void ThrowIfClosed(string? app, string? compartment)
+    /// <exception cref="StorageException">The app or the tenant is closed.</exception>
+    public void ThrowIfClosed(string? app, string? tenant)
     {
-        if (FindRefusal(app, compartment) is { } reason)
+        if (FindRefusal(app, tenant) is { } reason)
         {
             throw new StorageException(StorageError.Unavailable, reason);
         }
@@ -121,13 +121,13 @@ internal sealed class Lockouts
 
     /// <summary>Returns an import since a version that can have changed some records, or null.</summary>
     /// <param name="app">App of the records. Null for all apps.</param>
-    /// <param name="compartment">Compartment of the records. Null for all, empty for none.</param>
+    /// <param name="tenant">Tenant of the records. Null for all, empty for none.</param>
     /// <param name="began">The version before the records were read.</param>
-    public Lockout? FindImport(string? app, string? compartment, long began)
+    public Lockout? FindImport(string? app, string? tenant, long began)
     {
         foreach (var import in ImportsSince(began))
         {
-            if (import.Scope.Matches(app, compartment))
+            if (import.Scope.Matches(app, tenant))
             {
                 return import;
             }
@@ -139,7 +139,7 @@ internal sealed class Lockouts
     /// <summary>Reads a list, and fails if <see cref="FindImport"/> finds an import.</summary>
     public async ValueTask<T> ReadWholeAsync<T>(
         string? app,
-        string? compartment,
+        string? tenant,
         Func<ValueTask<T>> read
     )
     {
@@ -152,28 +152,28 @@ internal sealed class Lockouts
 
         void ThrowIfImported()
         {
-            if (FindImport(app, compartment, began) is { } import)
+            if (FindImport(app, tenant, began) is { } import)
             {
                 throw new StorageException(StorageError.Unavailable, import.Reason);
             }
         }
     }
 
-    /// <summary>Requires the fences of a commit's compartments. Returns a refusal, or null.</summary>
+    /// <summary>Requires the fences of a commit's tenants. Returns a refusal, or null.</summary>
     /// <param name="commit">The commit.</param>
     /// <param name="app">App of the commit.</param>
-    /// <param name="rules">Assigns the app's keys to compartments. Null if the app has none.</param>
-    /// <param name="compartment">Compartment of the writer, or null.</param>
+    /// <param name="rules">Assigns the app's keys to tenants. Null if the app has none.</param>
+    /// <param name="tenant">Tenant of the writer, or null.</param>
     /// <param name="began">The version with which the writer's run began. Null for other code.</param>
     public string? Guard(
         Commit commit,
         string app,
         KeyPartitioner? rules,
-        string? compartment,
+        string? tenant,
         long? began
     )
     {
-        if ((_last is null && rules is null && compartment is null) || commit.IsOfLockout)
+        if ((_last is null && rules is null && tenant is null) || commit.IsOfLockout)
         {
             return null;
         }
@@ -182,14 +182,14 @@ internal sealed class Lockouts
         HashSet<string>? others = null;
         for (var reader = commit.Read(); reader.TryRead(out var o); )
         {
-            // One commit expires the keys of many compartments.
+            // One commit expires the keys of many tenants.
             if (o.ChangesData && o.Tag != CommitTag.Expire)
             {
                 usesApp = true;
                 if (
                     rules is not null
                     && rules.ValueIn(o.Key) is { IsEmpty: false } owner
-                    && !Ascii.Equals(owner, compartment)
+                    && !Ascii.Equals(owner, tenant)
                 )
                 {
                     (others ??= []).Add(Encoding.UTF8.GetString(owner));
@@ -197,7 +197,7 @@ internal sealed class Lockouts
             }
         }
 
-        var refusal = (usesApp ? FindRefusal(app, null, version) : null) ?? Add(compartment);
+        var refusal = (usesApp ? FindRefusal(app, null, version) : null) ?? Add(tenant);
         foreach (var other in others ?? Enumerable.Empty<string>())
         {
             refusal ??= Add(other);

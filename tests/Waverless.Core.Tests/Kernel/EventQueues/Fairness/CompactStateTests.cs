@@ -44,10 +44,10 @@ public sealed class CompactStateTests
     }
 
     [Fact]
-    public void A_context_keeps_its_key_and_compartment_apart_after_any_changes()
+    public void A_context_keeps_its_key_and_tenant_apart_after_any_changes()
     {
         string?[] texts = [null, null, "a", "b"];
-        BaggageTag[] tags = [BaggageTag.Caller, BaggageTag.Compartment, BaggageTag.Hops];
+        BaggageTag[] tags = [BaggageTag.Caller, BaggageTag.Tenant, BaggageTag.Hops];
         var (context, model) = (new WorkContext { PrefersTags = true }, new string?[5]);
         for (var step = 0; step < 2_000; step++)
         {
@@ -96,11 +96,11 @@ public sealed class CompactStateTests
             {
                 Kind = EventKind.Message,
                 PartitionKey = tenant,
-                Context = default(WorkContext).InCompartment(tenant).For(tenant),
+                Context = default(WorkContext).InTenant(tenant).For(tenant),
             };
             var encoded = buffer.AsSpan(0, record.EncodedBytes);
             record.Encode(encoded);
-            GC.KeepAlive(EventRecord.Decode(encoded)!.Inherited.Baggage.Compartment);
+            GC.KeepAlive(EventRecord.Decode(encoded)!.Inherited.Baggage.Tenant);
             return GC.GetAllocatedBytesForCurrentThread() - before;
         }
     }

@@ -150,7 +150,7 @@ internal sealed class Contention(
     public void RecordEarlyConflict(InvocationRun run, KvKey key)
     {
         var mayWrite = run.Function.Capabilities.Check(
-            CompartmentKeys.Local(key.Utf8, run.Call.PartitionKey).Span,
+            TenantKeys.Local(key.Utf8, run.Call.PartitionKey).Span,
             KeyOperations.Set,
             default
         );

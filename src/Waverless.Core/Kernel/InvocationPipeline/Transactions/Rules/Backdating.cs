@@ -41,9 +41,7 @@ internal static class Backdating
             .Any(pattern =>
                 writes.WrittenKeys.Any(key =>
                     pattern.Matches(
-                        !current.Manifest.HasCompartments
-                            ? key.Span
-                            : CompartmentKeys.Local(key.Span)
+                        !current.Manifest.HasTenants ? key.Span : TenantKeys.Local(key.Span)
                     )
                 )
             );

@@ -35,7 +35,7 @@ internal static class ContextCodec
         var context = new WorkContext { PrefersTags = true };
         var fields = new FieldReader(encoded);
         List<(BaggageTag, string)>? values = null;
-        string? compartment = null;
+        string? tenant = null;
         while (fields.MoveNext())
         {
             switch (fields.Tag)
@@ -53,8 +53,8 @@ internal static class ContextCodec
                 case Priority when fields.Value is [var priority]:
                     context = context with { Priority = priority };
                     break;
-                case (ulong)BaggageTag.Compartment when fields.Value.Length <= ushort.MaxValue:
-                    compartment = fields.Text;
+                case (ulong)BaggageTag.Tenant when fields.Value.Length <= ushort.MaxValue:
+                    tenant = fields.Text;
                     break;
                 case >= FirstBaggage
                 and <= ushort.MaxValue
@@ -73,10 +73,7 @@ internal static class ContextCodec
         return fields.IsAtEnd
             ? context with
             {
-                Baggage = (values is null ? default : new Baggage(values)) with
-                {
-                    Compartment = compartment,
-                },
+                Baggage = (values is null ? default : new Baggage(values)) with { Tenant = tenant },
             }
             : null;
     }
@@ -96,7 +93,7 @@ internal static class ContextCodec
 
         if (!context.Baggage.HasOthers)
         {
-            fields.Write((ulong)BaggageTag.Compartment, context.Baggage.Compartment);
+            fields.Write((ulong)BaggageTag.Tenant, context.Baggage.Tenant);
             return;
         }
 

@@ -65,7 +65,7 @@ internal static class EventFields
             {
                 case PartitionKey:
                     frame.PartitionKey =
-                        context.Baggage.Compartment is { } same && Ascii.Equals(value, same)
+                        context.Baggage.Tenant is { } same && Ascii.Equals(value, same)
                             ? same
                             : fields.Text;
                     break;

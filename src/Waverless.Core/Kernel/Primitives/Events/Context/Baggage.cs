@@ -27,7 +27,7 @@ internal enum BaggageTag : ushort
     FormerKey = 42,
 
     /// <summary>The label that keeps work apart, such as a tenant, in normal form.</summary>
-    Compartment = 43,
+    Tenant = 43,
 
     /// <summary>The number of scripts in the chain of events that has led to the work.</summary>
     Hops = 44,
@@ -52,7 +52,7 @@ internal readonly record struct Baggage
     /// <summary>An owner that matches no user, for work whose user is ambiguous.</summary>
     public const string UnknownOwner = "\u001f";
 
-    // The values without the compartment, sorted, each after its tag and length as two characters. One
+    // The values without the tenant, sorted, each after its tag and length as two characters. One
     // string has value equality.
     private readonly string? _packed;
 
@@ -61,9 +61,9 @@ internal readonly record struct Baggage
         List<string> parts = [];
         foreach (var (tag, text) in values)
         {
-            if (tag == BaggageTag.Compartment)
+            if (tag == BaggageTag.Tenant)
             {
-                Compartment = text;
+                Tenant = text;
             }
             else
             {
@@ -75,24 +75,23 @@ internal readonly record struct Baggage
         _packed = parts.Count == 0 ? null : string.Concat(parts);
     }
 
-    public bool IsEmpty => _packed is null && Compartment is null;
+    public bool IsEmpty => _packed is null && Tenant is null;
 
-    /// <summary>Whether there is a value other than the compartment.</summary>
+    /// <summary>Whether there is a value other than the tenant.</summary>
     public bool HasOthers => _packed is not null;
 
-    public int MemoryBytes =>
-        sizeof(char) * ((_packed?.Length ?? 0) + (2 + Compartment?.Length ?? 0));
+    public int MemoryBytes => sizeof(char) * ((_packed?.Length ?? 0) + (2 + Tenant?.Length ?? 0));
 
     public string? Scoped => this[BaggageTag.Scoped];
 
-    /// <inheritdoc cref="BaggageTag.Compartment"/>
-    public string? Compartment { get; init; }
+    /// <inheritdoc cref="BaggageTag.Tenant"/>
+    public string? Tenant { get; init; }
 
     public string? Owner => this[BaggageTag.Owner];
 
     /// <summary>Whether there is a required value that only tagged fields can store.</summary>
     public bool NeedsTags =>
-        Compartment is not null
+        Tenant is not null
         || this[BaggageTag.Tags] is not null
         || (HasOthers && Values.Any(one => (int)one.Tag % 2 == 1 && one.Tag != BaggageTag.Scoped));
 
@@ -105,21 +104,21 @@ internal readonly record struct Baggage
     {
         get
         {
-            var compartment = Compartment;
+            var tenant = Tenant;
             for (var at = 0; at < _packed?.Length; at += 2 + _packed[at + 1])
             {
-                if (compartment is not null && _packed[at] > (char)BaggageTag.Compartment)
+                if (tenant is not null && _packed[at] > (char)BaggageTag.Tenant)
                 {
-                    yield return (BaggageTag.Compartment, compartment);
-                    compartment = null;
+                    yield return (BaggageTag.Tenant, tenant);
+                    tenant = null;
                 }
 
                 yield return ((BaggageTag)_packed[at], _packed.Substring(at + 2, _packed[at + 1]));
             }
 
-            if (compartment is not null)
+            if (tenant is not null)
             {
-                yield return (BaggageTag.Compartment, compartment);
+                yield return (BaggageTag.Tenant, tenant);
             }
         }
     }
@@ -136,7 +135,7 @@ internal readonly record struct Baggage
                 }
             }
 
-            return tag == BaggageTag.Compartment ? Compartment : null;
+            return tag == BaggageTag.Tenant ? Tenant : null;
         }
     }
 
@@ -168,7 +167,7 @@ internal readonly record struct Baggage
 
     /// <summary>Replaces a value. Null removes the value.</summary>
     public Baggage With(BaggageTag tag, string? text) =>
-        tag == BaggageTag.Compartment ? this with { Compartment = text }
+        tag == BaggageTag.Tenant ? this with { Tenant = text }
         : this[tag] == text ? this
         : Replace(tag, text is null ? [] : [text]);
 

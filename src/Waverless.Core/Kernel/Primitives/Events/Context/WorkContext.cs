@@ -26,23 +26,20 @@ internal readonly record struct WorkContext
         }
     }
 
-    /// <summary>The compartment, the caller, the culture and the headers.</summary>
+    /// <summary>The tenant, the caller, the culture and the headers.</summary>
     public Baggage Baggage
     {
         get =>
             _role == TextRole.Key
                 ? (_keyOrRare as Rare)?.Baggage ?? default
-                : new() { Compartment = _keyOrRare as string };
+                : new() { Tenant = _keyOrRare as string };
         init => (_keyOrRare, _role) = Pack(FairnessKey, TraceState, value);
     }
 
     /// <summary>Fairness key that was named or inherited. Null if there is none.</summary>
     public string? FairnessKey
     {
-        get =>
-            _role == TextRole.Compartment
-                ? null
-                : _keyOrRare as string ?? (_keyOrRare as Rare)?.Key;
+        get => _role == TextRole.Tenant ? null : _keyOrRare as string ?? (_keyOrRare as Rare)?.Key;
         init => ((_keyOrRare, _role), IsKeyImplied) = (Pack(value, TraceState, Baggage), false);
     }
 
@@ -61,8 +58,8 @@ internal readonly record struct WorkContext
     /// <summary>Whether an event has started the work, which exempts it from quotas. Not stored.</summary>
     public bool FollowsEvent { get; init; }
 
-    /// <summary>The rights of a sender without a compartment. Not stored.</summary>
-    public CompartmentAccess Access { get; init; }
+    /// <summary>The rights of a sender without a tenant. Not stored.</summary>
+    public TenantAccess Access { get; init; }
 
     /// <summary>Whether records have tagged fields, even if an earlier version could store them.</summary>
     public bool PrefersTags { get; init; }
@@ -107,13 +104,13 @@ internal readonly record struct WorkContext
             }
             : this;
 
-    /// <summary>Sets the compartment, also as the fairness key unless one is named. Ignores null.</summary>
-    public WorkContext InCompartment(string? compartment) =>
-        compartment is null
+    /// <summary>Sets the tenant, also as the fairness key unless one is named. Ignores null.</summary>
+    public WorkContext InTenant(string? tenant) =>
+        tenant is null
             ? this
-            : (HasNamedKey ? this : this with { FairnessKey = null }).OrImplied(compartment) with
+            : (HasNamedKey ? this : this with { FairnessKey = null }).OrImplied(tenant) with
             {
-                Baggage = Baggage.With(BaggageTag.Compartment, compartment),
+                Baggage = Baggage.With(BaggageTag.Tenant, tenant),
             };
 
     /// <summary>Adds the text of a partition key if its normal form is truncated. Ignores null.</summary>
@@ -132,8 +129,8 @@ internal readonly record struct WorkContext
 
     private (object?, TextRole) Pack(string? key, string? state, Baggage baggage) =>
         state is null && baggage.IsEmpty ? (key, TextRole.Key)
-        : state is null && !baggage.HasOthers && (key is null || key == baggage.Compartment)
-            ? (baggage.Compartment, key is null ? TextRole.Compartment : TextRole.Both)
+        : state is null && !baggage.HasOthers && (key is null || key == baggage.Tenant)
+            ? (baggage.Tenant, key is null ? TextRole.Tenant : TextRole.Both)
         : _keyOrRare is Rare same
         && (same.Key, same.TraceState, same.Baggage) == (key, state, baggage)
             ? (same, TextRole.Key)
@@ -143,22 +140,22 @@ internal readonly record struct WorkContext
     private enum TextRole : byte
     {
         Key,
-        Compartment,
+        Tenant,
         Both,
     }
 
     private sealed record Rare(string? Key, string? TraceState, Baggage Baggage);
 }
 
-/// <summary>The rights of code without a compartment in a host that has compartments.</summary>
-internal enum CompartmentAccess : byte
+/// <summary>The rights of code without a tenant in a host that has tenants.</summary>
+internal enum TenantAccess : byte
 {
-    /// <summary>An explicit partition key selects a compartment.</summary>
+    /// <summary>An explicit partition key selects a tenant.</summary>
     Selects,
 
-    /// <summary>The code runs for a request or a user, and cannot select a compartment by a key.</summary>
+    /// <summary>The code runs for a request or a user, and cannot select a tenant by a key.</summary>
     Denied,
 
-    /// <summary>The code has declared that it works on all compartments.</summary>
+    /// <summary>The code has declared that it works on all tenants.</summary>
     Across,
 }
