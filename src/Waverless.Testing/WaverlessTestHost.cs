@@ -12,6 +12,7 @@ using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Nodes;
+using Waverless.Serialization;
 using Waverless.Storage;
 using Waverless.Testing.Programs;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using Waverless.Binary;
+using Waverless.Serialization;
 
 namespace Waverless.Scripts.JavaScript;
 

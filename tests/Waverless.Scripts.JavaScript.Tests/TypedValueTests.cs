@@ -10,6 +10,7 @@ using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Scripts.JavaScript.Engine;
+using Waverless.Serialization;
 using Waverless.Workflows;
 
 namespace Waverless.Scripts.JavaScript;

@@ -1,13 +1,13 @@
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Binary;
 using Waverless.Entities;
 using Waverless.Entities.Keys;
 using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Serialization;
 
 namespace Waverless.Scripts.JavaScript;
 

@@ -5,10 +5,10 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Management;
 using Waverless.AspNetCore.Problems;
-using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 
 namespace Waverless.AspNetCore.Endpoints;
 

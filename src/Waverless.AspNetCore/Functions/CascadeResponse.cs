@@ -7,6 +7,7 @@ using Microsoft.Net.Http.Headers;
 using Waverless.AspNetCore.Problems;
 using Waverless.Binary;
 using Waverless.Events;
+using Waverless.Serialization;
 
 namespace Waverless.AspNetCore.Functions;
 

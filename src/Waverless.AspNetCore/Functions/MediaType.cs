@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text.Unicode;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
-using Waverless.Binary;
+using Waverless.Serialization;
 
 namespace Waverless.AspNetCore.Functions;
 

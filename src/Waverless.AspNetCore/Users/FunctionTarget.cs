@@ -19,6 +19,7 @@ using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 
 namespace Waverless.AspNetCore.Users;
 

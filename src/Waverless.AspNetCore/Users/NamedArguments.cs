@@ -14,6 +14,7 @@ using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 
 namespace Waverless.AspNetCore.Users;
 

@@ -10,6 +10,7 @@ using Waverless.Cluster.Messages.Wire;
 using Waverless.Compatibility;
 using Waverless.Diagnostics;
 using Waverless.Invocations;
+using Waverless.Serialization;
 
 namespace Waverless.Cluster.Calls;
 

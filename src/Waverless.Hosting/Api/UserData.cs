@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Unicode;
 using Waverless.Binary;
+using Waverless.Serialization;
 
 namespace Waverless.Hosting.Api;
 

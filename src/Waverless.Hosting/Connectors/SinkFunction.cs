@@ -3,11 +3,11 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Binary;
 using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Runtime;
+using Waverless.Serialization;
 using Waverless.Tenancy;
 
 namespace Waverless.Hosting.Connectors;

@@ -1,13 +1,13 @@
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Waverless.Binary;
 using Waverless.Concurrency;
 using Waverless.Hosting.Logs;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Nodes;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 using Waverless.Tenancy;
 
 namespace Waverless.Hosting.Connectors;

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using Waverless.Binary;
 using Waverless.Scripts.Sandboxes;
+using Waverless.Serialization;
 
 namespace Waverless.Scripts.JavaScript.Engine;
 

@@ -1,9 +1,9 @@
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Apps.Packaging;
-using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Invocations;
+using Waverless.Serialization;
 
 namespace Waverless.Scripts.Compatibility;
 

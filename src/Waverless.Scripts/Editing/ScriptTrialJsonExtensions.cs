@@ -5,6 +5,7 @@ using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Scripts.Editing;
+using Waverless.Serialization;
 
 namespace Waverless.Scripts;
 

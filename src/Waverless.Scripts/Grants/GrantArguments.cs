@@ -5,6 +5,7 @@ using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 using Waverless.Wasm.Platform;
 
 namespace Waverless.Scripts.Grants;

@@ -8,6 +8,7 @@ using Waverless.Runtime.Managed;
 using Waverless.Runtime.Middleware;
 using Waverless.Scripts.Languages;
 using Waverless.Scripts.Operations;
+using Waverless.Serialization;
 using Waverless.Sql;
 using Waverless.Wasm.Platform;
 

@@ -2,12 +2,12 @@ using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Waverless.Apps;
-using Waverless.Binary;
 using Waverless.Entities.Maintenance;
 using Waverless.Entities.Storing;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Scripts.Grants;
+using Waverless.Serialization;
 using Waverless.Wasm.Settings;
 
 namespace Waverless.Scripts.Operations;

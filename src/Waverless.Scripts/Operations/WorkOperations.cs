@@ -1,10 +1,10 @@
 using Waverless.Apps;
-using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Outputs;
 using Waverless.Scripts.Languages;
+using Waverless.Serialization;
 using Waverless.Timers;
 using Waverless.Wasm.Platform;
 

@@ -9,6 +9,7 @@ using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
 using Waverless.Scripts.Operations;
+using Waverless.Serialization;
 
 namespace Waverless.Scripts.Running;
 

@@ -4,6 +4,7 @@ using Waverless.Diagnostics;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
 using Waverless.Scripts.Languages;
+using Waverless.Serialization;
 using Waverless.Wasm.Instances;
 
 namespace Waverless.Scripts.Running;

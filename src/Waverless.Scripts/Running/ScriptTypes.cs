@@ -9,6 +9,7 @@ using Waverless.Jobs;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 using Waverless.Scripts.Compatibility;
+using Waverless.Serialization;
 
 namespace Waverless.Scripts.Running;
 

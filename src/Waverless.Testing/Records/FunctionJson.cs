@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 
 namespace Waverless.Testing.Records;
 

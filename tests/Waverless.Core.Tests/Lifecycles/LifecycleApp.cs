@@ -1,10 +1,10 @@
 using System.Text;
 using Waverless.Apps;
-using Waverless.Binary;
 using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 using Waverless.Workflows;
 
 namespace Waverless.Lifecycles;

@@ -1,7 +1,7 @@
-using Waverless.Binary;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 using Waverless.Simulation.Clusters;
 using Waverless.Timers;
 using Waverless.Workflows;

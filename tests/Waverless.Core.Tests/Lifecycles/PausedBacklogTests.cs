@@ -1,7 +1,7 @@
-using Waverless.Binary;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;
 using Waverless.Workflows;

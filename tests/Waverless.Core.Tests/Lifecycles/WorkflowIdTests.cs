@@ -4,6 +4,7 @@ using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;
 using Waverless.Workflows;

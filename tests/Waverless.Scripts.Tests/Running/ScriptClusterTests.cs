@@ -1,7 +1,6 @@
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
-using Waverless.Binary;
 using Waverless.Events;
 using Waverless.Functions;
 using Waverless.History;
@@ -10,6 +9,7 @@ using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Nodes;
 using Waverless.Scripts.Languages;
+using Waverless.Serialization;
 
 namespace Waverless.Scripts.Running;
 

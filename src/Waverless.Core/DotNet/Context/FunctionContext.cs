@@ -9,6 +9,7 @@ using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime.Managed;
 using Waverless.Runtime.Middleware;
+using Waverless.Serialization;
 using Waverless.Timers;
 using EventId = Waverless.Events.EventId;
 

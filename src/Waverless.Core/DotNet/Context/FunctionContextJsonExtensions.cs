@@ -6,6 +6,7 @@ using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 
 namespace Waverless.Runtime;
 

@@ -6,6 +6,7 @@ using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 
 namespace Waverless.Runtime;
 

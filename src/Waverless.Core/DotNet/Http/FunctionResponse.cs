@@ -3,12 +3,12 @@ using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 using Waverless.Runtime.Managed.Rules;
+using Waverless.Serialization;
 
 namespace Waverless.Functions;
 

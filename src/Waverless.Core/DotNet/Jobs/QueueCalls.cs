@@ -2,12 +2,12 @@ using System.Buffers;
 using System.ComponentModel;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
-using Waverless.Binary;
 using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 
 namespace Waverless.Runtime;
 

@@ -10,6 +10,7 @@ using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 
 namespace Waverless.Invocations;
 

@@ -4,6 +4,7 @@ using System.IO.Pipelines;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 using Waverless.Invocations;
+using Waverless.Serialization;
 
 namespace Waverless.Runtime.Managed;
 

@@ -5,6 +5,7 @@ using System.Text.Unicode;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Invocations;
+using Waverless.Serialization;
 
 namespace Waverless.Runtime.Managed;
 

@@ -8,6 +8,7 @@ using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Jobs;
+using Waverless.Serialization;
 
 namespace Waverless.Runtime.Managed;
 

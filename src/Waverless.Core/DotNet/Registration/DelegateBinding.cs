@@ -7,6 +7,7 @@ using Waverless.Entities;
 using Waverless.Functions;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Serialization;
 
 namespace Waverless.Runtime.Managed;
 

@@ -2,10 +2,10 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
-using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Serialization;
 
 namespace Waverless.Runtime.Managed;
 

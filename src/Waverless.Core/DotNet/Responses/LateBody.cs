@@ -3,6 +3,7 @@ using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Serialization;
 
 namespace Waverless.Runtime.Managed;
 

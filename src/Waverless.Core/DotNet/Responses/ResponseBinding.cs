@@ -7,6 +7,7 @@ using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Functions;
 using Waverless.Invocations;
+using Waverless.Serialization;
 using static Waverless.Runtime.Managed.GenericTypes;
 
 namespace Waverless.Runtime.Managed;

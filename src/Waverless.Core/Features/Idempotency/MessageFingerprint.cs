@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
-using Waverless.Binary;
 using Waverless.Kv.Messages;
+using Waverless.Serialization;
 
 namespace Waverless.Invocations.Idempotency;
 

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Waverless.Binary;
+using Waverless.Serialization;
 
 namespace Waverless.Invocations.Idempotency;
 

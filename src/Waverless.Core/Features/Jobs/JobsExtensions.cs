@@ -1,9 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Kv;
+using Waverless.Serialization;
 
 namespace Waverless.Jobs;
 

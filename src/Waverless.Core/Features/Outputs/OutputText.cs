@@ -6,6 +6,7 @@ using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Runtime;
+using Waverless.Serialization;
 
 namespace Waverless.Outputs;
 

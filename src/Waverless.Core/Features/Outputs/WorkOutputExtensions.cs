@@ -1,8 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Runtime;
+using Waverless.Serialization;
 using Waverless.Workflows;
 
 namespace Waverless.Outputs;

@@ -7,6 +7,7 @@ using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 using Waverless.Workflows;
 
 namespace Waverless.Search;

@@ -1,10 +1,10 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Runtime;
+using Waverless.Serialization;
 
 namespace Waverless.Workflows;
 

@@ -8,6 +8,7 @@ using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Serialization;
 
 namespace Waverless.Workflows;
 

@@ -5,6 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Invocations;
+using Waverless.Serialization;
 
 namespace Waverless.Workflows;
 

@@ -1,8 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Kv;
+using Waverless.Serialization;
 
 namespace Waverless.Workflows;
 

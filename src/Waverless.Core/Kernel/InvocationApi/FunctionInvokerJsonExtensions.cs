@@ -6,6 +6,7 @@ using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Kv;
+using Waverless.Serialization;
 
 namespace Waverless.Invocations;
 

@@ -8,7 +8,7 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Compatibility;
 
-namespace Waverless.Binary;
+namespace Waverless.Serialization;
 
 /// <summary>Finds state that System.Text.Json does not restore, such as get-only properties.</summary>
 [UnconditionalSuppressMessage("Trimming", "IL2065", Justification = Reason)]

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Waverless.Binary;
+namespace Waverless.Serialization;
 
 /// <summary>Recognizes JSON by its media type or by its text.</summary>
 internal static class JsonSyntax

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Compatibility;
 
-namespace Waverless.Binary;
+namespace Waverless.Serialization;
 
 /// <summary>Compares the JSON of a value with that of its copy, and classifies the differences.</summary>
 /// <param name="root">Contract of the value.</param>

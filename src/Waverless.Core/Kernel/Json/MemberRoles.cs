@@ -6,7 +6,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Waverless.Binary;
+namespace Waverless.Serialization;
 
 /// <summary>
 /// Separates data, whose loss is corruption, from state that a program can omit on purpose. The result

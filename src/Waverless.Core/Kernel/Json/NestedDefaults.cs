@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Waverless.Binary;
+namespace Waverless.Serialization;
 
 /// <summary>Applies <see cref="InitDefaults"/> to nested objects and subtypes.</summary>
 /// <remarks>Completes the JSON, because structs and the items of sets cannot change in place.</remarks>

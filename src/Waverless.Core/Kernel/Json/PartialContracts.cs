@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Waverless.Binary;
+namespace Waverless.Serialization;
 
 /// <summary>
 /// Slower contracts for the values on which a <see cref="WholeContract"/> fails. They skip only the added

@@ -4,7 +4,7 @@ using System.Reflection;
 using System.Reflection.Metadata;
 using System.Runtime.CompilerServices;
 
-namespace Waverless.Binary;
+namespace Waverless.Serialization;
 
 /// <summary>
 /// Finds constructors and setters that do more than store their arguments. Reading JSON runs this code again,

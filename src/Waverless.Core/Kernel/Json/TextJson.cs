@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Waverless.Binary;
+namespace Waverless.Serialization;
 
 /// <summary>JSON metadata of strings, for workflows whose class has no JSON context.</summary>
 [JsonSerializable(typeof(string))]

@@ -5,7 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 using System.Text.Unicode;
 using Waverless.Compatibility;
 
-namespace Waverless.Binary;
+namespace Waverless.Serialization;
 
 /// <summary>Default JSON settings of .NET code: the web defaults of System.Text.Json.</summary>
 internal static class WebJson

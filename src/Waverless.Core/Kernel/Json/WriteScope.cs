@@ -2,7 +2,7 @@ using System.Collections;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Compatibility;
 
-namespace Waverless.Binary;
+namespace Waverless.Serialization;
 
 /// <summary>Collects the state that one synchronous serialization omits.</summary>
 internal sealed class WriteScope : IDisposable

@@ -1,8 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Binary;
 using Waverless.Hosting;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 using Waverless.Workflows;
 
 namespace Microsoft.Extensions.DependencyInjection;

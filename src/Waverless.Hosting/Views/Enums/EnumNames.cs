@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 
 namespace Waverless.Hosting.Views;
 

@@ -1,4 +1,5 @@
 using Waverless.Binary;
+using Waverless.Serialization;
 using static Waverless.Scripts.Grants.DeclaredTypes;
 
 namespace Waverless.Scripts.Grants;

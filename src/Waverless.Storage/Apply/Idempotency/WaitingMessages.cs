@@ -5,6 +5,7 @@ using Waverless.Binary;
 using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Serialization;
 using Waverless.Storage.Engine;
 using Waverless.Storage.Keyspaces;
 

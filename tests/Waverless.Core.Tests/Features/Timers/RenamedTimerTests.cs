@@ -1,6 +1,6 @@
 using Waverless.Apps;
-using Waverless.Binary;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;
 using Waverless.Workflows;

@@ -1,6 +1,6 @@
 using System.Text;
-using Waverless.Binary;
 using Waverless.Invocations;
+using Waverless.Serialization;
 
 namespace Waverless.Workflows;
 

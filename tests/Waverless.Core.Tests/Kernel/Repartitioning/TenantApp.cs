@@ -1,11 +1,11 @@
 using System.Globalization;
 using System.Text.Json;
 using Waverless.Apps;
-using Waverless.Binary;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 using Waverless.Simulation.Clusters;
 using Waverless.Timers;
 using Waverless.Workflows;

@@ -6,6 +6,7 @@ using Waverless.Compatibility;
 using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 
 namespace Waverless.Runtime;
 

@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Binary;
 using Waverless.Invocations;
+using Waverless.Serialization;
 
 namespace Waverless.Runtime.Managed;
 

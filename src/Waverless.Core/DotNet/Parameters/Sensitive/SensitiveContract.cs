@@ -5,7 +5,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
-using Waverless.Binary;
+using Waverless.Serialization;
 
 namespace Waverless.Runtime.Managed;
 

@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Binary;
+using Waverless.Serialization;
 
 namespace Waverless.Runtime.Managed;
 

@@ -6,6 +6,7 @@ using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Serialization;
 
 namespace Waverless.Runtime.Managed;
 

@@ -3,6 +3,7 @@ using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Functions;
+using Waverless.Serialization;
 
 namespace Waverless.Runtime.Managed;
 

@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 using Waverless.Compatibility;
+using Waverless.Serialization;
 
 namespace Waverless.Entities.Json;
 

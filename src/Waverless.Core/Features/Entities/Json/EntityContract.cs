@@ -8,6 +8,7 @@ using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Kv;
+using Waverless.Serialization;
 
 namespace Waverless.Entities.Json;
 

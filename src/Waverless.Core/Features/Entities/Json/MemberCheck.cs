@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Binary;
+using Waverless.Serialization;
 
 namespace Waverless.Entities.Json;
 

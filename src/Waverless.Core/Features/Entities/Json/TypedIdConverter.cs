@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Waverless.Binary;
 using Waverless.Kv;
+using Waverless.Serialization;
 
 namespace Waverless.Entities.Json;
 

@@ -9,6 +9,7 @@ using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
+using Waverless.Serialization;
 using Waverless.Tenancy;
 
 namespace Waverless.Jobs;

@@ -1,8 +1,8 @@
-using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
+using Waverless.Serialization;
 
 namespace Waverless.Jobs;
 

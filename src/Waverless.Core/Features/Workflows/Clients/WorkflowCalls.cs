@@ -1,8 +1,8 @@
 using System.ComponentModel;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Binary;
 using Waverless.Concurrency;
 using Waverless.Invocations;
+using Waverless.Serialization;
 
 namespace Waverless.Workflows;
 

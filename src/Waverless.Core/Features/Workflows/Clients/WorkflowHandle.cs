@@ -1,11 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
-using Waverless.Binary;
 using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 using Waverless.Tenancy;
 
 namespace Waverless.Workflows;

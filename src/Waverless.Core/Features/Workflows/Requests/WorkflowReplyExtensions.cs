@@ -3,6 +3,7 @@ using System.Text.Json.Serialization.Metadata;
 using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
+using Waverless.Serialization;
 
 namespace Waverless.Workflows;
 

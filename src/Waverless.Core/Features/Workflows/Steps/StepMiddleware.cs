@@ -1,7 +1,7 @@
-using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Runtime.Middleware;
+using Waverless.Serialization;
 
 namespace Waverless.Workflows;
 

@@ -8,6 +8,7 @@ using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 using Waverless.Timers;
 
 namespace Waverless.Workflows;

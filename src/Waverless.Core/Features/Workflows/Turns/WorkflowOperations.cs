@@ -8,6 +8,7 @@ using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
 using Waverless.Runtime;
+using Waverless.Serialization;
 
 namespace Waverless.Workflows;
 

@@ -5,6 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 using System.Text.Unicode;
 using Waverless.Binary;
 using Waverless.Invocations;
+using Waverless.Serialization;
 
 namespace Waverless.Apps;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Collections.Frozen;
 using System.Collections.Immutable;
-using Waverless.Binary;
+using Waverless.Serialization;
 
 namespace Waverless.Apps;
 

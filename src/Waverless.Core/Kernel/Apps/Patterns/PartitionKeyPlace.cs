@@ -5,6 +5,7 @@ using System.Text.Json;
 using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Serialization;
 
 namespace Waverless.Apps;
 

@@ -8,6 +8,7 @@ using Microsoft.Extensions.Primitives;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Compatibility;
+using Waverless.Serialization;
 
 namespace Waverless.Invocations;
 

@@ -3,7 +3,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Waverless.Binary;
+namespace Waverless.Serialization;
 
 /// <summary>Decides which members the values of a script must have.</summary>
 internal static class RequiredMembers

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Waverless.Binary;
+namespace Waverless.Serialization;
 
 /// <summary>
 /// Whitespace that adds type information to the JSON of scripts, and that other readers ignore. The marks are

@@ -1,4 +1,4 @@
-namespace Waverless.Binary;
+namespace Waverless.Serialization;
 
 /// <summary>A script's value that its .NET type does not allow, although it can be read.</summary>
 /// <param name="Path">JSON path of the value, which begins with <c>$</c>.</param>

@@ -7,7 +7,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Waverless.Binary;
+namespace Waverless.Serialization;
 
 /// <summary>A converter that writes an object with one simple member.</summary>
 internal interface IWrapperConverter

@@ -1,8 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Binary;
 using Waverless.Compatibility;
+using Waverless.Serialization;
 
 namespace Waverless.Kv;
 

@@ -1,7 +1,7 @@
-using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Kv.Logs;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 using Waverless.Simulation.Clusters;
 using Waverless.Simulation.Databases;
 

@@ -1,4 +1,4 @@
-using Waverless.Binary;
+using Waverless.Serialization;
 using Waverless.Simulation.Clusters;
 
 namespace Waverless.Workflows.Clusters;

@@ -7,6 +7,7 @@ using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
+using Waverless.Serialization;
 using Waverless.Simulation.Clusters;
 
 namespace Waverless.Workflows.Clusters;
