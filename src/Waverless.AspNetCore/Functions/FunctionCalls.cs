@@ -265,7 +265,9 @@ internal sealed class FunctionCalls(
 
     private Task RunAsync(in Call call, Payload payload)
     {
-        var (context, function, wishes) = (call.Context, call.Function, call.Wishes);
+        var context = call.Context;
+        var function = call.Function;
+        var wishes = call.Wishes;
         if (callers.RejectFairnessKey(context, out var fairnessKey) is { } invalid)
         {
             return invalid;
@@ -313,7 +315,9 @@ internal sealed class FunctionCalls(
         IResponseSink? sink
     )
     {
-        var (context, function, wishes) = (call.Context, call.Function, call.Wishes);
+        var context = call.Context;
+        var function = call.Function;
+        var wishes = call.Wishes;
         var (principal, former) = wishes.IdempotencyKey is null
             ? default
             : callers.PrincipalsOf(identity);

@@ -97,7 +97,8 @@ internal sealed class FunctionEndpoint(
     /// <summary>Calls a .NET function through its own endpoint.</summary>
     public Task InvokeAsync(HttpContext context, OwnRoute route)
     {
-        var (app, name) = (route.Function.App, route.Function.Function);
+        var app = route.Function.App;
+        var name = route.Function.Function;
         return Find(node.Catalog, app, name) is { } function
             ? calls.RunAsync(context, function, route.Trigger, route)
             : FunctionResponder.RejectAsync(

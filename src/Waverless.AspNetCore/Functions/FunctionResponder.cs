@@ -48,7 +48,8 @@ internal static class FunctionResponder
             Apply(head, context.Response);
         }
 
-        var (body, contentType) = (result.Body, result.ContentType);
+        var body = result.Body;
+        var contentType = result.ContentType;
         if (context.FindFeature<CgiResponse>() is not null)
         {
             if (CgiResponse.ApplyHead(context, ref body) is { } reason)

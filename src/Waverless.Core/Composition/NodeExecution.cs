@@ -25,10 +25,13 @@ internal sealed class NodeExecution
         Func<string, bool> mayArrive
     )
     {
-        var (parts, router) = (node.Parts, node.Connection?.Router);
+        var parts = node.Parts;
+        var router = node.Connection?.Router;
         Finder = new FunctionFinder(node.Catalog);
         CallPlugins.AddTo(node.Catalog.Plugins, parts.Settings.Behaviors);
-        var (time, threads, deadlocks) = (parts.Time, parts.Threads, writes.Locks.Deadlocks);
+        var time = parts.Time;
+        var threads = parts.Threads;
+        var deadlocks = writes.Locks.Deadlocks;
         var metrics = new TransactionMetrics(parts.Meters, parts.Labels);
         Listeners = CreateListeners(node);
         Workflows = new(parts.Meters, parts.Labels, parts.Loggers)
@@ -47,10 +50,8 @@ internal sealed class NodeExecution
         var limiter = new CallLimiter(node.Limiter, deadlocks, node.Catalog, time);
         Runner = new FunctionRunner(Hosts, Listeners, Contention, limiter, threads, time);
 
-        var (attempts, once) = (
-            new AttemptFactory(Ids, time),
-            new IdempotentCalls(writes.Commits, writes.FormerRecords, time)
-        );
+        var attempts = new AttemptFactory(Ids, time);
+        var once = new IdempotentCalls(writes.Commits, writes.FormerRecords, time);
         var starter = new CallStarter(Runner, limiter, Listeners, time, threads, node.Stopping);
         Calls = new(
             attempts,

@@ -132,7 +132,8 @@ internal sealed class ScriptOperations(
     public bool TryTakeReply(out int id, out ScriptReply reply)
     {
         var operation = _queue?.TakeReply();
-        (id, reply) = (operation?.Id ?? 0, operation?.Reply ?? default);
+        id = operation?.Id ?? 0;
+        reply = operation?.Reply ?? default;
         return operation is not null;
     }
 

@@ -185,7 +185,8 @@ internal sealed class LoadedScript(ScriptRuntime runtime, LanguageEngine engine,
 
     private async Task<Binding> PrepareAsync(Invocation call, CancellationToken ct)
     {
-        var (time, began) = (runtime.Time, runtime.Time.GetTimestamp());
+        var time = runtime.Time;
+        var began = runtime.Time.GetTimestamp();
         if (_failure is { } last && time.GetElapsedTime(last.Timestamp) < RetryDelay)
         {
             throw Unavailable(last.Reason);

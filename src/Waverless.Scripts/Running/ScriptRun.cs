@@ -97,7 +97,8 @@ internal sealed class ScriptRun(
             result = await RunStepsAsync(instance, operations);
             if (result.IsCompleted && !_isRaw && app.Traits.Script!.IsTyped)
             {
-                var (record, catalog) = (item?.Record ?? call.Event, (host as INodeHost)?.Catalog);
+                var record = item?.Record ?? call.Event;
+                var catalog = (host as INodeHost)?.Catalog;
                 result = result with
                 {
                     Body = ScriptTypes.ForCaller(result.Body, call, record, catalog),

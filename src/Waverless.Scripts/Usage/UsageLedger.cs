@@ -302,7 +302,8 @@ internal sealed class UsageLedger(
                 _accounts.GetValueOrDefault(app)?.SetStored(total, added);
             }
 
-            (_unconfirmed, _confirmed) = (null, hasUsage ? _sequence : _confirmed);
+            _unconfirmed = null;
+            _confirmed = hasUsage ? _sequence : _confirmed;
         }
     }
 

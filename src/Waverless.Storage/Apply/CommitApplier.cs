@@ -121,7 +121,8 @@ internal sealed class CommitApplier
         var revision = Fence.Apply(state, commit);
         var records = _batch.Count;
         _changes.Begin(storeTimeMs);
-        var (ordinal, number) = (0, revision);
+        var ordinal = 0;
+        var number = revision;
         var reader = commit.Read();
         while (reader.TryRead(out var operation))
         {

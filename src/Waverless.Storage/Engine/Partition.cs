@@ -143,7 +143,8 @@ internal sealed partial class Partition
     {
         for (var first = HasQueuedWrite ? EndWrite() : 0; first < group.Count; first = EndWrite())
         {
-            (_write.Commits, _write.Outcome) = ((first, Apply(group, first)), WriteOutcome.Written);
+            _write.Commits = (first, Apply(group, first));
+            _write.Outcome = WriteOutcome.Written;
             Trim();
             if (_batch.Count > 0 && CommitRows(group[first].Commit) is { } failed)
             {

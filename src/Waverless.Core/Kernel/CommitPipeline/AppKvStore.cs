@@ -296,7 +296,8 @@ internal sealed partial class AppKvStore(
     {
         CallerContext.Leave();
         await OpenAsync(ct);
-        var (id, began) = (IdOf(Layouts, partition), commits.Lockouts.Version);
+        var id = IdOf(Layouts, partition);
+        var began = commits.Lockouts.Version;
         await foreach (var change in commits.Engine.WatchAsync(id, after, ct).WithCancellation(ct))
         {
             if (id.Epoch > 0 && Layouts.Stored.Epoch > id.Epoch)

@@ -28,7 +28,9 @@ internal sealed class ChangeLogExpiry : IDisposable
         TimeSpan retention
     )
     {
-        (_commits, _tasks, _retention) = (commits, tasks, retention);
+        _commits = commits;
+        _tasks = tasks;
+        _retention = retention;
         _timer = tasks.CreateTimer(() =>
         {
             if (ready.IsReady && !tasks.IsStopping && !Interlocked.Exchange(ref _isRunning, true))

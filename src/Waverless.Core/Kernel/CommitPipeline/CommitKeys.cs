@@ -60,7 +60,8 @@ internal static class CommitKeys
                 return KvRejection.CrossPartition(partition, owner);
             }
 
-            (partition, known) = (owner, true);
+            partition = owner;
+            known = true;
         }
 
         if (!known)

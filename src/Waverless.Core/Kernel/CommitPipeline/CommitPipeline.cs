@@ -187,7 +187,8 @@ internal sealed class CommitPipeline(
         }
 
         var nowMs = NowMs;
-        var (delayed, mark) = (0, commit.Mark());
+        var delayed = 0;
+        var mark = commit.Mark();
         var refusal =
             AddEvents(app, partition, commit, origin, nowMs, ref delayed)
             ?? SetMatcher.For(snapshot, app, commit, origin, limits, nowMs)?.Run(backlog, Quotas)
@@ -238,7 +239,8 @@ internal sealed class CommitPipeline(
         }
 
         commit.Stamp(default, Math.Max(nowMs, commit.StoreTimeMs), snapshot.Version);
-        (commit.IsRoot, commit.FollowsEvent) = (origin.IsRoot, origin.Context.FollowsEvent);
+        commit.IsRoot = origin.IsRoot;
+        commit.FollowsEvent = origin.Context.FollowsEvent;
         var rides = HasRoomToSpare(commit, origin);
         origin.Guard?.AppendTo(commit, partition);
         var finished = rides ? completions.TakeInto(commit, partition) : null;
@@ -379,7 +381,9 @@ internal sealed class CommitPipeline(
     /// <summary>Returns the rejection that a commit of a bound message would get now, or null.</summary>
     public CommitResult? Check(string app, Message message)
     {
-        var (snapshot, trial, delayed) = (Catalog, new Commit(), 0);
+        var snapshot = Catalog;
+        var trial = new Commit();
+        var delayed = 0;
         var origin = new CommitOrigin(null, default, message.Sender!.Value)
         {
             Messages = [message],

@@ -191,7 +191,8 @@ internal readonly ref struct EventMatcher(
             _ => EventCondition.Always,
         };
         var state = depth > CascadeLimits.DepthMax ? EventState.Dead : EventState.Ready;
-        var (dueMs, priority) = (0L, record.Context.Priority);
+        var dueMs = 0L;
+        var priority = record.Context.Priority;
         if (target.IsHeld && state == EventState.Ready)
         {
             (state, dueMs, priority) = pipeline

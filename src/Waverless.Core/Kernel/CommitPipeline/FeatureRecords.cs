@@ -101,7 +101,9 @@ internal static class FeatureRecords
     )
     {
         var commit = built.Commit;
-        var (mark, id, ends) = (commit.Mark(), commit.CommandId, new int[reconcilers.Length]);
+        var mark = commit.Mark();
+        var id = commit.CommandId;
+        var ends = new int[reconcilers.Length];
         while (true)
         {
             for (var index = 0; index < reconcilers.Length; index++)

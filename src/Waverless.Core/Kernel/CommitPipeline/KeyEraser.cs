@@ -85,7 +85,8 @@ internal sealed class KeyEraser(
         CancellationToken ct
     )
     {
-        var (commit, first) = (new Commit(), until - Math.Min(until, CommitsMax));
+        var commit = new Commit();
+        var first = until - Math.Min(until, CommitsMax);
         for (var after = 0UL; after < until; )
         {
             var next = Math.Min(Math.Max(after, first) + CommitsPerStep, until);

@@ -100,7 +100,8 @@ internal static class LayoutWaits
         }
 
         var gate = home is null ? commits.ChangingGateOf(app) : null;
-        var (operations, since) = (commit.Mark(), gate?.Time!.GetTimestamp() ?? 0);
+        var operations = commit.Mark();
+        var since = gate?.Time!.GetTimestamp() ?? 0;
         while (true)
         {
             var result = await commits.CommitNowAsync(app, home, commit, origin, ct);

@@ -57,7 +57,8 @@ internal sealed class StorePartition(
 
     public async ValueTask<KvEntry?> GetAsync(KvKey key)
     {
-        var (into, version) = (new ArrayBufferWriter<byte>(), commits.Lockouts.Version);
+        var into = new ArrayBufferWriter<byte>();
+        var version = commits.Lockouts.Version;
         var read = await commits.Metrics.Watch(
             app,
             commits.Metrics.Begin(),
@@ -85,7 +86,8 @@ internal sealed class StorePartition(
 
     public async ValueTask<KvPage> ScanStoredAsync(KvRange range)
     {
-        var (began, version) = (commits.Metrics.Begin(), commits.Lockouts.Version);
+        var began = commits.Metrics.Begin();
+        var version = commits.Lockouts.Version;
         var page = await commits.Engine.ScanAsync(Id, range, default, ct);
         commits.Metrics.RecordScan(app, began, page);
         return RefusesImports && commits.FindImport(Id, range, version) is { } reason

@@ -62,7 +62,8 @@ internal static class EventInvocation
     // A batch passes on a value only if all of its events have it.
     private static WorkContext ContextOf(PendingEvent first, EventBatch? batch)
     {
-        var (key, priority) = (first.Record.FairnessKey, first.Position.Priority);
+        var key = first.Record.FairnessKey;
+        var priority = first.Position.Priority;
         var baggage = first.Record.Context.Baggage;
         for (var index = 0; index < batch?.Pending.Count; index++)
         {

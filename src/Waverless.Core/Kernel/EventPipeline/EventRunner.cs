@@ -187,7 +187,8 @@ internal sealed class EventRunner(
     private ValueTask<FunctionOutcome> InvokeAsync(in EventWork work)
     {
         var (function, lane, pending, batch, _) = work;
-        var (home, now) = (lane.Partition, parts.Time.GetTimestamp());
+        var home = lane.Partition;
+        var now = parts.Time.GetTimestamp();
         Failpoints.Hit(Failpoint.EventTaken);
         var deadline = Deadline.After(now, parts.Time, function.Manifest.Limits.Timeout);
         var call = EventInvocation.Of(ids.Next(), function, home.Id, pending, deadline, batch);

@@ -175,7 +175,8 @@ internal sealed class LaneDispatcher(
                 return false;
             }
 
-            var (lane, start) = (run.Lane, parts.Tasks.Timestamp);
+            var lane = run.Lane;
+            var start = parts.Tasks.Timestamp;
             try
             {
                 var running =

@@ -30,7 +30,8 @@ internal static class MisplacedEvents
             return new(new(InvocationResult.Fail(InvocationStatus.BadPayload, error), false));
         }
 
-        var (layout, at) = (app.Partitions, lane.Partition.Id);
+        var layout = app.Partitions;
+        var at = lane.Partition.Id;
         try
         {
             (var partition, pending.Record) = await EventPlacement.OfAsync(

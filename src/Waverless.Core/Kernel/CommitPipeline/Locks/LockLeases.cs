@@ -58,8 +58,12 @@ internal sealed class LockLeases
     )
     {
         _records = new LockRecords(commits, bootId);
-        (_time, _scheduler, _remote) = (time, scheduler, remote);
-        (BootId, _health, _stopping) = (bootId, health, stopping);
+        _time = time;
+        _scheduler = scheduler;
+        _remote = remote;
+        BootId = bootId;
+        _health = health;
+        _stopping = stopping;
         Deadlocks = new DeadlockDetector(
             pauses ?? time,
             scheduler,
@@ -453,7 +457,9 @@ internal sealed class LockLeases
 
     private async Task ExpireAsync(LockHolder holder, TimeSpan lease)
     {
-        var (left, paused, wasDebugging) = (lease, Paused, IsDebugging);
+        var left = lease;
+        var paused = Paused;
+        var wasDebugging = IsDebugging;
         while (left > TimeSpan.Zero && IsHeld(holder))
         {
             // Wait in short steps, so that this task ends soon if the lock is released before its lease

@@ -39,7 +39,8 @@ internal sealed class LockRecords(CommitPipeline commits, ulong bootId)
         }
         catch (StorageException failure)
         {
-            (reason, code) = (failure.Message, failure.Code);
+            reason = failure.Message;
+            code = failure.Code;
         }
 
         throw new InvocationRefusedException(

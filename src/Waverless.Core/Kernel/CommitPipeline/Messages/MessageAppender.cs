@@ -139,7 +139,8 @@ internal readonly ref struct MessageAppender(
     private void Store(in MessageEvent draft)
     {
         var (home, name, state, dueMs, priority) = draft.Target;
-        var (function, record) = (Encoding.UTF8.GetBytes(name), draft.Record);
+        var function = Encoding.UTF8.GetBytes(name);
+        var record = draft.Record;
         PartitionId? elsewhere = draft.IsLocal ? null : home;
         if (draft.Once is { } once)
         {

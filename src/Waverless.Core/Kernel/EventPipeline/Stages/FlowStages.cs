@@ -12,7 +12,8 @@ internal sealed class SlotStage : CommonStage
 
     private static async ValueTask<EarlyEnd?> WaitAsync(EventWork work)
     {
-        var (gate, lane) = (work.Function.Gate, work.Lane);
+        var gate = work.Function.Gate;
+        var lane = work.Lane;
         if (!await work.Waiter.On(gate.EnterTriggeredAsync(lane.Partition.Ownership.Token)))
         {
             return EarlyEnd.Later;

@@ -10,7 +10,8 @@ internal sealed class SplitStage(EventParts parts, IEventPlacer? placer) : RunSt
 
     public override async ValueTask<EarlyEnd?> EnterAsync(EventWork work)
     {
-        var (app, events) = (work.Function.App, work.Batch!.Pending);
+        var app = work.Function.App;
+        var events = work.Batch!.Pending;
         var mustSplit =
             placer?.MustRunRemotely(work.Function) == true
             || (
@@ -47,7 +48,8 @@ internal sealed class RemoteStage(
 
     public override ValueTask<EarlyEnd?> EnterAsync(EventWork work)
     {
-        var (home, isSaturated) = (work.Lane.Partition.Id, work.Lane.Queue.IsSaturated);
+        var home = work.Lane.Partition.Id;
+        var isSaturated = work.Lane.Queue.IsSaturated;
         var place = placer!.PlaceOf(work.Function, home, work.Event.Record, isSaturated);
         return place.IsLocal ? default : RunAsync(placer, place, work);
     }
@@ -67,7 +69,8 @@ internal sealed class RemoteStage(
         }
 
         pending.Permit?.Begin();
-        var (home, ends) = (lane.Partition.Id, pending.Run?.WaitToken ?? parts.Stopping);
+        var home = lane.Partition.Id;
+        var ends = pending.Run?.WaitToken ?? parts.Stopping;
         lane.Queue.BeginRemoteRun(nodes.CountNodes(function));
         try
         {

@@ -20,7 +20,8 @@ internal sealed class RenameStage(EventQueues queues) : CommonStage
 
     public override ValueTask<EarlyEnd?> EnterAsync(EventWork work)
     {
-        var (function, inbox) = (work.Function.Manifest, queues.Find(work.Lane.Partition.Id));
+        var function = work.Function.Manifest;
+        var inbox = queues.Find(work.Lane.Partition.Id);
         var events = OrderedOf(work);
         using var locked = _lock.EnterScope();
         foreach (var name in function.FormerNames.Append(function.Name))

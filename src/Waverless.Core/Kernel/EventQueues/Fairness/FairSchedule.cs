@@ -164,7 +164,8 @@ internal sealed class FairSchedule(Action<KeyAccount> wake, Predicate<string?> i
         if (account.Index < 0 && account.UsedTime <= _time)
         {
             // The key goes before the keys with the same time that have already run.
-            (account.UsedTime, account.Ticket) = (_time, long.MinValue + ++_tickets);
+            account.UsedTime = _time;
+            account.Ticket = long.MinValue + ++_tickets;
         }
 
         account.Priority = first.Priority;

@@ -259,7 +259,8 @@ internal sealed class FunctionQueue : ILimitWaiter
     public bool TryTake(out EventRun run)
     {
         _free.Poll();
-        var (drains, read) = (0, false);
+        var drains = 0;
+        var read = false;
         FunctionLane[]? unflushed = null;
         lock (_lock)
         {
@@ -405,7 +406,8 @@ internal sealed class FunctionQueue : ILimitWaiter
         {
             if (_policy.TryAcquire(share, this, out var permit))
             {
-                var (lane, weight) = (_lanes[share.Lane], _policy.WeightOf(share.Account.Key));
+                var lane = _lanes[share.Lane];
+                var weight = _policy.WeightOf(share.Account.Key);
                 var pending = lane.State.Take(share, permit, out var batch);
                 var charge = _schedule.Begin(share, weight);
                 run = new(lane, share.Account, pending, batch, permit, weight, charge);
@@ -481,7 +483,8 @@ internal sealed class FunctionQueue : ILimitWaiter
                     queue.SetRoomForKeys(lane.State.Index.Room.HasRoomForManyKeys);
                 }
 
-                (drain, read) = (!isByDrain && queue.NeedsDrain(), State?.TryBeginReads() == true);
+                drain = !isByDrain && queue.NeedsDrain();
+                read = State?.TryBeginReads() == true;
             }
             finally
             {

@@ -186,7 +186,9 @@ internal sealed class QueueSurvey(
             var rank = (pending?.Stage ?? EventStage.Running, share.Account.Wait is not null);
             if (_share is null || rank.CompareTo(_rank) < 0)
             {
-                (_share, _next, _rank) = (share, pending, rank);
+                _share = share;
+                _next = pending;
+                _rank = rank;
             }
         }
 

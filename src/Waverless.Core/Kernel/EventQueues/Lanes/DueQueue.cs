@@ -81,7 +81,8 @@ internal sealed class DueQueue : IDisposable
             // The timer measures elapsed time and was set to fire at _firesMs. If the wall clock
             // shows an earlier time, the clock was set back.
             var nowMs = AdjustForClock(Math.Max(_seenMs, _firesMs));
-            (_timerDueMs, _firesMs) = (long.MaxValue, long.MinValue);
+            _timerDueMs = long.MaxValue;
+            _firesMs = long.MinValue;
             while (_waiting.TryPeek(out var item, out var dueMs) && dueMs <= nowMs)
             {
                 _waiting.Dequeue();

@@ -23,7 +23,11 @@ internal sealed class FunctionLane : IDisposable
         EventParts parts
     )
     {
-        (Partition, Queue, _due, _parked, _parts) = (partition, queue, due, parked, parts);
+        Partition = partition;
+        Queue = queue;
+        _due = due;
+        _parked = parked;
+        _parts = parts;
         Utf8Function = Encoding.UTF8.GetBytes(Function);
         State = queue.CreateState(this);
         Reader = new LaneReader(this, parts);
@@ -86,7 +90,9 @@ internal sealed class FunctionLane : IDisposable
     /// <summary>Returns the number and size of the lane's events in memory.</summary>
     public LaneCounts Counts()
     {
-        var (delayed, bytes, counts) = (_delays.Count, _delays.Bytes, Queue.CountsOf(this));
+        var delayed = _delays.Count;
+        var bytes = _delays.Bytes;
+        var counts = Queue.CountsOf(this);
         return counts with { Delayed = delayed, Bytes = Math.Max(bytes, counts.Bytes) };
     }
 

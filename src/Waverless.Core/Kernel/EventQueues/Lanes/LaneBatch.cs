@@ -79,7 +79,11 @@ internal sealed class LaneBatch(
     public void Dispose() => _timer?.Dispose();
 
     /// <summary>Ends the wait for further events, after the timer has fired.</summary>
-    public void EndWindow() => (_hasElapsed, _isWaiting) = (queue.AvailableCount > 0, false);
+    public void EndWindow()
+    {
+        _hasElapsed = queue.AvailableCount > 0;
+        _isWaiting = false;
+    }
 
     /// <summary>Returns the batch that starts with an event. Null if the function has no batches.</summary>
     public List<PendingEvent>? Fill(PendingEvent first) =>
@@ -163,7 +167,8 @@ internal sealed class LaneBatch(
 
     private Func<PendingEvent, bool> FilterFor(PendingEvent first)
     {
-        var (canMix, key) = (CanMix(first), PartitionKeyOf(first));
+        var canMix = CanMix(first);
+        var key = PartitionKeyOf(first);
         return other =>
             first.SharesBatch(other)
             && (other.Share!.Account == first.Share!.Account || (canMix && CanMix(other)))

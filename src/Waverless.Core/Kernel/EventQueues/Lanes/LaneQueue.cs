@@ -134,7 +134,8 @@ internal sealed class LaneQueue(
                 return false;
             }
 
-            (chain.IsHeld, chain.Holder) = (true, pending.Order);
+            chain.IsHeld = true;
+            chain.Holder = pending.Order;
         }
 
         return pending.HoldsKey = true;
@@ -177,7 +178,8 @@ internal sealed class LaneQueue(
 
     private PendingEvent Take(LaneShare share, PendingEvent pending)
     {
-        (pending.Stage, pending.FollowsSameKey) = (EventStage.Running, false);
+        pending.Stage = EventStage.Running;
+        pending.FollowsSameKey = false;
         Measure(pending, -1);
         schedule.ReadyCount--;
         AvailableCount -= 1 + (pending.Chain?.Count ?? 0);
@@ -199,18 +201,22 @@ internal sealed class LaneQueue(
     public void TakeFollower(KeyChain chain)
     {
         var next = Unblock(chain.Dequeue());
-        (next.Stage, next.FollowsSameKey) = (EventStage.Running, true);
+        next.Stage = EventStage.Running;
+        next.FollowsSameKey = true;
     }
 
     /// <summary>Passes the ordering key of an ended event to the next waiting event.</summary>
     public void Release(PendingEvent pending)
     {
         var chain = Keys.Find(pending);
-        (pending.HoldsKey, pending.Chain) = (false, null);
+        pending.HoldsKey = false;
+        pending.Chain = null;
         if (chain is not null)
         {
             _ = chain.Stops > 0 && chain.CountStop(pending.Record, -1);
-            (chain.IsHeld, chain.IsWatched, chain.Watcher) = (false, false, null);
+            chain.IsHeld = false;
+            chain.IsWatched = false;
+            chain.Watcher = null;
             Advance(chain);
         }
     }
@@ -252,7 +258,8 @@ internal sealed class LaneQueue(
 
         if (NextOf(chain) is not null)
         {
-            (chain.IsHeld, chain.Holder) = (true, chain.First!.Order);
+            chain.IsHeld = true;
+            chain.Holder = chain.First!.Order;
             MakeReady(Unblock(chain.Dequeue()));
             SkipBatchWindow();
         }
@@ -277,7 +284,8 @@ internal sealed class LaneQueue(
         share.BlockedCount--;
         BlockedRetryCount -= next.IsPostponed && !next.IsParked ? 1 : 0;
         share.OvertakingCount -= next.MayOvertake ? 1 : 0;
-        (next.HoldsKey, next.MayOvertake) = (true, false);
+        next.HoldsKey = true;
+        next.MayOvertake = false;
         Measure(next, -1);
         index.Request(share.Spilled);
         return next;

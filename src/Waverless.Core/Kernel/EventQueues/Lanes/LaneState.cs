@@ -30,7 +30,9 @@ internal sealed class LaneState : IDisposable
     )
     {
         var bounds = parts.Bounds;
-        (Number, Partition, _schedule) = (number, partition, schedule);
+        Number = number;
+        Partition = partition;
+        _schedule = schedule;
         Index = new(number, schedule, bounds);
         Events = new(Index, schedule, bounds.LaneBytesMax, parts.EventRules);
         Spill = new(partition, address, Index, Events, schedule, policy, parts);
@@ -265,7 +267,8 @@ internal sealed class LaneState : IDisposable
     /// <summary>Sets the watcher of an ordering key, and returns the events that wait for the key.</summary>
     public List<PendingEvent> Watch(KeyChain chain, Action watcher)
     {
-        (chain.IsWatched, chain.Watcher) = (true, watcher);
+        chain.IsWatched = true;
+        chain.Watcher = watcher;
         return
         [
             .. chain.Waiting.TakeWhile(next => !next.LacksPayload && Events.IsInOrder(chain, next)),
@@ -275,7 +278,8 @@ internal sealed class LaneState : IDisposable
     /// <summary>Returns whether an earlier event can have the ordering key of another lane's event.</summary>
     public bool Precedes(PendingEvent other, StartPolicy policy)
     {
-        var (order, chain) = (other.Order, Events.Keys.Find(other.OrderingKey));
+        var order = other.Order;
+        var chain = Events.Keys.Find(other.OrderingKey);
 
         // Events behind a holder do not count, because the holder can be waiting for the other event.
         return chain is { IsHeld: true }

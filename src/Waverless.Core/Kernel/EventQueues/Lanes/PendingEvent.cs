@@ -28,7 +28,8 @@ internal sealed class PendingEvent
     {
         Position = position;
         State = state;
-        (_home, _record) = (home, record);
+        _home = home;
+        _record = record;
         StoredBytes = record.Payload.Length;
         Bytes = BytesOf(record);
         RunsAlone = record.Attempt > 0 || record.Has(EventTraits.KeepsResult);
@@ -92,14 +93,17 @@ internal sealed class PendingEvent
     public void DropPayload()
     {
         Record = Record with { Payload = default };
-        (LacksPayload, Bytes) = (true, BytesOf(Record));
+        LacksPayload = true;
+        Bytes = BytesOf(Record);
     }
 
     /// <summary>Sets the whole record. Null means that a duplicate run has completed the event.</summary>
     public void Restore(EventRecord? stored)
     {
         Record = stored ?? Record;
-        (LacksPayload, IsConsumed, Bytes) = (false, stored is null, BytesOf(Record));
+        LacksPayload = false;
+        IsConsumed = stored is null;
+        Bytes = BytesOf(Record);
     }
 
     public EventRecord Record
@@ -127,7 +131,11 @@ internal sealed class PendingEvent
     public KvKey OrderingKey { get; set; }
 
     /// <summary>Sets an ordering key that applies within the event's fairness key.</summary>
-    public void OrderBy(KvKey key) => (OrderingKey, OrderScope) = (key, Record.FairnessKey);
+    public void OrderBy(KvKey key)
+    {
+        OrderingKey = key;
+        OrderScope = Record.FairnessKey;
+    }
 
     /// <summary>Adds the partition key of a message to its ordering key.</summary>
     /// <remarks>

@@ -44,7 +44,8 @@ internal struct ReadyEvents
         var found = _head;
         while (found is not null && found != pending)
         {
-            (previous, found) = (found, found.NextReady);
+            previous = found;
+            found = found.NextReady;
         }
 
         if (found is not null)

@@ -124,7 +124,8 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
             lane.Queue.AddCursors(lane, commit);
         }
 
-        (result.Events, result.Cursors) = (taken, cursors);
+        result.Events = taken;
+        result.Cursors = cursors;
         return taken.Count + cursors.Length == 0 ? null : result;
     }
 

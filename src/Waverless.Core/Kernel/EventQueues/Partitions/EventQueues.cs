@@ -183,10 +183,8 @@ internal sealed class EventQueues(
 
         if (holds)
         {
-            var (former, held) = (
-                Inbox(partition),
-                new PartitionInbox(partition, functions, parts)
-            );
+            var former = Inbox(partition);
+            var held = new PartitionInbox(partition, functions, parts);
             held.Partition.Hold();
             _inboxes[partition] = held;
             former.Partition.Close();

@@ -127,7 +127,8 @@ internal sealed class EventRecords(
 
     private async Task<bool> HasUnreadableAsync(UnreadableLane lane)
     {
-        var (query, shown) = (new EventQuery(lane.Function, lane.State), _unreadable[lane]);
+        var query = new EventQuery(lane.Function, lane.State);
+        var shown = _unreadable[lane];
         var before = CommitOrder.Of(shown).Before(shown.Priority) with { DueMs = shown.DueMs };
         var positions = UnreadableEvents
             .FindAsync(engine, lane.Partition, query, before)

@@ -169,7 +169,8 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     /// <summary>Sends one page of events. Returns whether there may be more.</summary>
     private async ValueTask<bool> SendPageAsync()
     {
-        var (after, limit) = (_readThrough, _pageMax);
+        var after = _readThrough;
+        var limit = _pageMax;
         var page = await ReadAsync(Query, after, limit);
         var bytes = page.Sum(item => (long)item.Record.Length);
         _pageMax = bytes > CommitBytesMax ? Math.Max(1, limit / 4) : Math.Min(PageMax, limit * 2);
@@ -234,7 +235,8 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     )
     {
         await DeleteAsync(await running);
-        var (query, limit) = (Query with { BytesMax = LaggingPageBytes }, PageMax);
+        var query = Query with { BytesMax = LaggingPageBytes };
+        var limit = PageMax;
         await Loop.RunAsync(async () =>
         {
             if (LastLeftTo(target, after) is not { } last)
@@ -373,7 +375,8 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     {
         var delivery = new Delivery(source);
         var accept = delivery.Commit;
-        var (offered, accepted) = (new List<EventPosition>(), new List<EventPosition>());
+        var offered = new List<EventPosition>();
+        var accepted = new List<EventPosition>();
         var isBounded = false;
         foreach (var item in events)
         {

@@ -17,7 +17,8 @@ internal sealed class PartitionInbox : IDisposable
 
     public PartitionInbox(PartitionId id, FunctionQueues functions, EventParts parts)
     {
-        (Partition, _functions) = (new(id, parts), functions);
+        Partition = new(id, parts);
+        _functions = functions;
         Completions = new CompletionBuffer(Partition, parts);
         Held = parts.Catalog.Plugins.Find<IEventHolder>()?.Open(Partition, Precedes);
     }

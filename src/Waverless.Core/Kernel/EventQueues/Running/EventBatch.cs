@@ -87,7 +87,9 @@ internal sealed class EventBatch
     /// <summary>Resets all outcomes before the function runs again.</summary>
     public void Restart()
     {
-        (Only, Reads, BeforeNext) = (null, null, null);
+        Only = null;
+        Reads = null;
+        BeforeNext = null;
         EndEvents();
         HasFailed = HasSaved = HidesLaterEvents = false;
         Array.Clear(_failures);
@@ -112,7 +114,8 @@ internal sealed class EventBatch
             prepare(this);
         }
 
-        (Current, Visited) = (index, item);
+        Current = index;
+        Visited = item;
         Reads?.Add(index);
         Reads?.AddList();
     }
@@ -120,12 +123,18 @@ internal sealed class EventBatch
     /// <summary>Begins an event, and hides all others from the function and its middleware.</summary>
     public void BeginOnly(int index)
     {
-        (Only, Reads, HidesLaterEvents) = (_events[index], null, true);
+        Only = _events[index];
+        Reads = null;
+        HidesLaterEvents = true;
         Begin(_events[index]);
     }
 
     /// <summary>Ends the last event. Further writes belong to all events of the call again.</summary>
-    public void EndEvents() => (Current, Visited) = (Only?.Index ?? AllEvents, Only);
+    public void EndEvents()
+    {
+        Current = Only?.Index ?? AllEvents;
+        Visited = Only;
+    }
 
     /// <summary>Drops all events but the first, so that they run alone. They must not have begun.</summary>
     public void KeepFirst()

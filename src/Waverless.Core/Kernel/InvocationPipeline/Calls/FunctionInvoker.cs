@@ -323,7 +323,8 @@ internal sealed class FunctionInvoker(
         CancellationToken ct
     )
     {
-        var (hasSlot, isPending) = (false, false);
+        var hasSlot = false;
+        var isPending = false;
         try
         {
             var running = Start(function, request, ref hasSlot, ct);

@@ -16,7 +16,8 @@ internal readonly struct ContendedCommit(InvocationRun run, ICommitCoordinator? 
         List<HotKey>? written
     )
     {
-        var (holds, transaction) = (run.EnsureHolds(), run.EnsureTransaction());
+        var holds = run.EnsureHolds();
+        var transaction = run.EnsureTransaction();
         var final = new FinalCommit(run);
         FunctionOutcome outcome;
         try

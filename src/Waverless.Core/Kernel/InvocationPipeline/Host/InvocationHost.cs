@@ -246,7 +246,9 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
     {
         ArgumentNullException.ThrowIfNull(server);
         ArgumentOutOfRangeException.ThrowIfZero(callId);
-        var (function, call, time) = (run.Function, run.Call, run.Time);
+        var function = run.Function;
+        var call = run.Call;
+        var time = run.Time;
         if (call.Exchange is not { } exchange || Interlocked.Exchange(ref _isForwarded, true))
         {
             throw new InvalidOperationException(

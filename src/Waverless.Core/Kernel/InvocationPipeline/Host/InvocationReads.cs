@@ -140,7 +140,8 @@ internal readonly struct InvocationReads(InvocationRun run)
         CancellationToken ct
     )
     {
-        var (reads, call) = (this, run.Call);
+        var reads = this;
+        var call = run.Call;
         return view.ScanAsync(
             scan.Range,
             run.Commits.Limits,
@@ -167,7 +168,8 @@ internal readonly struct InvocationReads(InvocationRun run)
         CancellationToken ct
     )
     {
-        var (began, permissions) = (run.Commits.Metrics.Begin(), run.Permissions);
+        var began = run.Commits.Metrics.Begin();
+        var permissions = run.Permissions;
         var transaction = run.IsAtomic && isOwn ? run.EnsureTransaction() : null;
         KvPage page;
         try

@@ -38,7 +38,8 @@ internal sealed class InvocationRun : IDisposable
         InvocationRun? outer = null
     )
     {
-        (Node, IsNested) = (node, outer is not null);
+        Node = node;
+        IsNested = outer is not null;
         if (outer is not null)
         {
             Rare.Log = outer.Log;
@@ -48,7 +49,9 @@ internal sealed class InvocationRun : IDisposable
             }
         }
 
-        (_function, _call, _isTraced) = (function, call, activity is not null);
+        _function = function;
+        _call = call;
+        _isTraced = activity is not null;
         _ownKey = new(Call.Event, Call.EventId, Call.Function.AllKeys);
         _ambientActivity = activity ?? Activity.Current;
         _began = outer?._began ?? Commits.Lockouts.Version;
@@ -368,7 +371,9 @@ internal sealed class InvocationRun : IDisposable
     /// <summary>Returns the context of work that the function's code starts now.</summary>
     public WorkContext Outgoing()
     {
-        var (rule, ambient, baggage) = (Commits.Contexts, Ambient, Call.Own(Call.CurrentBaggage));
+        var rule = Commits.Contexts;
+        var ambient = Ambient;
+        var baggage = Call.Own(Call.CurrentBaggage);
         baggage = Hops == 0 ? baggage : baggage.With(BaggageTag.Hops, $"{Hops}");
         var context = Context.Named(ambient?.NamedKey) with
         {

@@ -54,7 +54,9 @@ internal readonly struct InvocationWrites(InvocationRun run)
 
     private async ValueTask<CommitResult> CheckAndWriteAsync(KvBatch batch, CancellationToken ct)
     {
-        var (sender, function, app) = (run, run.Function, run.Function.Address.App);
+        var sender = run;
+        var function = run.Function;
+        var app = run.Function.Address.App;
         var writer = new BatchWriter(app, () => sender.Outgoing().Baggage, function, run.Call);
         foreach (var check in function.Plan.Of<IBatchCheck>())
         {

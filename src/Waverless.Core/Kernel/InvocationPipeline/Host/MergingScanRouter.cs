@@ -24,10 +24,8 @@ internal sealed class MergingScanRouter : IScanRouter
         CancellationToken ct
     )
     {
-        var (reads, partitions) = (
-            new InvocationReads(run),
-            layout.PartitionsOf(scan.Range.From.Span, scan.Range.To.Span)
-        );
+        var reads = new InvocationReads(run);
+        var partitions = layout.PartitionsOf(scan.Range.From.Span, scan.Range.To.Span);
         return scan.Range.From == range.From
                 ? MergedScan.ReadPageAsync(
                     layout,

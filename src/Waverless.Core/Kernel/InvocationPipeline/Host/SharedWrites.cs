@@ -30,7 +30,8 @@ internal static class SharedWrites
         out string app
     )
     {
-        (local, app) = (new Commit(), "");
+        local = new Commit();
+        app = "";
         PartitionId? target = null;
         var reader = commit.Read();
         while (reader.TryRead(out var operation))
@@ -46,7 +47,8 @@ internal static class SharedWrites
                 return KvRejection.CrossPartition(known, partition);
             }
 
-            (target, app) = (partition, partition.App);
+            target = partition;
+            app = partition.App;
             operation.Key = key.Span;
             local.AddEncoded(operation);
         }

@@ -15,7 +15,8 @@ internal static class BoundaryRules
             return;
         }
 
-        var (boundary, declared) = (caller.App.Manifest.Boundary, caller.Manifest.Calls);
+        var boundary = caller.App.Manifest.Boundary;
+        var declared = caller.Manifest.Calls;
         if (boundary?.RefuseCall(caller.Address.App, target) is { } reason)
         {
             throw new InvocationRefusedException(InvocationStatus.PermissionDenied, reason);

@@ -151,7 +151,9 @@ internal sealed class LoopGuard(
             return;
         }
 
-        var (starts, isLoop, isDelayed) = (false, false, false);
+        var starts = false;
+        var isLoop = false;
+        var isDelayed = false;
         foreach (var function in Functions)
         {
             foreach (var trigger in function.Triggers)
@@ -164,11 +166,9 @@ internal sealed class LoopGuard(
                 )
                 {
                     var returns = origin.Length == 0 || Reaches(function.Name, origin, []);
-                    (starts, isLoop, isDelayed) = (
-                        true,
-                        isLoop || returns,
-                        isDelayed || (returns && !isNow)
-                    );
+                    starts = true;
+                    isLoop = isLoop || returns;
+                    isDelayed = isDelayed || (returns && !isNow);
                 }
             }
         }

@@ -292,7 +292,8 @@ internal sealed class HeldLocks(LockLeases locks, TimeProvider time, bool isAtom
         using var bound = WaitCancellation.Of(claimEnd ?? waiter.Deadline, time, ct);
         var blocked = new BlockedByLock(run.Strand, bound, holder, locks);
         locks.Deadlocks.Begin(blocked);
-        var (isGranted, began) = (false, time.GetTimestamp());
+        var isGranted = false;
+        var began = time.GetTimestamp();
         try
         {
             await locks.WaitAsync(holder, bound.Token);

@@ -148,7 +148,8 @@ internal sealed class ReadSet(InvocationRun run, int bytesMax = int.MaxValue)
         {
             _ranges.Remove(known);
             _bytes -= BytesOf(known.From, known.To);
-            (from, to) = (Earlier(known.From, from), Later(known.To, to));
+            from = Earlier(known.From, from);
+            to = Later(known.To, to);
         }
 
         run.Node.Transactions.AdmitRange(run.Call.Address, _ranges.Count);

@@ -35,7 +35,8 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
                 return null;
             }
 
-            var (first, successor) = (key, default(HotKey));
+            var first = key;
+            var successor = default(HotKey);
             while (first.Predecessor is { } earlier && run.Find(earlier) is null)
             {
                 (first, successor) = (earlier, first);
@@ -154,7 +155,8 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
 
     private KeyHold? Request(KeyHold hold)
     {
-        var (run, key) = (hold.Run, hold.Key);
+        var run = hold.Run;
+        var key = hold.Key;
         if (key.Waiters.Count == 0 && key.CanGrant(hold.Mode))
         {
             run.Holds.Add(hold);

@@ -61,7 +61,8 @@ internal static class Backdating
         List<FunctionManifest> rest
     )
     {
-        var (found, visited) = (new List<FunctionManifest>(), new HashSet<(KeyPattern, bool)>());
+        var found = new List<FunctionManifest>();
+        var visited = new HashSet<(KeyPattern, bool)>();
         var outputs = export.Kvs.Where(grant => grant.CanWrite).Select(grant => grant.Pattern);
         foreach (var input in UsesOf(export).Select(use => use.Pattern).Except(outputs))
         {

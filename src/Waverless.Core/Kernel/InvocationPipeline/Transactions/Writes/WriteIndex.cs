@@ -19,7 +19,8 @@ internal sealed class WriteIndex
     public WriteIndex(Commit buffered, int operations, EventBatch? batch, bool numbersWrites)
     {
         Add(buffered, operations, null);
-        (Savepoint, _numbersWrites) = (batch is null ? null : new(batch), numbersWrites);
+        Savepoint = batch is null ? null : new(batch);
+        _numbersWrites = numbersWrites;
     }
 
     public IEnumerable<KvKey> Keys => _written.Keys;
