@@ -42,7 +42,8 @@ internal sealed class CallCancellation : IQuickCaller
     {
         var caller = t_idle ?? new CallCancellation();
         t_idle = null;
-        (caller._context, caller._drainOver) = (context, drainOver);
+        caller._context = context;
+        caller._drainOver = drainOver;
         return caller;
     }
 
@@ -64,7 +65,10 @@ internal sealed class CallCancellation : IQuickCaller
         // cancel the next call that uses this instance.
         _aborted.Dispose();
         _drained.Dispose();
-        (_aborted, _drained, _context, _isRegistered) = (default, default, null, 0);
+        _aborted = default;
+        _drained = default;
+        _context = null;
+        _isRegistered = 0;
         if (_source.TryReset())
         {
             t_idle = this;

@@ -391,11 +391,17 @@ internal sealed class FunctionCalls(
         return isRead ? HttpHead.OfQuery(call.Query.Rest.ToString()) : null;
     }
 
-    private static IResponseSink? SinkOf(in Call call, in Payload payload) =>
-        call.Route is { MayStream: true } ? new ResponseSink(call.Context, call.Route)
-        : call.Function.IsStreamed(call.Trigger)
+    private static IResponseSink? SinkOf(in Call call, in Payload payload)
+    {
+        if (call.Route is { MayStream: true })
+        {
+            return new ResponseSink(call.Context, call.Route);
+        }
+
+        return call.Function.IsStreamed(call.Trigger)
             ? new GuestSink(call.Context, call.Function, call.Trigger, payload.Reader is not null)
-        : null;
+            : null;
+    }
 
     private async Task EnqueueAsync(HttpContext context, InvocationRequest request)
     {

@@ -63,9 +63,13 @@ internal static class FunctionResponder
         // Send an error response unchanged, even if the request has ?wait=cascade. A cascade response
         // always has status 200 or 202, which would hide the error.
         var isRefused = context.Response.StatusCode >= StatusCodes.Status400BadRequest;
-        return result.Cascade is { } cascade && !isRefused
-                ? CascadeResponse.WriteAsync(context, body, contentType, cascade)
-            : result.Head?.Blob is { } blob ? BlobResponse.WriteAsync(context, blob, contentType)
+        if (result.Cascade is { } cascade && !isRefused)
+        {
+            return CascadeResponse.WriteAsync(context, body, contentType, cascade);
+        }
+
+        return result.Head?.Blob is { } blob
+            ? BlobResponse.WriteAsync(context, blob, contentType)
             : WriteAsync(context, body, contentType, isExact);
     }
 
@@ -164,15 +168,16 @@ internal static class FunctionResponder
             return Task.CompletedTask;
         }
 
-        // The caller is still connected, so the node itself cancelled the call.
-        var kind =
-            result.Status == InvocationStatus.Cancelled ? StatusTable.Unavailable
-            : result is { Status: InvocationStatus.PermissionDenied, HttpStatus: 403 }
-                ? StatusTable.AccessDenied
-            : result is { Status: InvocationStatus.Conflict, HttpStatus: 409 }
-                ? StatusTable.WriteRefused
-            : result.IsDenied ? StatusTable.AccessDenied
-            : StatusTable.Of(result.Status);
+        var kind = result switch
+        {
+            // The caller is still connected, so the node itself cancelled the call.
+            { Status: InvocationStatus.Cancelled } => StatusTable.Unavailable,
+            { Status: InvocationStatus.PermissionDenied, HttpStatus: 403 } =>
+                StatusTable.AccessDenied,
+            { Status: InvocationStatus.Conflict, HttpStatus: 409 } => StatusTable.WriteRefused,
+            { IsDenied: true } => StatusTable.AccessDenied,
+            _ => StatusTable.Of(result.Status),
+        };
         if (kind.Status >= StatusCodes.Status500InternalServerError)
         {
             return FailInternallyAsync(context, kind, result.Error);

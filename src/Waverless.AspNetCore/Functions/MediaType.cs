@@ -49,13 +49,16 @@ internal static class MediaType
             return named.AsSpan().ContainsAnyExceptInRange(' ', '~') ? Binary : named;
         }
 
-        return JsonSyntax.IsObjectOrArray(body, DepthMax) ? Json
-            : body.StartsWith(PngStart) ? "image/png"
-            : body.StartsWith(JpegStart) ? "image/jpeg"
-            : body.StartsWith("GIF87a"u8) || body.StartsWith("GIF89a"u8) ? "image/gif"
-            : body.StartsWith("%PDF-"u8) ? "application/pdf"
-            : Utf8.IsValid(body) && !body.ContainsAny(_binaryOnly) ? Text
-            : Binary;
+        return body switch
+        {
+            _ when JsonSyntax.IsObjectOrArray(body, DepthMax) => Json,
+            _ when body.StartsWith(PngStart) => "image/png",
+            _ when body.StartsWith(JpegStart) => "image/jpeg",
+            _ when body.StartsWith("GIF87a"u8) || body.StartsWith("GIF89a"u8) => "image/gif",
+            _ when body.StartsWith("%PDF-"u8) => "application/pdf",
+            _ when Utf8.IsValid(body) && !body.ContainsAny(_binaryOnly) => Text,
+            _ => Binary,
+        };
     }
 
     /// <summary>

@@ -124,7 +124,8 @@ internal readonly struct RequestBody
         CancellationToken stopping
     )
     {
-        var (limits, aborted) = (function.Manifest.Limits, context.RequestAborted);
+        var limits = function.Manifest.Limits;
+        var aborted = context.RequestAborted;
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(aborted, stopping);
         wait.CancelAfter(limits.Timeout);
 
@@ -133,15 +134,20 @@ internal readonly struct RequestBody
             var read = await PayloadReader.ReadAsync(stream, limits.Body, wait.Token);
             return read with { Rejection = read.Rejection?.WithFunction(function.Address) };
         }
+        catch (OperationCanceledException) when (aborted.IsCancellationRequested)
+        {
+            return new(default, CallRejection.Cancelled(function.Address));
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            return new(default, CallRejection.Stopping(function.Address));
+        }
         catch (OperationCanceledException)
         {
-            var refusal =
-                aborted.IsCancellationRequested ? CallRejection.Cancelled(function.Address)
-                : stopping.IsCancellationRequested ? CallRejection.Stopping(function.Address)
-                : InvocationResult.Fail(
-                    InvocationStatus.TimedOut,
-                    $"The body for '{function.Address}' did not arrive before the deadline."
-                );
+            var refusal = InvocationResult.Fail(
+                InvocationStatus.TimedOut,
+                $"The body for '{function.Address}' did not arrive before the deadline."
+            );
             return new(default, refusal);
         }
     }
@@ -212,14 +218,16 @@ internal readonly struct RequestBody
     /// <summary>
     /// Returns the limit that the host has set for the server or the endpoint. Null if none.
     /// </summary>
-    public static long? HostLimitOf(HttpContext context) =>
-        context.GetEndpoint()?.Metadata.GetMetadata<IRequestSizeLimitMetadata>() is { } own
-            ? own.MaxRequestBodySize
-        : context.FindFeature<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize
-            is < ServerBytesMaxDefault
-                and var lower
-            ? lower
-        : null;
+    public static long? HostLimitOf(HttpContext context)
+    {
+        if (context.GetEndpoint()?.Metadata.GetMetadata<IRequestSizeLimitMetadata>() is { } own)
+        {
+            return own.MaxRequestBodySize;
+        }
+
+        var ofServer = context.FindFeature<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize;
+        return ofServer < ServerBytesMaxDefault ? ofServer : null;
+    }
 
     /// <summary>Removes the web server's size limit, unless the host has set that limit.</summary>
     public static void LiftDefaultLimit(HttpContext context) =>

@@ -103,24 +103,46 @@ internal sealed class WebFramework : IWebFramework
     public T? ReadForm<T>(FunctionContext context, string name)
     {
         var form = FormBody.ToCollection(context.Form);
-        return typeof(T) == typeof(IFormCollection) ? (T)form
-            : typeof(T) == typeof(IFormFileCollection) ? (T)form.Files
-            : typeof(T) == typeof(IFormFile) ? (T?)form.Files.GetFile(name)
-            : typeof(T) == typeof(IReadOnlyList<IFormFile>) ? (T)form.Files.GetFiles(name)
-            : typeof(T) == typeof(List<string>) ? (T)(object)form[name].ToList()
-            : RuntimeFeature.IsDynamicCodeSupported
-                ? FormModel<T>.Read(
-                    context,
-                    typeof(System.Collections.IEnumerable).IsAssignableFrom(typeof(T))
-                        ? form
-                        : FormBody.ToCollection(
-                            KeyCopies.FillForm(
-                                context,
-                                static member => FormModels.TypeOfMember(typeof(T), member)
-                            )
-                        )
-                )
-            : throw new NotSupportedException(Reflection);
+        if (typeof(T) == typeof(IFormCollection))
+        {
+            return (T)form;
+        }
+
+        if (typeof(T) == typeof(IFormFileCollection))
+        {
+            return (T)form.Files;
+        }
+
+        if (typeof(T) == typeof(IFormFile))
+        {
+            return (T?)form.Files.GetFile(name);
+        }
+
+        if (typeof(T) == typeof(IReadOnlyList<IFormFile>))
+        {
+            return (T)form.Files.GetFiles(name);
+        }
+
+        if (typeof(T) == typeof(List<string>))
+        {
+            return (T)(object)form[name].ToList();
+        }
+
+        if (!RuntimeFeature.IsDynamicCodeSupported)
+        {
+            throw new NotSupportedException(Reflection);
+        }
+
+        if (typeof(System.Collections.IEnumerable).IsAssignableFrom(typeof(T)))
+        {
+            return FormModel<T>.Read(context, form);
+        }
+
+        var withKeys = KeyCopies.FillForm(
+            context,
+            static member => FormModels.TypeOfMember(typeof(T), member)
+        );
+        return FormModel<T>.Read(context, FormBody.ToCollection(withKeys));
     }
 
     private static ResponseHead HeadOf(HttpResponse response)

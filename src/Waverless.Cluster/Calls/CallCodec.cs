@@ -79,7 +79,8 @@ internal static class CallCodec
 
         if (request is { HttpMethod: { } method, HttpPath: { } path })
         {
-            (wire.HttpMethod, wire.HttpPath) = (method, path);
+            wire.HttpMethod = method;
+            wire.HttpPath = path;
             wire.PathBase = request.PathBase ?? "";
         }
 
@@ -179,14 +180,21 @@ internal static class CallCodec
             FollowsEvent = wire.FollowsEvent,
         };
         context = wire.HasState ? EarlierEventVersions.WithState(context, wire.State) : context;
-        return wire.Context.IsEmpty ? context
-            : ContextCodec.Decode(wire.Context.Span) is { } tagged
-                ? tagged with
-                {
-                    Trace = context.Trace,
-                    FollowsEvent = wire.FollowsEvent,
-                }
-            : null;
+        if (wire.Context.IsEmpty)
+        {
+            return context;
+        }
+
+        if (ContextCodec.Decode(wire.Context.Span) is not { } tagged)
+        {
+            return null;
+        }
+
+        return tagged with
+        {
+            Trace = context.Trace,
+            FollowsEvent = wire.FollowsEvent,
+        };
     }
 
     public static CascadeNode Encode(in CascadeRef cascade) =>
@@ -217,7 +225,8 @@ internal static class CallCodec
 
         if (result.Error is { } error)
         {
-            (wire.Error, wire.Code) = (error, (uint)result.CodeFor(called));
+            wire.Error = error;
+            wire.Code = (uint)result.CodeFor(called);
         }
 
         if (result.Head is { } head)

@@ -90,10 +90,12 @@ internal sealed class CallRequests(
         if (wire.IsBuffered)
         {
             var read = await PayloadReader.ReadAsync(payload, CallLimits.MessageBytesMax, ct);
-            payload =
-                read.Rejection is { } refusal ? throw new InvalidDataException(refusal.Error)
-                : wire.HasPayload ? read.Payload
-                : Payload.None;
+            if (read.Rejection is { } refusal)
+            {
+                throw new InvalidDataException(refusal.Error);
+            }
+
+            payload = wire.HasPayload ? read.Payload : Payload.None;
         }
 
         if (!TryEnter(wire, inService(wire.App), out var version))

@@ -26,10 +26,18 @@ internal static class ExceptionCodec
     private const int CausesMax = 8;
     private const int BytesMax = 256 * 1024;
 
-    public static ThrownException? Encode(Exception? exception) =>
-        exception is null ? null
-        : Encode(exception, CausesMax) is var wire && wire.CalculateSize() <= BytesMax ? wire
-        : new() { Text = $"{exception.GetType()} is too large to be copied." };
+    public static ThrownException? Encode(Exception? exception)
+    {
+        if (exception is null)
+        {
+            return null;
+        }
+
+        var wire = Encode(exception, CausesMax);
+        return wire.CalculateSize() <= BytesMax
+            ? wire
+            : new() { Text = $"{exception.GetType()} is too large to be copied." };
+    }
 
     /// <summary>Returns a substitute if this node cannot create the exception.</summary>
     public static Exception? Decode(ThrownException? wire) =>

@@ -72,7 +72,8 @@ internal sealed class RemoteCalls(
                 || request.Payload.Bytes.Length > CallLimits.MessageBytesMax;
             if (request.Sink is { IsNeeded: true })
             {
-                (wire.AcceptsParts, wire.IsBuffered) = (true, !isLarge);
+                wire.AcceptsParts = true;
+                wire.IsBuffered = !isLarge;
             }
             else if (!isLarge)
             {
@@ -138,9 +139,13 @@ internal sealed class RemoteCalls(
                 return VersionMismatch(to, call, CallFailure.OtherVersion);
             }
 
-            return response.Reply is { } reply
-                    ? Responded(CallCodec.Decode(reply, reply.Body.Memory, request.Function))
-                : response.Error is { } error ? Failed(request, error)
+            if (response.Reply is { } reply)
+            {
+                return Responded(CallCodec.Decode(reply, reply.Body.Memory, request.Function));
+            }
+
+            return response.Error is { } error
+                ? Failed(request, error)
                 : Refused(request, response.Refusal);
         }
     }
@@ -172,10 +177,14 @@ internal sealed class RemoteCalls(
         await CopyAsync(payload, stream.Output, ct);
         await stream.Output.CompleteAsync();
         var (result, isOther) = await ReadResponseAsync(stream, new(call.App, call.Function), ct);
-        return !isOther ? Responded(result)
-            // A payload stream that was partly read cannot be used for another attempt.
-            : payload.Reader is not null ? VersionMismatch(node, call, CallFailure.None)
-            : VersionMismatch(node, call, CallFailure.OtherVersion);
+        if (!isOther)
+        {
+            return Responded(result);
+        }
+
+        // A payload stream that was partly read cannot be used for another attempt.
+        var failure = payload.Reader is null ? CallFailure.OtherVersion : CallFailure.None;
+        return VersionMismatch(node, call, failure);
     }
 
     /// <summary>Like <see cref="StreamAsync"/>, and passes on the parts of the response at once.</summary>

@@ -55,9 +55,12 @@ internal sealed class CommandWindow
         }
 
         var slot = client.Slots[SlotOf(id.Sequence)];
-        return slot.Revision == 0 || slot.Sequence < id.Sequence ? 0
-            : slot.Sequence == id.Sequence ? slot.Revision
-            : null;
+        if (slot.Revision == 0 || slot.Sequence < id.Sequence)
+        {
+            return 0;
+        }
+
+        return slot.Sequence == id.Sequence ? slot.Revision : null;
     }
 
     /// <summary>Records a command as applied.</summary>

@@ -76,8 +76,12 @@ internal sealed class CommitCheck(
             return TooLarge($"{operations} operations", $"{limits.BatchOperationsMax} operations");
         }
 
-        var (condition, ranges) = (0, default(RangeChecks));
-        (Quota, DeferredMax, TouchesCounted, HasTenantQuota) = (null, null, false, false);
+        var condition = 0;
+        var ranges = default(RangeChecks);
+        Quota = null;
+        DeferredMax = null;
+        TouchesCounted = false;
+        HasTenantQuota = false;
         var reader = commit.Read();
         while (reader.TryRead(out var o))
         {
@@ -125,7 +129,8 @@ internal sealed class CommitCheck(
     /// <summary>Replaces <see cref="Decide"/> for a commit that is durable and must not fail.</summary>
     public void Waive(Commit commit)
     {
-        (Quota, TouchesCounted) = (null, false);
+        Quota = null;
+        TouchesCounted = false;
         var reader = commit.Read();
         while (reader.TryRead(out var o))
         {
@@ -133,7 +138,8 @@ internal sealed class CommitCheck(
         }
 
         Quota = Quota is null ? null : new Usage(long.MaxValue, long.MaxValue);
-        (DeferredMax, HasTenantQuota) = (null, false);
+        DeferredMax = null;
+        HasTenantQuota = false;
     }
 
     /// <summary>Stores the quota or limits that an operation specifies, for later checks.</summary>
@@ -290,7 +296,8 @@ internal sealed class CommitCheck(
         {
             if (ranges.Changed is null || ranges.Since != since)
             {
-                (ranges.Changed, ranges.Since) = (ReadChangedKeys(since), since);
+                ranges.Changed = ReadChangedKeys(since);
+                ranges.Since = since;
             }
 
             return !ranges.Changed.HasAnyIn(from.ToArray(), to);

@@ -149,11 +149,19 @@ internal sealed class DeferredMeter(PartitionKeys keys, OldValues old)
             }
         }
 
-        var (timers, keys) = (0, 0);
+        var timers = 0;
+        var keys = 0;
         foreach (var (key, left) in _existsAfter)
         {
             var more = (left ? 1 : 0) - (old.TryGet(KeyArea.System, key, out _) ? 1 : 0);
-            _ = TimerKeys.IsTimer(key) ? timers += more : keys += more;
+            if (TimerKeys.IsTimer(key))
+            {
+                timers += more;
+            }
+            else
+            {
+                keys += more;
+            }
         }
 
         return new DeferredCounts(timers, 0, keys);

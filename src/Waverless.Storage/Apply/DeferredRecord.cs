@@ -59,10 +59,12 @@ internal static class DeferredRecord
     /// key, or nothing.
     /// </summary>
     public static DeferredCounts OfValue(KeyArea area, ReadOnlySpan<byte> key) =>
-        area != KeyArea.System ? default
-        : TimerKeys.IsTimer(key) ? new(1, 0)
-        : IdempotencyScope.IsRecordKey(key) ? new(0, 0, 1)
-        : default;
+        area switch
+        {
+            KeyArea.System when TimerKeys.IsTimer(key) => new(1, 0),
+            KeyArea.System when IdempotencyScope.IsRecordKey(key) => new(0, 0, 1),
+            _ => default,
+        };
 
     /// <summary>
     /// Returns how much an event adds to the partition's counts: one message if the event is

@@ -101,12 +101,20 @@ internal sealed class CommitPipeline(
         Commit commit,
         in CommitOrigin origin,
         CancellationToken ct
-    ) =>
-        commit.Transaction is IPrecedingTransaction first
-            ? first.CommitFirstAsync(home!.Value, commit, origin)
-        : HasChangingLayouts || this.FindPause(app, origin) is not null
-            ? LayoutWaits.CommitAsync(this, app, home, commit, origin, ct)
-        : CommitNowAsync(app, home, commit, origin, ct);
+    )
+    {
+        if (commit.Transaction is IPrecedingTransaction first)
+        {
+            return first.CommitFirstAsync(home!.Value, commit, origin);
+        }
+
+        if (HasChangingLayouts || this.FindPause(app, origin) is not null)
+        {
+            return LayoutWaits.CommitAsync(this, app, home, commit, origin, ct);
+        }
+
+        return CommitNowAsync(app, home, commit, origin, ct);
+    }
 
     /// <summary>Like <see cref="CommitAsync"/>, but does not wait for a repartitioning.</summary>
     public ValueTask<CommitResult> CommitNowAsync(
@@ -178,36 +186,35 @@ internal sealed class CommitPipeline(
         var invalid = CommitKeys.Check(this, app, home, commit, origin, out var partition);
         var mixed = home is null ? BatchKeys.RejectMixed(snapshot, app, commit) : null;
         var removed = KvRejection.IfRemoved(catalog, app, origin.Function, commit);
-        if (
-            (removed ?? mixed ?? invalid ?? CommitAdmissions.Refuse(snapshot, app, origin)) is
-            { } refused
-        )
+        var refused = removed ?? mixed ?? invalid ?? CommitAdmissions.Refuse(snapshot, app, origin);
+        if (refused is not null)
         {
-            return new ValueTask<CommitResult>(refused);
+            return new(refused.Value);
         }
 
         var nowMs = NowMs;
         var delayed = 0;
         var mark = commit.Mark();
-        var refusal =
-            AddEvents(app, partition, commit, origin, nowMs, ref delayed)
-            ?? SetMatcher.For(snapshot, app, commit, origin, limits, nowMs)?.Run(backlog, Quotas)
-            ?? AddMessages(snapshot, app, partition, commit, origin, nowMs, ref delayed)
-            ?? (
-                origin.Records is { } records
-                    ? FeatureRecords.Append(
-                        commit,
-                        records,
-                        new(snapshot, app, origin.InheritedKey, origin.Context, nowMs),
-                        Contexts
-                    )
-                    : null
-            )
-            ?? Contexts.Formats.Check(commit, snapshot.Plugins);
+        var refusal = AddEvents(app, partition, commit, origin, nowMs, ref delayed);
+        refusal ??= SetMatcher
+            .For(snapshot, app, commit, origin, limits, nowMs)
+            ?.Run(backlog, Quotas);
+        refusal ??= AddMessages(snapshot, app, partition, commit, origin, nowMs, ref delayed);
+        refusal ??= AddRecords(snapshot, app, commit, origin, nowMs);
+        refusal ??= Contexts.Formats.Check(commit, snapshot.Plugins);
+
         var built = new BuiltCommit(commit, mark, app, home, partition, snapshot, nowMs, delayed);
-        return refusal is { } rejected ? this.OrMergeAsync(new(rejected), built, origin, ct)
-            : origin.OnlyMerges ? this.ApplyIfMergedAsync(built, origin, ct)
-            : ApplyAsync(built, origin, ct);
+        if (refusal is not null)
+        {
+            return this.OrMergeAsync(new(refusal.Value), built, origin, ct);
+        }
+
+        if (origin.OnlyMerges)
+        {
+            return this.ApplyIfMergedAsync(built, origin, ct);
+        }
+
+        return ApplyAsync(built, origin, ct);
     }
 
     /// <summary>Passes a commit that has its events to the store.</summary>
@@ -219,13 +226,18 @@ internal sealed class CommitPipeline(
     {
         var (commit, _, app, _, partition, snapshot, nowMs, delayed) = built;
         var tenant = origin.Context.Baggage.Tenant;
-        var closed = system.Guard(commit, snapshot, app, tenant, origin.InheritedKey, origin.Began);
-        if (
-            (closed ?? system.AddQuota(commit, snapshot, app, origin.Function is not null)) is
-            { } refusal
-        )
+        var refusal = system.Guard(
+            commit,
+            snapshot,
+            app,
+            tenant,
+            origin.InheritedKey,
+            origin.Began
+        );
+        refusal ??= system.AddQuota(commit, snapshot, app, origin.Function is not null);
+        if (refusal is not null)
         {
-            return new(refusal);
+            return new(refusal.Value);
         }
 
         if (origin is { Writer: { } writer, Function: { } function } && commit.MutationCount > 0)
@@ -241,28 +253,44 @@ internal sealed class CommitPipeline(
         commit.Stamp(default, Math.Max(nowMs, commit.StoreTimeMs), snapshot.Version);
         commit.IsRoot = origin.IsRoot;
         commit.FollowsEvent = origin.Context.FollowsEvent;
-        var rides = HasRoomToSpare(commit, origin);
+        var hasRoom = HasRoomToSpare(commit, origin);
         origin.Guard?.AppendTo(commit, partition);
-        var finished = rides ? completions.TakeInto(commit, partition) : null;
+        ICompletions? finished = null;
+        if (hasRoom)
+        {
+            finished = completions.TakeInto(commit, partition);
+        }
+
         var touched = blobs.Owners.AreTouchedBy(commit, partition)
             ? partition
             : default(PartitionId?);
-        var committing =
-            commit.SystemCount > 0 && origin is { IsRoot: false } or { Records: not null }
-                ? FeatureRecords.CommitAsync(engine, built, ct)
-                : engine.CommitAsync(partition, commit, ct);
-        var settling =
-            delayed > 0 || touched is not null
-                ? AfterCommitAsync(committing, finished, touched, origin.Cascade, delayed)
-            : finished is not null ? SettleAsync(committing, finished)
-            : committing;
-        var result = commit.HasTransfers
-            ? Queues.Order.AfterDeliveryAsync(partition, settling)
-            : settling;
-        return
-            delayed > 0 && built.Merger is not null && origin.IsRoot && commit.Transaction is null
-            ? this.OrMergeAsync(result, built, origin, ct)
-            : result;
+        var hasRecords =
+            commit.SystemCount > 0 && origin is { IsRoot: false } or { Records: not null };
+        var committing = hasRecords
+            ? FeatureRecords.CommitAsync(engine, built, ct)
+            : engine.CommitAsync(partition, commit, ct);
+
+        // Each of these steps allocates if the commit waits, so a commit gets only those that it needs.
+        if (delayed > 0 || touched is not null)
+        {
+            committing = AfterCommitAsync(committing, finished, touched, origin.Cascade, delayed);
+        }
+        else if (finished is not null)
+        {
+            committing = SettleAsync(committing, finished);
+        }
+
+        if (commit.HasTransfers)
+        {
+            committing = Queues.Order.AfterDeliveryAsync(partition, committing);
+        }
+
+        if (delayed > 0 && built.Merger is not null && origin.IsRoot && commit.Transaction is null)
+        {
+            committing = this.OrMergeAsync(committing, built, origin, ct);
+        }
+
+        return committing;
     }
 
     /// <summary>Commits conditions and mutations that trigger no functions.</summary>
@@ -301,18 +329,27 @@ internal sealed class CommitPipeline(
 
         // Delete completed events only in commits without a command id. A commit with a command id
         // may be a retry, and the engine writes nothing for a retry.
-        var finished =
-            commit.ConditionCount == 0 && !commit.CommandId.IsPresent
-                ? completions.TakeInto(commit, partition)
-                : null;
+        ICompletions? finished = null;
+        if (commit.ConditionCount == 0 && !commit.CommandId.IsPresent)
+        {
+            finished = completions.TakeInto(commit, partition);
+        }
+
         var isTouched = forwarded.HasDeletionMark || blobs.Owners.AreTouchedBy(commit, partition);
         var touched = isTouched ? partition : default(PartitionId?);
         var committing = engine.CommitAsync(partition, commit, ct);
-        var following = AfterCommitAsync(committing, finished, touched, default, delayed: 0);
-        var ending = forwarded.AssignedBlob is { } named
-            ? EndLeaseAsync(following, named)
-            : following;
-        return commit.HasTransfers ? Queues.Order.AfterDeliveryAsync(partition, ending) : ending;
+        committing = AfterCommitAsync(committing, finished, touched, default, delayed: 0);
+        if (forwarded.AssignedBlob is { } named)
+        {
+            committing = EndLeaseAsync(committing, named);
+        }
+
+        if (commit.HasTransfers)
+        {
+            committing = Queues.Order.AfterDeliveryAsync(partition, committing);
+        }
+
+        return committing;
     }
 
     private async ValueTask<CommitResult> EndLeaseAsync(
@@ -337,7 +374,12 @@ internal sealed class CommitPipeline(
         int delayed
     )
     {
-        var result = finished is null ? await committing : await SettleAsync(committing, finished);
+        if (finished is not null)
+        {
+            committing = SettleAsync(committing, finished);
+        }
+
+        var result = await committing;
         if (result.IsCommitted && delayed > 0)
         {
             cascades.Deferred(cascade, delayed);
@@ -418,44 +460,16 @@ internal sealed class CommitPipeline(
 
         foreach (var message in messages)
         {
-            var refused = MessageRejection.Of(snapshot, app, origin.Function, message);
-            foreach (var stage in snapshot.Plugins.Of<IMessageStage>())
+            var refusal =
+                FindInvalid(snapshot, app, origin, message)
+                ?? FindOverload(snapshot, app, partition, origin, message);
+            if (refusal is not null)
             {
-                refused ??= stage.Refuse(app, message);
-            }
-
-            if (refused is not null)
-            {
-                return refused.ToResult();
-            }
-
-            var overloaded =
-                backlog.GetRejection(message.Resolve(app).App, origin.IsRoot)
-                ?? this.RefuseClosed(app, message, origin.Context)
-                ?? message.CheckHeaders(origin.Context.Baggage)
-                ?? (
-                    origin.UsesReserve
-                        ? null
-                        : Quotas.Check(
-                            app,
-                            message,
-                            message.ContextWith(snapshot, app, origin.Context)
-                        )
-                )
-                ?? new DelayedLimit(engine, deferred).Check(
-                    snapshot,
-                    app,
-                    partition,
-                    message,
-                    origin.IsRoot
-                );
-            if (overloaded is not null)
-            {
-                return overloaded;
+                return refusal;
             }
         }
 
-        delayed += new MessageAppender(
+        var appender = new MessageAppender(
             snapshot,
             app,
             partition,
@@ -463,8 +477,70 @@ internal sealed class CommitPipeline(
             completions,
             origin,
             nowMs
-        ).Append(messages);
+        );
+        delayed += appender.Append(messages);
         return null;
+    }
+
+    private static CommitResult? FindInvalid(
+        CatalogSnapshot snapshot,
+        string app,
+        in CommitOrigin origin,
+        Message message
+    )
+    {
+        var refused = MessageRejection.Of(snapshot, app, origin.Function, message);
+        foreach (var stage in snapshot.Plugins.Of<IMessageStage>())
+        {
+            refused ??= stage.Refuse(app, message);
+        }
+
+        return refused?.ToResult();
+    }
+
+    private CommitResult? FindOverload(
+        CatalogSnapshot snapshot,
+        string app,
+        PartitionId partition,
+        in CommitOrigin origin,
+        Message message
+    )
+    {
+        var refusal = backlog.GetRejection(message.Resolve(app).App, origin.IsRoot);
+        refusal ??= this.RefuseClosed(app, message, origin.Context);
+        refusal ??= message.CheckHeaders(origin.Context.Baggage);
+        if (!origin.UsesReserve)
+        {
+            refusal ??= Quotas.Check(
+                app,
+                message,
+                message.ContextWith(snapshot, app, origin.Context)
+            );
+        }
+
+        var delayedLimit = new DelayedLimit(engine, deferred);
+        return refusal ?? delayedLimit.Check(snapshot, app, partition, message, origin.IsRoot);
+    }
+
+    private CommitResult? AddRecords(
+        CatalogSnapshot snapshot,
+        string app,
+        Commit commit,
+        in CommitOrigin origin,
+        long nowMs
+    )
+    {
+        if (origin.Records is not { } records)
+        {
+            return null;
+        }
+
+        return FeatureRecords.Append(
+            commit,
+            records,
+            new(snapshot, app, origin.InheritedKey, origin.Context, nowMs),
+            Contexts
+        );
     }
 
     private CommitResult? AddEvents(
@@ -483,8 +559,20 @@ internal sealed class CommitPipeline(
         }
 
         var before = commit.EventCount;
-        var all = new EventMatcher(this, triggers, partition, commit, completions, origin, nowMs);
-        return all.Run(ref delayed)
-            ?? (commit.EventCount == before ? null : backlog.GetRejection(app, origin.IsRoot));
+        var matcher = new EventMatcher(
+            this,
+            triggers,
+            partition,
+            commit,
+            completions,
+            origin,
+            nowMs
+        );
+        if (matcher.Run(ref delayed) is { } refusal)
+        {
+            return refusal;
+        }
+
+        return commit.EventCount == before ? null : backlog.GetRejection(app, origin.IsRoot);
     }
 }

@@ -149,30 +149,36 @@ internal readonly ref struct EventMatcher(
         Span<byte> name = stackalloc byte[NameBytesMax];
         var nameBytes = System.Text.Encoding.UTF8.GetBytes(function.Function, name);
         var depth = origin.Cascade.Depth + 1;
+        var payload = default(ReadOnlyMemory<byte>);
+        var flags = EventFlags.None;
+        if (CarriesValue(target, operation))
+        {
+            payload = commit.Buffer.MemoryOf(operation.Value);
+            flags = EventFlags.HasValue;
+        }
+        else if (target.ValueAtEvent)
+        {
+            payload = TakesWhole(target) ? EventRecordCodec.WholeValue : default;
+            flags = operation.Tag.IsPut() ? EventFlags.None : EventFlags.WantsOldValue;
+        }
+
+        var withTenants = pipeline.Contexts.TenantSource is null
+            ? null
+            : pipeline.Catalog.Apps.GetValueOrDefault(partition.App);
         var record = new EventRecord
         {
-            Kind =
-                operation.Tag.IsPut() ? EventKind.KeySet
-                : operation.Tag == CommitTag.Expire ? EventKind.KeyExpired
-                : EventKind.KeyDelete,
+            Kind = operation.Tag switch
+            {
+                var tag when tag.IsPut() => EventKind.KeySet,
+                CommitTag.Expire => EventKind.KeyExpired,
+                _ => EventKind.KeyDelete,
+            },
             Key = isLocal ? commit.Buffer.MemoryOf(operation.Key) : Qualified(operation.Key),
             Cascade = origin.Cascade with { Depth = depth },
-            Context = ContextOf(
-                pipeline.Contexts.TenantSource is null
-                    ? null
-                    : pipeline.Catalog.Apps.GetValueOrDefault(partition.App),
-                origin,
-                operation.Key
-            ),
+            Context = ContextOf(withTenants, origin, operation.Key),
             CreatedMs = nowMs,
-            Payload =
-                CarriesValue(target, operation) ? commit.Buffer.MemoryOf(operation.Value)
-                : target.ValueAtEvent && TakesWhole(target) ? EventRecordCodec.WholeValue
-                : default,
-            Flags =
-                CarriesValue(target, operation) ? EventFlags.HasValue
-                : target.ValueAtEvent && !operation.Tag.IsPut() ? EventFlags.WantsOldValue
-                : EventFlags.None,
+            Payload = payload,
+            Flags = flags,
             LastError = depth > CascadeLimits.DepthMax ? CascadeLimits.DepthExceeded : null,
         };
         if (pipeline.Catalog.TryFind(function.App, function.Function, out var deployed))

@@ -64,9 +64,13 @@ internal sealed class StorePartition(
             commits.Metrics.Begin(),
             commits.Engine.GetAsync(Id, key, default, into, ct)
         );
-        return RefusesImports && commits.FindImport(app, key.Span, version) is { } import
-                ? throw new StorageException(StorageError.Unavailable, import.Reason)
-            : read.Found ? new KvEntry(key, into.WrittenMemory, read.Number, read.DeadlineMs)
+        if (RefusesImports && commits.FindImport(app, key.Span, version) is { } import)
+        {
+            throw new StorageException(StorageError.Unavailable, import.Reason);
+        }
+
+        return read.Found
+            ? new KvEntry(key, into.WrittenMemory, read.Number, read.DeadlineMs)
             : null;
     }
 

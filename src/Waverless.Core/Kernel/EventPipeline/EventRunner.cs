@@ -115,10 +115,14 @@ internal sealed class EventRunner(
     {
         try
         {
+            if (end == EarlyEnd.Settled)
+            {
+                return default;
+            }
+
             var target = EventTarget.Of(work.Function);
-            return end == EarlyEnd.Settled ? default
-                : work.Batch is { } batch
-                    ? settlement.SettleBatchAsync(work.Lane, batch, target, outcome)
+            return work.Batch is { } batch
+                ? settlement.SettleBatchAsync(work.Lane, batch, target, outcome)
                 : settlement.SettleAsync(work.Lane, work.Event, target, outcome);
         }
         finally

@@ -46,11 +46,13 @@ internal sealed class LaneDispatcher(
             return;
         }
 
-        var reserved =
-            parts.Tasks.IsStopping ? int.MaxValue
-            : function.Statistics.IsQuick ? threads.Slots
-            : function.Statistics.IsLong && !threads.HasSpareThreads ? 0
-            : 1;
+        var reserved = function.Statistics switch
+        {
+            _ when parts.Tasks.IsStopping => int.MaxValue,
+            { IsQuick: true } => threads.Slots,
+            { IsLong: true } when !threads.HasSpareThreads => 0,
+            _ => 1,
+        };
         if (LongDrains.TryEnter(queue.GuestDrains, reserved))
         {
             Queue(new GuestDrain(queue, this));

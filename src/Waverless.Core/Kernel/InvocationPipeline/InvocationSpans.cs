@@ -112,9 +112,12 @@ internal sealed class InvocationSpans(uint node) : IDisposable
             : trace.ToContext();
 
     private static ActivityKind KindOf(Invocation call) =>
-        call.Event is not null ? ActivityKind.Consumer
-        : call.IsFromOutside ? ActivityKind.Server
-        : ActivityKind.Internal;
+        call switch
+        {
+            { Event: not null } => ActivityKind.Consumer,
+            { IsFromOutside: true } => ActivityKind.Server,
+            _ => ActivityKind.Internal,
+        };
 
     private static string NameOf(Invocation call) =>
         call.Trigger == TriggerKind.Message ? $"process {call.Address}" : call.Address.ToString();

@@ -54,9 +54,13 @@ internal sealed class RunStatistics
         }
 
         var function = end.Function;
-        var runs = function.Runs is { IsEvicted: false } known
-            ? known
-            : function.Runs = Of(function.Address);
+        var runs = function.Runs;
+        if (runs is not { IsEvicted: false })
+        {
+            runs = Of(function.Address);
+            function.Runs = runs;
+        }
+
         runs.Tally.Record(
             (long)end.Micros,
             end.Result.Status is not (InvocationStatus.Completed or InvocationStatus.Throttled),
@@ -149,14 +153,24 @@ internal sealed class RunStatistics
         }
     }
 
-    private FunctionRuns Of(FunctionAddress function) =>
-        _functions.TryGetValue(function, out var known) ? known
-        : _functions.Count >= RunLimits.FunctionsMax ? _others
-        : _functions.GetOrAdd(
+    private FunctionRuns Of(FunctionAddress function)
+    {
+        if (_functions.TryGetValue(function, out var known))
+        {
+            return known;
+        }
+
+        if (_functions.Count >= RunLimits.FunctionsMax)
+        {
+            return _others;
+        }
+
+        return _functions.GetOrAdd(
             function,
             static (address, step) => new FunctionRuns(address) { LastSeen = step },
             _step
         );
+    }
 
     private RunWindow WindowOf(IEnumerable<FunctionRuns> functions)
     {

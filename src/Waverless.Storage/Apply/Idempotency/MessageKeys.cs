@@ -111,14 +111,31 @@ internal sealed class MessageKeys(
     }
 
     /// <summary>Returns a test for the event of a record. Null if the work has ended.</summary>
-    private Func<PendingEvent, bool>? FindWork(KeyArea area, ReadOnlySpan<byte> key) =>
-        area != KeyArea.System || node is null ? null
-        : key.StartsWith(IdempotencyScope.JobPrefix) ? FindJob(Read(key))
-        : !IdempotencyScope.IsMessageKey(key) || Read(key) is not { } record ? null
-        : Read(IdempotencyScope.JobOf(key)) is { } name
-        && StoredValue.DeadlineMs(name) == StoredValue.DeadlineMs(record)
-            ? FindJob(name)
-        : FindMessage(IdempotencyScope.FunctionOf(key), record);
+    private Func<PendingEvent, bool>? FindWork(KeyArea area, ReadOnlySpan<byte> key)
+    {
+        if (area != KeyArea.System || node is null)
+        {
+            return null;
+        }
+
+        if (key.StartsWith(IdempotencyScope.JobPrefix))
+        {
+            return FindJob(Read(key));
+        }
+
+        if (!IdempotencyScope.IsMessageKey(key) || Read(key) is not { } record)
+        {
+            return null;
+        }
+
+        var name = Read(IdempotencyScope.JobOf(key));
+        if (name is not null && StoredValue.DeadlineMs(name) == StoredValue.DeadlineMs(record))
+        {
+            return FindJob(name);
+        }
+
+        return FindMessage(IdempotencyScope.FunctionOf(key), record);
+    }
 
     private Func<PendingEvent, bool>? FindMessage(string function, byte[] record) =>
         Messages.Find(function, record) is { } order && _completed?.Contains(order) != true

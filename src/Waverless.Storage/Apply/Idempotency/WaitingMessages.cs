@@ -93,14 +93,16 @@ internal sealed class WaitingMessages(
     private int Scan(Survey survey, string function, params ReadOnlySpan<EventState> states)
     {
         using var snapshot = keyspace.OpenSnapshot();
-        var (reader, count) = (new EventReader(snapshot, keys), 0);
+        var reader = new EventReader(snapshot, keys);
+        var count = 0;
         foreach (var state in states)
         {
             var after = default(EventPosition);
             while (reader.Read(new(function, state), after, PageMax) is [.., var last] page)
             {
                 page.ForEach(stored => Add(survey, state, stored));
-                (after, count) = (last.Position, count + page.Count);
+                after = last.Position;
+                count += page.Count;
             }
         }
 

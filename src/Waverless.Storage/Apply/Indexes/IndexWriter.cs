@@ -72,13 +72,15 @@ internal readonly struct IndexWriter(
             return;
         }
 
+        var isCurrent = mark is not [] && StoredValue.Revision(mark) == previous;
+        var known = isCurrent ? IndexMark.Decode(StoredValue.Bytes(mark)) : null;
         var since =
-            mark is not []
-            && StoredValue.Revision(mark) == previous
-            && IndexMark.Decode(StoredValue.Bytes(mark)) is { } known
-                ? known
-            : index.Sources.Append(index.EntryPrefix).Any(HasRecords) ? revision
-            : IndexMark.Complete;
+            known
+            ?? (
+                index.Sources.Append(index.EntryPrefix).Any(HasRecords)
+                    ? revision
+                    : IndexMark.Complete
+            );
         var isBuilt =
             request is not null && request.AsSpan().SequenceEqual(IndexMark.BuiltBefore(since));
         Put(index.MarkKey, IndexMark.Encode(isBuilt ? IndexMark.Complete : since), revision);
@@ -112,10 +114,8 @@ internal readonly struct IndexWriter(
     private void Replace(IRecordIndex index, KvKey source, byte[] stored, ulong revision)
     {
         var replaced = old.ReadRecord(FullKeyOf(source));
-        var (before, after) = (
-            EntriesOf(index, source, replaced),
-            EntriesOf(index, source, stored)
-        );
+        var before = EntriesOf(index, source, replaced);
+        var after = EntriesOf(index, source, stored);
         foreach (
             var entry in before.Where(one => !Array.Exists(after, kept => kept.Key == one.Key))
         )

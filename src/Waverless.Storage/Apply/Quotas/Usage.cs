@@ -18,10 +18,13 @@ internal readonly record struct Usage(long Keys, long Bytes)
     public string? FindExcess(Usage change, Usage allowed)
     {
         var after = this + change;
-        return change.Keys > 0 && after.Keys > allowed.Keys
-                ? Describe($"{after.Keys} keys", allowed.Keys)
-            : change.Bytes > 0 && after.Bytes > allowed.Bytes
-                ? Describe($"{after.Bytes} bytes", allowed.Bytes)
+        if (change.Keys > 0 && after.Keys > allowed.Keys)
+        {
+            return Describe($"{after.Keys} keys", allowed.Keys);
+        }
+
+        return change.Bytes > 0 && after.Bytes > allowed.Bytes
+            ? Describe($"{after.Bytes} bytes", allowed.Bytes)
             : null;
 
         static string Describe(string amount, long max) =>

@@ -40,7 +40,8 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
             return decision;
         }
 
-        (_change, _tenants) = (default, state.Tenants);
+        _change = default;
+        _tenants = state.Tenants;
         _tenants?.Begin(commit);
         var quota = check.Quota;
         if (commit.MutationCount == 0 || (quota is null && state.Usage is null && _tenants is null))
@@ -59,9 +60,12 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
         }
 
         Measure(commit);
-        return quota is { } allowed ? CheckQuota(state.Usage!.Value, allowed)
-            : check.HasTenantQuota ? _tenants!.Check(commit)
-            : null;
+        if (quota is { } allowed)
+        {
+            return CheckQuota(state.Usage!.Value, allowed);
+        }
+
+        return check.HasTenantQuota ? _tenants!.Check(commit) : null;
     }
 
     /// <summary>Updates the partition's stored usage (keys and bytes) for an accepted commit.</summary>

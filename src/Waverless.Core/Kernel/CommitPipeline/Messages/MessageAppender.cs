@@ -65,16 +65,20 @@ internal readonly ref struct MessageAppender(
         var isDelayed = options.HasDelay;
         RecordRelation(target, home, isDelayed);
         var isRoot = isDelayed || message.LeavesCascade;
-        var step =
-            message.IsReply ? -1
-            : message.ForwardedFromMs is null ? 1
-            : 0;
+        var step = message switch
+        {
+            { IsReply: true } => -1,
+            { ForwardedFromMs: null } => 1,
+            _ => 0,
+        };
         var depth = isRoot ? 0 : Math.Max(0, origin.Cascade.Depth + message.SenderDepth + step);
         var isTooDeep = depth > CascadeLimits.DepthMax;
-        var state =
-            isTooDeep || message.Error is not null ? EventState.Dead
-            : isDelayed ? EventState.Delayed
-            : EventState.Ready;
+        var state = isDelayed ? EventState.Delayed : EventState.Ready;
+        if (isTooDeep || message.Error is not null)
+        {
+            state = EventState.Dead;
+        }
+
         var partitionKey =
             message.PartitionKey
             ?? (message.TakesKey ? null : EventHeaders.ScopeOf(options.OrderingKey!))

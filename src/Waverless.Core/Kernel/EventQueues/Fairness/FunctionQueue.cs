@@ -269,10 +269,10 @@ internal sealed class FunctionQueue : ILimitWaiter
             if (_granted.TryDequeue(out run) || TrySelect(out run))
             {
                 read = run.Lane.State.TryBeginReads();
-                drains =
-                    !NeedsDrain() ? 0
-                    : NeedsDrain() ? 2
-                    : 1;
+                while (drains < 2 && NeedsDrain())
+                {
+                    drains++;
+                }
             }
             else
             {

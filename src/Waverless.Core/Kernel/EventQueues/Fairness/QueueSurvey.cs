@@ -122,9 +122,12 @@ internal sealed class QueueSurvey(
 
         if (stored.Position.DueMs > nowMs)
         {
-            return !isProxy ? DueWait(stored)
-                : limit is null ? null
-                : policy.WaitOf(stored.Record.FairnessKey) ?? limit;
+            if (!isProxy)
+            {
+                return DueWait(stored);
+            }
+
+            return limit is null ? null : policy.WaitOf(stored.Record.FairnessKey) ?? limit;
         }
 
         lane.Spill.Scope(stored);

@@ -16,10 +16,15 @@ internal abstract class Ranked
     /// <summary>Place in the heap. -1 if the item is in no heap.</summary>
     public int Index { get; set; } = -1;
 
-    public bool IsBefore(Ranked other) =>
-        Priority != other.Priority ? Priority < other.Priority
-        : UsedTime != other.UsedTime ? UsedTime < other.UsedTime
-        : Ticket < other.Ticket;
+    public bool IsBefore(Ranked other)
+    {
+        if (Priority != other.Priority)
+        {
+            return Priority < other.Priority;
+        }
+
+        return UsedTime != other.UsedTime ? UsedTime < other.UsedTime : Ticket < other.Ticket;
+    }
 }
 
 /// <summary>A binary heap that, unlike <c>PriorityQueue</c>, moves any item in logarithmic time.</summary>
@@ -86,5 +91,9 @@ internal struct RankedHeap
     [UnscopedRef]
     private ref Ranked At(int index) => ref index == 0 ? ref _first : ref _rest![index - 1].Item1;
 
-    private void Set(int index, Ranked item) => (At(index), item.Index) = (item, index);
+    private void Set(int index, Ranked item)
+    {
+        At(index) = item;
+        item.Index = index;
+    }
 }

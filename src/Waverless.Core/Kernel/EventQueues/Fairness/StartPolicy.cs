@@ -77,11 +77,20 @@ internal sealed class StartPolicy(FunctionAddress address, FairSchedule schedule
     }
 
     /// <summary>Returns the pause or limit that holds back a key, or null.</summary>
-    public FlowWait? WaitOf(string? key) =>
-        parts.Switch.IsPaused || IsPaused ? new(WaitReason.Paused)
-        : IsKeyPaused(key) ? new(WaitReason.Paused, IsForKey: true)
-        : IsHeld ? new(WaitReason.Partition)
-        : schedule.Find(key)?.Wait ?? _wait;
+    public FlowWait? WaitOf(string? key)
+    {
+        if (parts.Switch.IsPaused || IsPaused)
+        {
+            return new(WaitReason.Paused);
+        }
+
+        if (IsKeyPaused(key))
+        {
+            return new(WaitReason.Paused, IsForKey: true);
+        }
+
+        return IsHeld ? new(WaitReason.Partition) : schedule.Find(key)?.Wait ?? _wait;
+    }
 
     /// <summary>Sets or clears the wait of a key, or without an account that of the function.</summary>
     public void SetWait(KeyAccount? account, FlowWait? wait)
@@ -107,10 +116,15 @@ internal sealed class StartPolicy(FunctionAddress address, FairSchedule schedule
             _limits = function?.Manifest.LimitedBy ?? [];
         }
 
-        _pausedBacklog =
-            IsPaused ? long.MaxValue
-            : _pausedBacklog > 0 ? Math.Min(_pausedBacklog, schedule.SharedCount)
-            : 0;
+        if (IsPaused)
+        {
+            _pausedBacklog = long.MaxValue;
+        }
+        else
+        {
+            _pausedBacklog =
+                _pausedBacklog > 0 ? Math.Min(_pausedBacklog, schedule.SharedCount) : 0;
+        }
     }
 
     /// <summary>Restores the backlog of a pause with an event from before a restart or a move.</summary>

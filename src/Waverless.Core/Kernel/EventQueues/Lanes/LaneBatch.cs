@@ -63,12 +63,18 @@ internal sealed class LaneBatch(
             if (_catalogVersion != current.Version)
             {
                 _catalogVersion = current.Version;
-                _batch =
+                if (
                     current.TryFind(address.App, address.Function, out var function)
                     && function.App.Traits.SupportedSettings.HasFlag(RuntimeSettings.Batch)
-                        ? function.Manifest.Batch
-                    : address.Function == KeySet.Lane ? KeySet.Batch
-                    : null;
+                )
+                {
+                    _batch = function.Manifest.Batch;
+                }
+                else
+                {
+                    _batch = address.Function == KeySet.Lane ? KeySet.Batch : null;
+                }
+
                 _keyed = function is { App.Manifest.IsKeyed: true } ? function : null;
             }
 
@@ -158,12 +164,18 @@ internal sealed class LaneBatch(
         && !pending.Record.Context.HasNamedKey
         && !policy.IsKeyPaused(pending.Record.FairnessKey);
 
-    private IEnumerable<LaneShare> SharesFor(PendingEvent first) =>
-        (
-            first.RunsAlone ? []
-            : CanMix(first) ? index.Bands.SelectMany(band => band.Shares.Values)
-            : index.Bands.Select(band => band.ShareOf(first)).OfType<LaneShare>()
-        ).Prepend(first.Share!);
+    private IEnumerable<LaneShare> SharesFor(PendingEvent first)
+    {
+        if (first.RunsAlone)
+        {
+            return [first.Share!];
+        }
+
+        var others = CanMix(first)
+            ? index.Bands.SelectMany(band => band.Shares.Values)
+            : index.Bands.Select(band => band.ShareOf(first)).OfType<LaneShare>();
+        return others.Prepend(first.Share!);
+    }
 
     private Func<PendingEvent, bool> FilterFor(PendingEvent first)
     {
@@ -177,11 +189,17 @@ internal sealed class LaneBatch(
     }
 
     /// <summary>Returns the declared partition key, or the event itself if its key is only on disk.</summary>
-    private object? PartitionKeyOf(PendingEvent pending) =>
-        _keyed is null ? null
-        : pending is { LacksPayload: true, Record.Kind: EventKind.Message or EventKind.Timer }
+    private object? PartitionKeyOf(PendingEvent pending)
+    {
+        if (_keyed is null)
+        {
+            return null;
+        }
+
+        return pending is { LacksPayload: true, Record.Kind: EventKind.Message or EventKind.Timer }
             ? pending.Record.PartitionKey ?? (object)pending
-        : WorkKeys.Of(_keyed, pending.Record);
+            : WorkKeys.Of(_keyed, pending.Record);
+    }
 
     // A batch has one tenant, one service scope and one culture.
     private (string?, string?, string?) SharedContextOf(PendingEvent pending) =>

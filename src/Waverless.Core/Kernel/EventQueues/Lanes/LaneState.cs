@@ -139,11 +139,15 @@ internal sealed class LaneState : IDisposable
 
     /// <summary>Returns why a ready event waits, if no pause or limit applies.</summary>
     public WaitReason ReasonOf(LaneShare? share) =>
-        Partition.IsHeld ? WaitReason.Partition
-        : IsSuspended ? WaitReason.Suspended
-        : !Batch.IsOpen ? WaitReason.Batch
-        : (share is null ? _postponed.IsFull : !_postponed.Allows(share)) ? WaitReason.RetriesFull
-        : WaitReason.Concurrency;
+        this switch
+        {
+            { Partition.IsHeld: true } => WaitReason.Partition,
+            { IsSuspended: true } => WaitReason.Suspended,
+            { Batch.IsOpen: false } => WaitReason.Batch,
+            _ when share is null && _postponed.IsFull => WaitReason.RetriesFull,
+            _ when share is not null && !_postponed.Allows(share) => WaitReason.RetriesFull,
+            _ => WaitReason.Concurrency,
+        };
 
     /// <summary>Takes the next event or batch of a share.</summary>
     public PendingEvent Take(LaneShare share, LimitPermit? permit, out List<PendingEvent>? batch)

@@ -125,7 +125,15 @@ internal sealed class KeyChain(KvKey key)
 
     public PendingEvent Dequeue() => _waiting!.Dequeue();
 
-    private RareState? RareFor(object? value) => value is null ? _rare : _rare ??= new();
+    private RareState? RareFor(object? value)
+    {
+        if (value is not null)
+        {
+            _rare ??= new();
+        }
+
+        return _rare;
+    }
 
     /// <summary>The state that most keys never have.</summary>
     private sealed class RareState

@@ -292,7 +292,14 @@ internal sealed class Outbox(PartitionId source, EventParts parts)
     {
         lock (_lock)
         {
-            _ = isFailing ? _failing.Add(target) : _failing.Remove(target);
+            if (isFailing)
+            {
+                _failing.Add(target);
+            }
+            else
+            {
+                _failing.Remove(target);
+            }
         }
 
         ClearHealth();

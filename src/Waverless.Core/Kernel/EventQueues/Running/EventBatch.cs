@@ -210,15 +210,27 @@ internal sealed class EventBatch
     }
 
     /// <summary>Returns the outcome for the named limits. One success rules out an outage.</summary>
-    public InvocationResult Summarize(in InvocationResult result) =>
-        !result.IsCompleted || !HasFailed
-            ? result
-            : Array.Find(_failures, one => one?.Result.Throttle is not null)?.Result
-                ?? (
-                    Enumerable.Range(0, _events.Length).Any(Succeeded) ? result
-                    : HasBadPayload ? new InvocationResult(InvocationStatus.BadPayload)
-                    : FirstFailure!.Value
-                );
+    public InvocationResult Summarize(in InvocationResult result)
+    {
+        if (!result.IsCompleted || !HasFailed)
+        {
+            return result;
+        }
+
+        if (Array.Find(_failures, one => one?.Result.Throttle is not null)?.Result is { } throttled)
+        {
+            return throttled;
+        }
+
+        if (Enumerable.Range(0, _events.Length).Any(Succeeded))
+        {
+            return result;
+        }
+
+        return HasBadPayload
+            ? new InvocationResult(InvocationStatus.BadPayload)
+            : FirstFailure!.Value;
+    }
 
     public string? FailureOf(FunctionEvent item) => _failures[IndexOf(item)]?.Result.Error;
 

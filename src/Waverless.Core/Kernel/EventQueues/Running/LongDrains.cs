@@ -45,10 +45,16 @@ internal sealed class LongDrains(int max)
         {
             _running--;
             group.Running--;
-            var next =
-                group.Waiting > 0 && group.Running < group.Reserved ? group
-                : _running < max ? _waiting.Next
-                : null;
+            DrainGroup? next = null;
+            if (group.Waiting > 0 && group.Running < group.Reserved)
+            {
+                next = group;
+            }
+            else if (_running < max)
+            {
+                next = _waiting.Next;
+            }
+
             if (next is not null)
             {
                 _waiting.Take(next);

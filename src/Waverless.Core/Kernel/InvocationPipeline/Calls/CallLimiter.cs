@@ -37,12 +37,16 @@ internal sealed class CallLimiter(
 
         var isNested = call.CallDepth > 0 || uses != call.Function.LimitedBy;
         var (permit, wait) = await TakeAsync(call, uses, TimeSpan.Zero, ct);
-        var waitMax =
-            permit is not null ? TimeSpan.Zero
-            : isNested ? WaitMax(call)
-            : limiter.IsTakenByBacklog(wait, call.FairnessKey)
-                ? TimeSpan.FromTicks(Math.Min(BacklogTimeout.Ticks, WaitMax(call).Ticks))
-            : TimeSpan.Zero;
+        var waitMax = TimeSpan.Zero;
+        if (permit is null && isNested)
+        {
+            waitMax = WaitMax(call);
+        }
+        else if (permit is null && limiter.IsTakenByBacklog(wait, call.FairnessKey))
+        {
+            waitMax = TimeSpan.FromTicks(Math.Min(BacklogTimeout.Ticks, WaitMax(call).Ticks));
+        }
+
         if (waitMax > TimeSpan.Zero && !(wait.Until > time.GetUtcNow() + waitMax))
         {
             using var bound =

@@ -321,16 +321,22 @@ internal sealed class NestedCalls(
         }
         catch (OperationCanceledException)
         {
-            return blocked?.Deadlock is { } deadlock
-                    ? InvocationResult.Fail(InvocationStatus.Deadlock, deadlock)
-                : caller.Deadline.Remaining(time) > TimeSpan.Zero
-                    ? CallRejection.Cancelled(function.Address)
-                : InvocationResult.Fail(
-                    InvocationStatus.TimedOut,
-                    $"'{function.Address}' did not start before the deadline of "
-                        + $"'{caller.Address}'. The called function is limited to a "
-                        + $"concurrency of {function.Gate.Concurrency}."
-                );
+            if (blocked?.Deadlock is { } deadlock)
+            {
+                return InvocationResult.Fail(InvocationStatus.Deadlock, deadlock);
+            }
+
+            if (caller.Deadline.Remaining(time) > TimeSpan.Zero)
+            {
+                return CallRejection.Cancelled(function.Address);
+            }
+
+            return InvocationResult.Fail(
+                InvocationStatus.TimedOut,
+                $"'{function.Address}' did not start before the deadline of "
+                    + $"'{caller.Address}'. The called function is limited to a "
+                    + $"concurrency of {function.Gate.Concurrency}."
+            );
         }
         finally
         {

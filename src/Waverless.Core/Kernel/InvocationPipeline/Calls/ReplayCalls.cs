@@ -44,10 +44,7 @@ internal sealed class ReplayCalls(
                 return invalid;
             }
 
-            var key =
-                function!.App.Declared.IsKeyed ? KeyOf(function, entry, input)
-                : function.App.Traits.ReplayNeedsCaller ? entry.PartitionKey
-                : null;
+            var key = KeyOf(function!, entry, input);
             if (key is null && function.Manifest.PartitionBy is { } source)
             {
                 return InvocationResult.Fail(
@@ -79,6 +76,11 @@ internal sealed class ReplayCalls(
     /// <summary>Returns the key in the input, which the user can edit, or else the recorded key.</summary>
     private static string? KeyOf(DeployedFunction function, HistoryEntry entry, in Payload input)
     {
+        if (!function.App.Declared.IsKeyed)
+        {
+            return function.App.Traits.ReplayNeedsCaller ? entry.PartitionKey : null;
+        }
+
         if (function.App.Manifest.HasTenants)
         {
             return function.NeedsFirstPartition
@@ -89,10 +91,14 @@ internal sealed class ReplayCalls(
         var source = function.Manifest.PartitionBy;
         if (entry.Trigger.IsKeyTrigger())
         {
+            if (function.NeedsFirstPartition)
+            {
+                return null;
+            }
+
             var key = input.Bytes.ToArray();
-            return function.NeedsFirstPartition ? null
-                : function.App.Declared.ValueIn(key) is { IsEmpty: false } value
-                    ? Encoding.UTF8.GetString(value)
+            return function.App.Declared.ValueIn(key) is { IsEmpty: false } value
+                ? Encoding.UTF8.GetString(value)
                 : source?.InKey(key) ?? entry.PartitionKey;
         }
 
@@ -120,26 +126,46 @@ internal sealed class ReplayCalls(
         Replay replay
     )
     {
-        var reason =
+        if (FindUnrecorded(function, entry) is { } reason)
+        {
+            return InvocationResult.Fail(
+                InvocationStatus.NotCallable,
+                $"'{function.Address}' {reason}. The invocation cannot be run again from the history."
+            );
+        }
+
+        return replay.Preview is null ? null : CommitPreview.Validate(function);
+    }
+
+    /// <summary>Describes an input of the function that the history lacks. Null if it has all.</summary>
+    private static string? FindUnrecorded(DeployedFunction function, HistoryEntry entry)
+    {
+        if (
             entry.Trigger == TriggerKind.Http
             && function.IsDirect
             && function.Manifest.MatchHttp(entry.Cause.Method)?.Call == CallKind.Direct
-                ? "responds to the HTTP request itself, which is not recorded"
-            : entry.Trigger.IsKeyTrigger() && function.Manifest.ValueAtEvent
-                ? "has 'value: at_event', and the value at that time is not recorded"
-            : RecordedTarget.LacksQuery(entry)
-                ? "reads the query string, which was not fully recorded"
-            : function.App.Traits.ReadsRequests && RecordedTarget.IsTruncated(entry)
-                ? "reads the path, which was not fully recorded"
-            : entry.LacksCaller
-                ? "received headers, a user or a partition key that were not recorded"
+        )
+        {
+            return "responds to the HTTP request itself, which is not recorded";
+        }
+
+        if (entry.Trigger.IsKeyTrigger() && function.Manifest.ValueAtEvent)
+        {
+            return "has 'value: at_event', and the value at that time is not recorded";
+        }
+
+        if (RecordedTarget.LacksQuery(entry))
+        {
+            return "reads the query string, which was not fully recorded";
+        }
+
+        if (function.App.Traits.ReadsRequests && RecordedTarget.IsTruncated(entry))
+        {
+            return "reads the path, which was not fully recorded";
+        }
+
+        return entry.LacksCaller
+            ? "received headers, a user or a partition key that were not recorded"
             : null;
-        return reason is not null
-                ? InvocationResult.Fail(
-                    InvocationStatus.NotCallable,
-                    $"'{function.Address}' {reason}. The invocation cannot be run again from the history."
-                )
-            : replay.Preview is null ? null
-            : CommitPreview.Validate(function);
     }
 }

@@ -50,11 +50,9 @@ internal readonly struct FinalCommit(InvocationRun run, ICommitCoordinator? coor
         var named = result.IsCompleted ? result : result.WithFunction(run.Call.Address);
 
         // The completion of the run's event does not pass the pipeline, but depends on the run's calls.
-        return
-            run.Commits.Queues.ExportPauses.Find(run.Call.Address.App, run.Call.Context)
-                is { } pause
-            ? AfterAsync(pause, new(named, false))
-            : new(new FunctionOutcome(named, false));
+        var pause = run.Commits.Queues.ExportPauses.Find(run.Call.Address.App, run.Call.Context);
+        var ended = new FunctionOutcome(named, false);
+        return pause is null ? new(ended) : AfterAsync(pause, ended);
 
         static async ValueTask<FunctionOutcome> AfterAsync(Task pause, FunctionOutcome outcome)
         {
@@ -210,7 +208,8 @@ internal readonly struct FinalCommit(InvocationRun run, ICommitCoordinator? coor
             participant.Append(commit, run.Call.Home, result);
             for (; condition < commit.ConditionCount; condition++)
             {
-                (owners ??= []).Add(participant);
+                owners ??= [];
+                owners.Add(participant);
             }
         }
 

@@ -84,15 +84,21 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
         IReadOnlyCollection<KvKey> keys,
         Action<int>? onRead,
         CancellationToken ct
-    ) =>
-        run.Commits.FindUnreadLayout(keys) is { } gate
-            ? gate.ThenAsync(
+    )
+    {
+        if (run.Commits.FindUnreadLayout(keys) is { } gate)
+        {
+            return gate.ThenAsync(
                 (keys, onRead),
                 (of, token) => GetManyAsync(of.keys, of.onRead, token),
                 ct
-            )
-        : !run.MapsKeys() ? new InvocationReads(run).GetManyAsync(keys, onRead, ct)
-        : RunKeys.GetManyAsync(run, keys, onRead, ct);
+            );
+        }
+
+        return run.MapsKeys()
+            ? RunKeys.GetManyAsync(run, keys, onRead, ct)
+            : new InvocationReads(run).GetManyAsync(keys, onRead, ct);
+    }
 
     public ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct)
     {

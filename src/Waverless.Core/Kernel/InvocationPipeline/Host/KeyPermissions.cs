@@ -81,24 +81,50 @@ internal readonly struct KeyPermissions(InvocationRun run, DeployedFunction func
         var local = ToDeclared(key);
         if (run.RecordsKeys)
         {
-            run.UsedKeys.Add(
-                DerivedKeys.SourceOf(local) is not { IsEmpty: false } source ? key
-                : local.Length == key.Length ? source
-                : (byte[])[.. key[..^local.Length], .. source]
-            );
+            run.UsedKeys.Add(WithoutDerivation(key, local));
         }
 
         return function.Capabilities.Check(local, operation, OwnKey.Is(key) ? local : default);
     }
 
+    /// <summary>Returns the key from which a derived key was built, or else the key itself.</summary>
+    private static ReadOnlySpan<byte> WithoutDerivation(
+        ReadOnlySpan<byte> key,
+        ReadOnlySpan<byte> local
+    )
+    {
+        var source = DerivedKeys.SourceOf(local);
+        if (source.IsEmpty)
+        {
+            return key;
+        }
+
+        return local.Length == key.Length ? source : (byte[])[.. key[..^local.Length], .. source];
+    }
+
     /// <summary>Returns a stored key as the patterns of the function match it.</summary>
-    private ReadOnlySpan<byte> ToDeclared(ReadOnlySpan<byte> key) =>
-        function.Plan.Find<IAppsWithTenants>() is { } tenants
-        && QualifiedKey.TrySplit(key, out var other, out var rest)
-        && TenantKeys.PrefixLength(rest) is > 0 and var length
-        && tenants.Divides(other.IsEmpty ? run.Call.Address.App : Encoding.UTF8.GetString(other))
-            ? other.IsEmpty
-                ? rest[length..]
-                : (byte[])[.. key[..^rest.Length], .. rest[length..]]
-            : key;
+    private ReadOnlySpan<byte> ToDeclared(ReadOnlySpan<byte> key)
+    {
+        if (
+            function.Plan.Find<IAppsWithTenants>() is not { } tenants
+            || !QualifiedKey.TrySplit(key, out var other, out var rest)
+        )
+        {
+            return key;
+        }
+
+        var length = TenantKeys.PrefixLength(rest);
+        if (length <= 0)
+        {
+            return key;
+        }
+
+        var app = other.IsEmpty ? run.Call.Address.App : Encoding.UTF8.GetString(other);
+        if (!tenants.Divides(app))
+        {
+            return key;
+        }
+
+        return other.IsEmpty ? rest[length..] : (byte[])[.. key[..^rest.Length], .. rest[length..]];
+    }
 }

@@ -26,20 +26,26 @@ internal sealed class MergingScanRouter : IScanRouter
     {
         var reads = new InvocationReads(run);
         var partitions = layout.PartitionsOf(scan.Range.From.Span, scan.Range.To.Span);
-        return scan.Range.From == range.From
-                ? MergedScan.ReadPageAsync(
-                    layout,
-                    partitions,
-                    range,
-                    run.Commits.Limits,
-                    (number, part) =>
-                        reads.ScanAsync(layout.IdOf(number), part, isDetached: false, ct)
-                )
-            : partitions is [0] ? reads.ScanAsync(null, range, isDetached: false, ct)
-            : throw new InvocationRefusedException(
+        if (scan.Range.From == range.From)
+        {
+            return MergedScan.ReadPageAsync(
+                layout,
+                partitions,
+                range,
+                run.Commits.Limits,
+                (number, part) => reads.ScanAsync(layout.IdOf(number), part, isDetached: false, ct)
+            );
+        }
+
+        if (partitions is not [0])
+        {
+            throw new InvocationRefusedException(
                 InvocationStatus.PermissionDenied,
                 $"The range can have keys in several partitions of the app '{scan.Partition.App}'. Read "
                     + "single keys, or call a function of that app."
             );
+        }
+
+        return reads.ScanAsync(null, range, isDetached: false, ct);
     }
 }

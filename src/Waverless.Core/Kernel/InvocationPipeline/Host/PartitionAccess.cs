@@ -37,23 +37,21 @@ internal static class PartitionAccess
         }
 
         var own = BatchKeys.Describe(Encoding.UTF8.GetBytes(call.PartitionKey ?? ""));
+        var advice = call switch
+        {
+            { PartitionKey: not null } =>
+                "Send a message to a function for that data. If the keys are two spellings of one "
+                    + "Guid or number, set KeyType in PartitionBy.",
+            { Function.Traits.IsHostCode: true } => "Name the partition key with InPartition.",
+            { Event: not null, App.Partitions.HasChanged: true } =>
+                "Declare PartitionBy on the function, or pass a partition key."
+                    + " Work from before the app had keys must be started again with a key.",
+            _ => "Declare PartitionBy on the function, or pass a partition key.",
+        };
         throw new InvocationRefusedException(
             InvocationStatus.PermissionDenied,
             $"'{call.Address}' runs with {own}, but {verb} {KeyText.Format(key)}, which has "
-                + $"{BatchKeys.Describe(call.App!.Declared.ValueIn(key))}. "
-                + (
-                    call is { PartitionKey: null, Function.Traits.IsHostCode: true }
-                        ? "Name the partition key with InPartition."
-                    : call.PartitionKey is null
-                        ? "Declare PartitionBy on the function, or pass a partition key."
-                            + (
-                                call is { Event: not null, App.Partitions.HasChanged: true }
-                                    ? " Work from before the app had keys must be started again with a key."
-                                    : ""
-                            )
-                    : "Send a message to a function for that data. If the keys are two spellings of one "
-                        + "Guid or number, set KeyType in PartitionBy."
-                )
+                + $"{BatchKeys.Describe(call.App!.Declared.ValueIn(key))}. {advice}"
         );
     }
 

@@ -41,11 +41,13 @@ internal static class RunKeys
         }
 
         var app = other.IsEmpty ? run.Call.Address.App : Encoding.UTF8.GetString(other);
-        return run.ViewOf(app)?.ToStored(new(key.Utf8[^rest.Length..]), isWrite, maintainsIndexes)
-                is not { } stored
-                ? key
-            : other.IsEmpty ? stored
-            : new(QualifiedKey.Of(app, stored.Span));
+        var local = new KvKey(key.Utf8[^rest.Length..]);
+        if (run.ViewOf(app)?.ToStored(local, isWrite, maintainsIndexes) is not { } stored)
+        {
+            return key;
+        }
+
+        return other.IsEmpty ? stored : new(QualifiedKey.Of(app, stored.Span));
     }
 
     public static KvBatch ToStored(this InvocationRun run, KvBatch batch) =>

@@ -53,9 +53,12 @@ internal static class SharedWrites
             local.AddEncoded(operation);
         }
 
-        return batch.Messages.Count > 0 ? RejectMixed("a message")
-            : batch.Records is [var first, ..] ? RejectMixed($"a {first.Kind}")
-            : null;
+        if (batch.Messages.Count > 0)
+        {
+            return RejectMixed("a message");
+        }
+
+        return batch.Records is [var first, ..] ? RejectMixed($"a {first.Kind}") : null;
     }
 
     /// <summary>Returns whether a key belongs to another app.</summary>

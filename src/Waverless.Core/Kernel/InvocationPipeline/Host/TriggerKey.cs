@@ -119,7 +119,10 @@ internal struct TriggerKey(EventRecord? cause, EventId id, KeySet? set)
     }
 
     private static ulong NumberOf(EventRecord? cause, EventId id) =>
-        cause is null ? 0
-        : cause.KeyRevision != 0 ? cause.KeyRevision
-        : id.Revision;
+        cause switch
+        {
+            null => 0,
+            { KeyRevision: 0 } => id.Revision,
+            { KeyRevision: var revision } => revision,
+        };
 }

@@ -53,9 +53,12 @@ internal sealed class LoopGuard(
                 root = parent;
             }
 
-            return root.IsEventTriggered ? root.Address.Function
-                : root.CalledBy.App == Call.Address.App && root.Inherited.FollowsEvent ? ""
-                : null;
+            if (root.IsEventTriggered)
+            {
+                return root.Address.Function;
+            }
+
+            return root.CalledBy.App == Call.Address.App && root.Inherited.FollowsEvent ? "" : null;
         }
     }
 

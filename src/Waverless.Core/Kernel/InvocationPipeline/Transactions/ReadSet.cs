@@ -26,9 +26,14 @@ internal sealed class ReadSet(InvocationRun run, int bytesMax = int.MaxValue)
         KvKey To
     )>.Create(
         static (one, other) =>
-            !OverlapsOrAdjoins(other.From, one.To) ? -1
-            : !OverlapsOrAdjoins(one.From, other.To) ? 1
-            : 0
+        {
+            if (!OverlapsOrAdjoins(other.From, one.To))
+            {
+                return -1;
+            }
+
+            return OverlapsOrAdjoins(one.From, other.To) ? 0 : 1;
+        }
     );
 
     private SortedSet<(KvKey From, KvKey To)>? _ranges;
@@ -337,8 +342,13 @@ internal sealed class ReadSet(InvocationRun run, int bytesMax = int.MaxValue)
     private static KvKey Earlier(KvKey known, KvKey begin) =>
         KeyOrder.Instance.Compare(known, begin) <= 0 ? known : begin;
 
-    private static KvKey Later(KvKey known, KvKey end) =>
-        known.Utf8.IsEmpty || end.Utf8.IsEmpty ? default
-        : KeyOrder.Instance.Compare(known, end) >= 0 ? known
-        : end;
+    private static KvKey Later(KvKey known, KvKey end)
+    {
+        if (known.Utf8.IsEmpty || end.Utf8.IsEmpty)
+        {
+            return default;
+        }
+
+        return KeyOrder.Instance.Compare(known, end) >= 0 ? known : end;
+    }
 }

@@ -69,7 +69,18 @@ internal sealed class Transaction(InvocationRun run) : IDisposable
         }
     }
 
-    private ReadSet? Unchecked => _unchecked is { IsFull: true } ? _unchecked = null : _unchecked;
+    private ReadSet? Unchecked
+    {
+        get
+        {
+            if (_unchecked is { IsFull: true })
+            {
+                _unchecked = null;
+            }
+
+            return _unchecked;
+        }
+    }
 
     private PartitionId Home => run.Call.Home;
 
@@ -138,10 +149,12 @@ internal sealed class Transaction(InvocationRun run) : IDisposable
 
         // The returned page also reveals the first key of the next page. The range that is checked
         // for conflicts must therefore include that key.
-        var (from, to) =
-            page.Next is not { } next ? (range.From, range.To)
-            : range.Reverse ? (next, range.To)
-            : (range.From, new KvKey((byte[])[.. next.Span, 0]));
+        var (from, to) = page.Next switch
+        {
+            null => (range.From, range.To),
+            { } next when range.Reverse => (next, range.To),
+            { } next => (range.From, new KvKey((byte[])[.. next.Span, 0])),
+        };
         if (!IsSerializable)
         {
             Unchecked?.RecordRange(from, to);
@@ -314,10 +327,15 @@ internal sealed class Transaction(InvocationRun run) : IDisposable
     }
 
     /// <summary>Waits for the run's hold before it reads a hot key or range.</summary>
-    public ValueTask QueueAsync(KeyScope scope, CancellationToken ct) =>
-        _hasClaims ? ClaimAndQueueAsync(scope, ct)
-        : run.Contention.Find(run, scope) is { } hot ? TakeHoldAsync(hot, ct)
-        : default;
+    public ValueTask QueueAsync(KeyScope scope, CancellationToken ct)
+    {
+        if (_hasClaims)
+        {
+            return ClaimAndQueueAsync(scope, ct);
+        }
+
+        return run.Contention.Find(run, scope) is { } hot ? TakeHoldAsync(hot, ct) : default;
+    }
 
     /// <summary>Takes the locks and the hold that earlier runs have got too late.</summary>
     private async ValueTask ClaimAndQueueAsync(KeyScope scope, CancellationToken ct)
@@ -397,9 +415,17 @@ internal sealed class Transaction(InvocationRun run) : IDisposable
                 return false;
             }
 
-            (_snapshot, other, _unconfirmed) = (other, _snapshot, unconfirmed);
-            run.EarlyRead?.Set(unconfirmed);
-            await (run.EarlyRead is null ? ConfirmAsync() : default);
+            (_snapshot, other) = (other, _snapshot);
+            _unconfirmed = unconfirmed;
+            if (run.EarlyRead is { } early)
+            {
+                early.Set(unconfirmed);
+            }
+            else
+            {
+                await ConfirmAsync();
+            }
+
             return true;
         }
         finally

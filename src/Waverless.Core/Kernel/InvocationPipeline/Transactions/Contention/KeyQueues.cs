@@ -39,7 +39,8 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
             var successor = default(HotKey);
             while (first.Predecessor is { } earlier && run.Find(earlier) is null)
             {
-                (first, successor) = (earlier, first);
+                successor = first;
+                first = earlier;
             }
 
             if (successor is null)
@@ -192,16 +193,24 @@ internal sealed class KeyQueues(Lock gate, TimeProvider clock)
     /// Returns the hold with which a request would close a cycle of keys. Null if the run can wait.
     /// </summary>
     /// <remarks>Such cycles are too frequent to leave them to the detector's next check.</remarks>
-    private static KeyHold? FindClosing(KeyHold request) =>
-        Cycles
-            .Find<KeyHold>(
-                [request],
-                hold =>
-                    hold == request ? request.Key.Holders
-                    : hold.Run.MayWaitFor(request.Run) ? [request]
-                    : hold.Run.Awaited?.Holders ?? []
-            )
-            ?[^1];
+    private static KeyHold? FindClosing(KeyHold request)
+    {
+        var cycle = Cycles.Find<KeyHold>(
+            [request],
+            hold =>
+            {
+                if (hold == request)
+                {
+                    return request.Key.Holders;
+                }
+
+                return hold.Run.MayWaitFor(request.Run)
+                    ? [request]
+                    : hold.Run.Awaited?.Holders ?? [];
+            }
+        );
+        return cycle?[^1];
+    }
 
     private void Grant(KeyHold hold)
     {
