@@ -64,7 +64,7 @@ public static class WaverlessDbContextOutboxExtensions
         services.AddSingleton<StoreRecords>();
         services.AddSingleton<RowCleanup>();
         services.AddSingleton<RowDelivery>();
-        services.AddSingleton<RowRelay>();
+        services.AddSingleton<RowSends>();
         services.AddSingleton<RowInbox>();
         services.AddSingleton<RowOutbox>();
         services.AddHostedService<OutboxLifetime>().KeepInTests();

@@ -136,9 +136,9 @@ public static class WaverlessPostgresExtensions
 
         services.TryAddSingleton<ApplicationDatabase>();
         services.TryAddSingleton<OutboxTable>();
-        services.TryAddSingleton<OutboxRelay>();
+        services.TryAddSingleton<PostgresSends>();
         services
-            .AddHostedService(provider => provider.GetRequiredService<OutboxRelay>())
+            .AddHostedService(provider => provider.GetRequiredService<PostgresSends>())
             .KeepInTests();
         services.TryAddSingleton<IWorkOutbox, PostgresOutbox>();
         ContextServices.BindOutbox(services);

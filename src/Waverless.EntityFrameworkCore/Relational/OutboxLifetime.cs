@@ -14,7 +14,7 @@ namespace Waverless.EntityFrameworkCore.Relational;
 /// <summary>Checks the settings of <c>UseDbContextOutbox</c>, and runs its background work.</summary>
 internal sealed class OutboxLifetime(
     OutboxDatabase database,
-    RowRelay relay,
+    RowSends sends,
     RowCleanup cleanup,
     HostStop stop,
     IServiceProvider services
@@ -52,7 +52,7 @@ internal sealed class OutboxLifetime(
     {
         if (!DesignTime.IsOn(services))
         {
-            relay.Wake();
+            sends.Relay.Wake();
             var ct = _stopping.Token;
             using var detached = ExecutionContext.SuppressFlow();
             _running = Task.Run(() => CleanAsync(ct), ct);
@@ -72,7 +72,7 @@ internal sealed class OutboxLifetime(
     {
         if (!Interlocked.Exchange(ref _isDisposed, true))
         {
-            relay.Dispose();
+            sends.Dispose();
             _stopping.Cancel();
             _stopping.Dispose();
         }
@@ -129,7 +129,11 @@ internal sealed class OutboxLifetime(
         var last = Task.Run(
             async () =>
             {
-                await (relay.HasSends ? relay.FlushAsync(retries: false, ct) : Task.CompletedTask);
+                if (sends.HasSends)
+                {
+                    await sends.Relay.FlushAsync(retries: false, ct);
+                }
+
                 await cleanup.RunAsync(ct);
             },
             ct
@@ -137,7 +141,7 @@ internal sealed class OutboxLifetime(
         await last.WaitAsync(StopTimeout, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Dispose();
-        await Task.WhenAll(last, running, relay.Running!)
+        await Task.WhenAll(last, running, sends.Relay.Running)
             .WaitAsync(StopTimeout, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

@@ -15,7 +15,7 @@ internal sealed class RowInbox(
     OutboxDatabase database,
     StoreRecords records,
     RowCleanup cleanup,
-    RowRelay relay
+    RowSends sends
 ) : IRunInterceptor, IStepReceipts
 {
     /// <summary>First byte of a receipt's unused fingerprint if its run has appended output.</summary>
@@ -124,8 +124,8 @@ internal sealed class RowInbox(
 
     /// <summary>Keeps the sends of later runs from overtaking those in the outbox.</summary>
     public async Task FollowOutboxAsync() =>
-        await relay
-            .FlushAsync(retries: false, default)
+        await sends
+            .Relay.FlushAsync(retries: false, default)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <summary>Commits the result of a run to the store, and releases its receipts with it.</summary>

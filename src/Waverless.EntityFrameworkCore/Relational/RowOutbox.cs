@@ -15,17 +15,17 @@ namespace Waverless.EntityFrameworkCore.Relational;
 internal sealed class RowOutbox(
     OutboxDatabase database,
     StoreRecords records,
-    RowRelay relay,
+    RowSends sends,
     RowDelivery delivery,
     DesignTime? designTime = null
 ) : IWorkOutbox
 {
-    public bool HasSends => relay.HasSends;
+    public bool HasSends => sends.HasSends;
 
     public long LastLoneSend { get; set; }
 
     public bool IsSending(string subject) =>
-        HasSends && relay.IsSending(OutboxTable.HashOf(subject));
+        HasSends && sends.IsSending(OutboxTable.HashOf(subject));
 
     public IHostTransaction Join(DbTransaction transaction) => new NamedTransaction(transaction);
 
@@ -86,7 +86,7 @@ internal sealed class RowOutbox(
     )
     {
         var store = await records.EnsureIdAsync(app, StoreRecords.Store, ct);
-        relay.Watch(on, await database.Outbox.InsertAsync(on, store, entries, ct));
+        sends.Watch(on, await database.Outbox.InsertAsync(on, store, entries, ct));
         Failpoints.Hit(Failpoint.RowsInserted);
     }
 
@@ -99,7 +99,7 @@ internal sealed class RowOutbox(
             : [];
         return
         [
-            .. rows.Where(row => relay.HasSent(connection, row.Token)).Select(row => row.Entry!),
+            .. rows.Where(row => sends.HasSent(connection, row.Token)).Select(row => row.Entry!),
         ];
     }
 
@@ -108,7 +108,7 @@ internal sealed class RowOutbox(
     {
         if (HasSends || await records.HasSentAsync(ct))
         {
-            await relay.FlushAsync(retries, ct);
+            await sends.Relay.FlushAsync(retries, ct);
         }
     }
 

@@ -11,17 +11,17 @@ namespace Waverless.Storage.Postgres.Sending;
 /// <summary>The outbox in the database of <c>UsePostgres</c>. Thread-safe.</summary>
 internal sealed class PostgresOutbox(
     OutboxTable table,
-    OutboxRelay relay,
+    PostgresSends sends,
     DesignTime? designTime = null
 ) : IWorkOutbox
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
 
-    public bool HasSends => relay.HasSends;
+    public bool HasSends => sends.HasSends;
 
     public long LastLoneSend { get; set; }
 
-    public bool IsSending(string subject) => relay.IsSending(subject);
+    public bool IsSending(string subject) => sends.IsSending(subject);
 
     public IHostTransaction Join(DbTransaction transaction) =>
         transaction is NpgsqlTransaction
@@ -42,7 +42,7 @@ internal sealed class PostgresOutbox(
             return;
         }
 
-        relay.Watch(
+        sends.Watch(
             await RunExclusiveAsync(connection, own => table.AddAsync(own, entries, ct)),
             entries
                 .SelectMany(one => new[] { one.Message.Job?.Key, OutboxEntry.OrderOf(one.Message) })
@@ -55,7 +55,8 @@ internal sealed class PostgresOutbox(
             ? RunExclusiveAsync(connection, own => table.ReadOwnAsync(own, subject))
             : Task.FromResult<List<OutboxEntry>>([]);
 
-    public Task FlushAsync(bool retries, CancellationToken ct) => relay.FlushAsync(retries, ct);
+    public Task FlushAsync(bool retries, CancellationToken ct) =>
+        sends.Relay.FlushAsync(retries, ct);
 
     public async Task<bool> TryDeliverAsync(Predicate<OutboxEntry> isSelected, CancellationToken ct)
     {
@@ -102,7 +103,7 @@ internal sealed class PostgresOutbox(
 
         // A row disappears a moment before reads see its commit. A commit with conditions on the same keys
         // waits for that moment, and writes nothing if its conditions contradict each other.
-        var commits = relay.Node.Commits;
+        var commits = sends.Node.Commits;
         if (
             commits.Catalog.Apps.GetValueOrDefault(home.App)?.Partitions is { } layout
             && home.Number < layout.Count
