@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Waverless.Hosting;
 using Waverless.Kv;
@@ -10,6 +11,7 @@ public static class WaverlessStorageExtensions
     /// <summary>Stores the data in a custom engine. Such a node cannot be part of a cluster.</summary>
     /// <param name="builder">The node.</param>
     /// <param name="create">Creates the engine. The node opens and disposes the engine.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IWaverlessBuilder UseStorage(
         this IWaverlessBuilder builder,
         Func<IServiceProvider, IStorageEngine> create
@@ -27,6 +29,7 @@ public static class WaverlessStorageExtensions
     /// </summary>
     /// <param name="builder">The node.</param>
     /// <param name="decorate">Creates the decorator of an engine.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IWaverlessBuilder DecorateStorage(
         this IWaverlessBuilder builder,
         Func<IStorageEngine, IServiceProvider, DelegatingStorageEngine> decorate

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Waverless.Storage.Keyspaces;
 
 namespace Waverless.Storage;
@@ -6,6 +7,7 @@ namespace Waverless.Storage;
 /// Data of a <see cref="MemoryStorageEngine"/>. It outlives the engine, so that another engine can
 /// continue with the data, as after a restart. Only one engine may use it at a time.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemoryDisk
 {
     internal MemoryVolume Volume { get; init; } = new();

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
@@ -15,6 +16,7 @@ namespace Waverless.Storage;
 /// </summary>
 /// <param name="limits">Limits of the engine. Null for the defaults.</param>
 /// <param name="disk">Data to continue with. Null for a new, empty disk.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemoryStorageEngine(StorageLimits? limits = null, MemoryDisk? disk = null)
     : IStorageEngine,
         IStoreMaintenance,

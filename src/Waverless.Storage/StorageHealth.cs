@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace Waverless.Storage;
 
 /// <summary>
 /// Health of a storage engine, which determines whether it accepts writes. Reads work in every
 /// state.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum StorageHealth
 {
     /// <summary>The engine accepts writes.</summary>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Waverless.Kv;
 
 namespace Waverless.Storage;
 
 /// <summary>Limits of a storage engine.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StorageLimits
 {
     internal const long ChangeLogBytesDefault = 16 * 1024 * 1024;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Waverless.Kv;
 using Waverless.Storage.Recovery;
 
@@ -7,6 +8,7 @@ namespace Waverless.Storage;
 /// Repairs a store that cannot be opened because its write-ahead log is damaged. A repair loses
 /// acknowledged commits, so prefer restoring a recent backup.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StoreRepair
 {
     /// <summary>Returns the data that a repair would lose, without changing the store.</summary>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Waverless.Messaging;
 
 namespace Waverless.Transport;
 
 /// <summary>Creates the transport of a node.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ClusterTransport
 {
     /// <summary>

@@ -1,11 +1,12 @@
 using System.ComponentModel;
 using System.Reflection;
 using System.Text.RegularExpressions;
+using Waverless.Kv;
 using Waverless.Runtime;
 
 namespace Waverless.Tidy;
 
-/// <summary>Code completion shows what users need, and hides what only generated code needs.</summary>
+/// <summary>Code completion shows what users need, and hides what only generated code or extensions need.</summary>
 public sealed partial class CompletionTests
 {
     /// <summary>Methods that the manual omits, but that handwritten functions can call too.</summary>
@@ -15,10 +16,23 @@ public sealed partial class CompletionTests
         "OpenPayload",
         "ReadBytesAsync",
         "ReadTextAsync",
-        "TryGetKeyPart",
     ];
 
-    private static readonly Type[] Types = [.. TypeTests.Types().Where(type => type.IsVisible)];
+    /// <summary>Pages for the authors of extensions, and the list that names the constant of each limit.</summary>
+    private static readonly string[] PagesWithHiddenTypes =
+    [
+        "contracts.md",
+        "limits.md",
+        "storage-engines.md",
+    ];
+
+    // The package with the contract tests is only for the authors of extensions.
+    private static readonly Type[] Types =
+    [
+        .. TypeTests
+            .Types()
+            .Where(type => type.IsVisible && type.Namespace != "Waverless.Testing.Contracts"),
+    ];
 
     private static readonly HashSet<string> InManual =
     [
@@ -26,16 +40,29 @@ public sealed partial class CompletionTests
             .GetFiles(Path.Combine(Repository.Root, "docs"), "*.md", SearchOption.AllDirectories)
             .Append("README.md")
         where !file.Split('/', '\\').Contains("internals")
+        where !PagesWithHiddenTypes.Contains(Path.GetFileName(file))
         from Match code in Code().Matches(Repository.Text(file))
         from Match word in Word().Matches(code.Value)
         select word.Value,
     ];
 
+    // The manual's "Commit" is an option of functions.
     [Fact]
     public void The_types_in_the_manual_are_visible() =>
-        Assert.DoesNotContain(
-            Types,
-            type => IsHidden(type) && InManual.Contains(type.Name.Split('`')[0])
+        Assert.Empty(
+            from type in Types
+            where IsHidden(type) && type != typeof(Commit)
+            where InManual.Contains(type.Name.Split('`')[0])
+            select type.Name
+        );
+
+    [Theory]
+    [InlineData("Waverless.Messaging")]
+    [InlineData("Waverless.Transport.Joining")]
+    public void The_namespaces_for_the_authors_of_transports_are_hidden(string name) =>
+        Assert.All(
+            Types.Where(type => type.Namespace == name && !type.IsNested),
+            type => Assert.True(IsHidden(type), type.Name)
         );
 
     [Fact]

@@ -67,7 +67,7 @@ public sealed class DeliveryTests(Databases databases)
             await shop.NoteAsync(text);
             await transaction.CommitAsync(Ct);
             await Task.WhenAll(
-                shop.Get<RowSends>().Relay.FlushAsync(retries: false, Ct),
+                shop.Get<RowOutbox>().FlushAsync(retries: false, Ct),
                 second.RunAsync(retries: true, Ct),
                 cleanup.RunAsync(Ct)
             );

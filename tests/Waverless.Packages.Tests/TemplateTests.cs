@@ -50,6 +50,34 @@ public sealed class TemplateTests(Templates templates) : IClassFixture<Templates
         Assert.Equal("A7 is taken", await ReserveAsync(second));
     }
 
+    [DeepRunTheory]
+    [InlineData("waverless")]
+    [InlineData("waverless-worker")]
+    public async Task A_new_project_names_the_types_of_all_features_without_usings(string template)
+    {
+        const string Source = """
+            record Marks(CallsAttribute Calls, AcrossTenantsAttribute Across, ToolAttribute Tool);
+            record Services(IDeadLetters Letters, IFlowControl Flow, IWorkOutputs Outputs);
+            record Queries(IWorkSearch Search, IBulkActions Bulk);
+            record Values(ISqlQueue Queue, ITenants Tenants, IFunctionMiddleware Step, FailedEvent Failed);
+
+            static class Logs
+            {
+                public static void Write(ILogger logger) => logger.LogInformation(new EventId(1), "text");
+            }
+            """;
+        var folder = await templates.CreateAsync(template, $"names-of-{template}");
+        await File.WriteAllTextAsync(
+            Path.Combine(folder, "Names.cs"),
+            Source,
+            TestContext.Current.CancellationToken
+        );
+
+        var output = await templates.Commands.RunAsync(folder, "dotnet", "build", "-warnaserror");
+
+        Assert.Contains("Build succeeded", output, StringComparison.Ordinal);
+    }
+
     private async Task TestAsync(string name, params string[] options)
     {
         var folder = await templates.CreateAsync("waverless-tests", name, options);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Waverless.Cluster;
@@ -8,6 +9,7 @@ namespace Waverless.Transport.Identity;
 /// Certificate authority of a cluster. Nodes accept only peers with a certificate that it signed.
 /// Thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClusterAuthority : IDisposable
 {
     /// <summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -11,6 +12,7 @@ using Waverless.Transport.Wires;
 namespace Waverless.Transport.Joining;
 
 /// <summary>Joins a cluster with a one-time token.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class JoinClient
 {
     /// <summary>Joins a cluster and obtains a certificate for the node's public key.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using System.ComponentModel;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
@@ -10,6 +11,7 @@ namespace Waverless.Transport.Joining;
 /// One-time token with which a node joins a cluster. Keep its text secret: until the token is used
 /// or expires, anyone with the text can join as this node.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class JoinToken
 {
     private const string Prefix = "wvl1";

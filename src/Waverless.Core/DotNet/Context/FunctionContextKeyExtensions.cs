@@ -53,6 +53,7 @@ public static class FunctionContextKeyExtensions
     /// <exception cref="InvocationRefusedException">
     /// The value cannot be parsed (<c>BadPayload</c>).
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static bool TryGetKeyPart<T>(
         this FunctionContext context,
         string placeholder,

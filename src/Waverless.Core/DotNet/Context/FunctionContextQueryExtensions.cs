@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
@@ -21,6 +22,7 @@ public static class FunctionContextQueryExtensions
     /// <exception cref="InvocationRefusedException">
     /// <c>BadPayload</c>: the parameter is missing or cannot be parsed.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static T GetQueryValue<T>(this FunctionContext context, string name)
         where T : IParsable<T> =>
         context.TryGetQueryValue<T>(name, out var value)
@@ -36,6 +38,7 @@ public static class FunctionContextQueryExtensions
     /// <exception cref="InvocationRefusedException">
     /// <c>BadPayload</c>: the parameter cannot be parsed.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static bool TryGetQueryValue<T>(
         this FunctionContext context,
         string name,
@@ -54,6 +57,7 @@ public static class FunctionContextQueryExtensions
     /// <exception cref="InvocationRefusedException">
     /// <c>BadPayload</c>: the parameter is missing or is not a member of the enum.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static T GetQueryEnum<T>(this FunctionContext context, string name)
         where T : struct, Enum =>
         context.TryGetQueryEnum<T>(name, out var value)
@@ -72,6 +76,7 @@ public static class FunctionContextQueryExtensions
     /// <exception cref="InvocationRefusedException">
     /// <c>BadPayload</c>: the parameter is not a member of the enum.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static bool TryGetQueryEnum<T>(this FunctionContext context, string name, out T value)
         where T : struct, Enum =>
         RequestValue.TryRead(context, RequestPart.Query, name, QueryValue.TryParseEnum, out value);

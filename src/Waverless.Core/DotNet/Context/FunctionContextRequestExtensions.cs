@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
@@ -23,6 +24,7 @@ public static class FunctionContextRequestExtensions
     /// <exception cref="InvocationRefusedException">
     /// <c>BadPayload</c>: the value is missing or cannot be parsed.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static T GetRequestValue<T>(this FunctionContext context, RequestPart part, string name)
         where T : IParsable<T> =>
         context.TryGetRequestValue<T>(part, name, out var value)
@@ -39,6 +41,7 @@ public static class FunctionContextRequestExtensions
     /// <exception cref="InvocationRefusedException">
     /// <c>BadPayload</c>: the value cannot be parsed.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static bool TryGetRequestValue<T>(
         this FunctionContext context,
         RequestPart part,
@@ -59,6 +62,7 @@ public static class FunctionContextRequestExtensions
     /// <exception cref="InvocationRefusedException">
     /// <c>BadPayload</c>: the value is missing or is not a member of the enum.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static T GetRequestEnum<T>(this FunctionContext context, RequestPart part, string name)
         where T : struct, Enum =>
         context.TryGetRequestEnum<T>(part, name, out var value)
@@ -75,6 +79,7 @@ public static class FunctionContextRequestExtensions
     /// <exception cref="InvocationRefusedException">
     /// <c>BadPayload</c>: the value is not a member of the enum.
     /// </exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static bool TryGetRequestEnum<T>(
         this FunctionContext context,
         RequestPart part,

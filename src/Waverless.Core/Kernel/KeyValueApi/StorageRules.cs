@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using Waverless.Apps;
 using Waverless.Events;
 
 namespace Waverless.Kv;
 
 /// <summary>Rules of the platform that a custom <see cref="IStorageEngine"/> must apply.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static partial class StorageRules
 {
     /// <summary>Returns whether the <see cref="ICommitListener"/> must receive an applied commit.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Waverless.Apps;
 
 /// <summary>An edge of the graph: one function can start another by changing a key.</summary>
@@ -6,6 +8,7 @@ namespace Waverless.Apps;
 /// <param name="To">Function that is started.</param>
 /// <param name="Trigger">Key pattern of the trigger.</param>
 /// <param name="Kind">Kind of change that starts the function.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GraphEdge(
     FunctionAddress From,
     KeyPattern Change,

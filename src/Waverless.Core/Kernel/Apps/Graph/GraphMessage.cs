@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Waverless.Apps;
 
 /// <summary>An edge of the graph: one function sends messages to another.</summary>
@@ -5,4 +7,5 @@ namespace Waverless.Apps;
 /// <param name="To">
 /// Function that is started by the messages. It is not necessarily deployed.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GraphMessage(FunctionAddress From, FunctionAddress To);

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Waverless.Apps;
 
 /// <summary>Kinds of triggers that can start a function.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum GraphStartKind
 {
     /// <summary>An HTTP request.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using System.Text;
 using Waverless.Apps.Reading;
 
@@ -9,6 +10,7 @@ namespace Waverless.Apps;
 /// app with its functions under <c>fns</c>. Functions may also use the older format with
 /// <c>event</c> and <c>args</c>. The maximum file size is 1 MiB.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ManifestReader
 {
     /// <summary>Maximum number of apps in a file.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Waverless.Apps.Packaging;
 
 namespace Waverless.Apps;
@@ -7,6 +8,7 @@ namespace Waverless.Apps;
 /// <c>app.yml</c>, at most one artifact, and any other files, such as those under <c>files/</c>.
 /// The whole content is held in memory, up to configurable limits.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class AppPackageReader
 {
     /// <summary>Reads a package from a zip.</summary>

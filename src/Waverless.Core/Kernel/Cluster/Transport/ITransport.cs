@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Waverless.Messaging;
 
 /// <summary>
@@ -6,6 +8,7 @@ namespace Waverless.Messaging;
 /// opened on demand, kept open, and reopened with backoff. If a connection is lost, only messages
 /// that are in transit on it are lost.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ITransport : IAsyncDisposable
 {
     /// <summary>The preferred protocol in lower case: <c>quic</c>, <c>tcp</c> or <c>memory</c>.</summary>

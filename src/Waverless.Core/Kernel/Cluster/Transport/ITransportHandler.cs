@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Waverless.Cluster;
 
 namespace Waverless.Messaging;
@@ -6,6 +7,7 @@ namespace Waverless.Messaging;
 /// Handles messages and streams from other nodes. The methods are called concurrently. A call that
 /// completes asynchronously does not delay other calls.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ITransportHandler
 {
     /// <summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Waverless.Cluster;
 
 namespace Waverless.Messaging;
@@ -8,6 +9,7 @@ namespace Waverless.Messaging;
 /// <param name="Port">
 /// The port, from 1 to 65535. The transport determines whether it is UDP or TCP.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeAddress(NodeId Id, string Host, int Port)
 {
     /// <summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Waverless.Messaging;
 
 /// <summary>Specifies why a message or a stream failed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum TransportErrorCode
 {
     /// <summary>No error.</summary>

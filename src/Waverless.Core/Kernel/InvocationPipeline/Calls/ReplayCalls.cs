@@ -45,7 +45,7 @@ internal sealed class ReplayCalls(
             }
 
             var key = KeyOf(function!, entry, input);
-            if (key is null && function.Manifest.PartitionBy is { } source)
+            if (key is null && function!.Manifest.PartitionBy is { } source)
             {
                 return InvocationResult.Fail(
                     InvocationStatus.NotCallable,
@@ -54,7 +54,7 @@ internal sealed class ReplayCalls(
                 );
             }
 
-            hasSlot = await function.Gate.EnterAsync(ct);
+            hasSlot = await function!.Gate.EnterAsync(ct);
             if (!hasSlot)
             {
                 return CallRejection.QueueFull(function);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace Waverless.Apps;
 
@@ -6,6 +7,7 @@ namespace Waverless.Apps;
 /// Rules for the names of apps and functions. Names appear in URLs, file names and metrics, so only
 /// short names with simple characters are allowed.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class NameRules
 {
     /// <summary>Maximum length of a name in characters.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Waverless.Events;
 
 /// <summary>
@@ -9,6 +11,7 @@ namespace Waverless.Events;
 /// <param name="Priority">Priority of the event. 0 runs first, 128 is normal.</param>
 /// <param name="Revision">Revision number of the commit that created the event.</param>
 /// <param name="Ordinal">Zero-based index of the event in that commit.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct EventPosition(long DueMs, byte Priority, ulong Revision, int Ordinal)
 {
     /// <summary>Lowest due time that no clock reaches. Such a delayed event is not in its lane.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Waverless.Kv;
 
 /// <summary>
@@ -6,6 +8,7 @@ namespace Waverless.Kv;
 /// </summary>
 /// <param name="Client">Random id of the writer. 0 only in the default value.</param>
 /// <param name="Sequence">Counter that the writer increases for each commit.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct CommandId(ulong Client, ulong Sequence)
 {
     /// <summary>Whether the id is set, so that the commit can safely be sent again.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Waverless.Events;
 
 namespace Waverless.Kv;
@@ -11,6 +12,7 @@ namespace Waverless.Kv;
 /// The object keeps its operations in encoded form. Logs and messages between nodes contain the
 /// bytes of <see cref="Encoded"/>.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Commit
 {
     internal const byte Version = 1;

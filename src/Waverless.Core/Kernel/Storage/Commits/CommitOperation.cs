@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Waverless.Events;
 
 namespace Waverless.Kv;
@@ -6,6 +7,7 @@ namespace Waverless.Kv;
 /// One decoded operation of a commit. <see cref="Tag"/> determines which properties are used. All
 /// others have their default value. The spans refer to the bytes of the commit.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public ref struct CommitOperation
 {
     /// <summary>Kind of the operation.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Waverless.Binary;
 using Waverless.Events;
 
@@ -7,6 +8,7 @@ namespace Waverless.Kv;
 /// Reads the operations of an encoded commit. Malformed bytes end the read and set
 /// <see cref="Error"/>. The reader never throws and never reads beyond the given bytes.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public ref struct CommitReader
 {
     private readonly int _totalBytes;

@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace Waverless.Kv;
 
 /// <summary>
 /// Identifies the type of an operation in a commit. The values are part of the disk, log and wire
 /// format.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum CommitTag : byte
 {
     /// <summary>
@@ -147,6 +150,7 @@ public enum CommitTag : byte
 /// Condition under which an event is stored. The store checks the condition when it applies the
 /// commit.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum EventCondition : byte
 {
     /// <summary>The event is always stored.</summary>

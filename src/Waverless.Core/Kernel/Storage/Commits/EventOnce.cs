@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Waverless.Kv;
 
 /// <summary>
@@ -12,6 +14,7 @@ namespace Waverless.Kv;
 /// <param name="Fingerprint">
 /// Hash of the event's content, to detect that the idempotency key was reused with other content.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct EventOnce(
     ReadOnlyMemory<byte> Key,
     long LifetimeMs,

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using Waverless.Events;
 
 namespace Waverless.Kv;
@@ -11,6 +12,7 @@ namespace Waverless.Kv;
 /// or values, or cache them.
 /// </remarks>
 /// <param name="inner">The engine that stores the data. Disposed together with this object.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class DelegatingStorageEngine(IStorageEngine inner) : IStorageEngine
 {
     /// <summary>The engine that stores the data.</summary>

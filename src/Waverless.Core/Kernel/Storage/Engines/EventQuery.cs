@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Waverless.Kv;
 
 namespace Waverless.Events;
@@ -7,6 +8,7 @@ namespace Waverless.Events;
 /// Name of the function within the partition's app. Empty for the outbox.
 /// </param>
 /// <param name="State">State of the records.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct EventQuery(string Function, EventState State)
 {
     /// <summary>
@@ -37,6 +39,7 @@ public readonly record struct EventQuery(string Function, EventState State)
 /// <summary>An event record that was read from the store. The object owns its memory.</summary>
 /// <param name="Position">Position of the record in the store.</param>
 /// <param name="Record">The encoded <see cref="EventRecord"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StoredEvent(EventPosition Position, ReadOnlyMemory<byte> Record)
 {
     /// <summary>Target of a record in the outbox. Null for records in all other states.</summary>
@@ -49,6 +52,7 @@ public readonly record struct StoredEvent(EventPosition Position, ReadOnlyMemory
 /// <param name="State">State of the event in that partition: ready, delayed or dead.</param>
 /// <param name="DueMs">Due time in Unix milliseconds. 0 unless the event is delayed.</param>
 /// <param name="Priority">Priority of the event. Events with priority 0 run first.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct OutboxTarget(
     PartitionId Partition,
     string Function,

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Waverless.Kv;
 
 /// <summary>An entry in the list of expiring keys. The entry owns its memory.</summary>
@@ -7,4 +9,5 @@ namespace Waverless.Kv;
 /// Revision number of the value that expires. The key may have a newer value.
 /// </param>
 /// <param name="DeadlineMs">Store time at which the value expires, in Unix milliseconds.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ExpiringKey(KeyArea Area, KvKey Key, ulong Number, long DeadlineMs);

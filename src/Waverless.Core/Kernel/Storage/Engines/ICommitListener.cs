@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Waverless.Kv;
 
 namespace Waverless.Events;
@@ -12,6 +13,7 @@ namespace Waverless.Events;
 /// durability and before <c>CommitAsync</c> returns. An engine with a shared log may call the
 /// listener before the log confirms the commit.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ICommitListener
 {
     /// <summary>Processes a commit. Must not block, throw or keep the arguments.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 
 namespace Waverless.Kv;
 
@@ -6,6 +7,7 @@ namespace Waverless.Kv;
 /// A snapshot of one partition. All reads see the same commits and the same store time. The store
 /// keeps the data of the snapshot on disk until the snapshot is disposed. Not thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IReadSnapshot : IDisposable
 {
     /// <summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using Waverless.Events;
 
 namespace Waverless.Kv;
@@ -9,6 +10,7 @@ namespace Waverless.Kv;
 /// <see cref="StorageRules"/> has the rules that an implementation must apply, and the package
 /// <c>Waverless.Testing.Contracts</c> tests them. An engine can be disposed more than once.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IStorageEngine : IAsyncDisposable
 {
     /// <summary>Capabilities of the engine.</summary>

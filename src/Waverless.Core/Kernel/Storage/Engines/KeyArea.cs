@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace Waverless.Kv;
 
 /// <summary>
 /// The two areas into which the keys of a partition are divided. Commits, revisions and deadlines
 /// apply to both. The values are part of the disk and wire format.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum KeyArea : byte
 {
     /// <summary>

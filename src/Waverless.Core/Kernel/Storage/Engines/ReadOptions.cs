@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Waverless.Kv;
 
 /// <summary>
@@ -8,6 +10,7 @@ namespace Waverless.Kv;
 /// single node has always applied all acknowledged revisions.
 /// </param>
 /// <param name="Area">Area that contains the keys.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReadOptions(ulong AtLeast = 0, KeyArea Area = KeyArea.Data)
 {
     /// <summary>Options for reading system records, such as locks and timers.</summary>

@@ -1,7 +1,10 @@
+using System.ComponentModel;
+
 namespace Waverless.Kv;
 
 /// <summary>Capabilities of a storage engine.</summary>
 [Flags]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum StorageCapabilities
 {
     /// <summary>Reads and writes only.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Waverless.Kv;
 
 namespace Waverless.Maintenance;
@@ -6,6 +7,7 @@ namespace Waverless.Maintenance;
 /// Implemented by storage engines that store whether triggers are paused. Restoring a backup pauses
 /// the triggers. Thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ITriggerPause
 {
     /// <summary>
