@@ -4,7 +4,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
-using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;

@@ -7,7 +7,6 @@ using Waverless.AspNetCore.Management;
 using Waverless.AspNetCore.Problems;
 using Waverless.Compatibility;
 using Waverless.Invocations;
-using Waverless.Runtime.Managed;
 using Waverless.Serialization;
 
 namespace Waverless.AspNetCore.Endpoints;

@@ -5,7 +5,6 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 using Waverless.AspNetCore.Problems;
-using Waverless.Binary;
 using Waverless.Events;
 using Waverless.Serialization;
 

@@ -13,7 +13,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Management;
-using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Hosting;
 using Waverless.Hosting.Cluster;

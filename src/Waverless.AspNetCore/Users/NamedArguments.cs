@@ -10,7 +10,6 @@ using Microsoft.Extensions.Primitives;
 using Waverless.Apps;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Functions;
-using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;

@@ -5,7 +5,6 @@ using System.Runtime.ExceptionServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Google.Protobuf;
-using Waverless.Binary;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Compatibility;
 using Waverless.Diagnostics;

@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Unicode;
-using Waverless.Binary;
 using Waverless.Serialization;
 
 namespace Waverless.Hosting.Api;

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Globalization;
-using Waverless.Binary;
 using Waverless.Scripts.Sandboxes;
 using Waverless.Serialization;
 

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Waverless.Binary;
 using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Invocations;

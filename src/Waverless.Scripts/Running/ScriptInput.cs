@@ -7,7 +7,6 @@ using System.Text.Unicode;
 using Waverless.Binary;
 using Waverless.Events;
 using Waverless.Invocations;
-using Waverless.Runtime.Managed;
 using Waverless.Scripts.Operations;
 using Waverless.Serialization;
 

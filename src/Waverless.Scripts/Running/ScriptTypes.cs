@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Apps.Packaging;
-using Waverless.Binary;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Jobs;

@@ -1,4 +1,3 @@
-using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Jobs;
 using Waverless.Kv;

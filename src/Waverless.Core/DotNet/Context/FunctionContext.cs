@@ -3,7 +3,6 @@ using System.Security.Claims;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Waverless.Apps;
-using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Kv;

@@ -6,7 +6,6 @@ using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Runtime.Managed;
 using Waverless.Serialization;
 
 namespace Waverless.Runtime;

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Serialization;
 

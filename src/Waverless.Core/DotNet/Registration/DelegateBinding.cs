@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
-using Waverless.Binary;
 using Waverless.Entities;
 using Waverless.Functions;
 using Waverless.Invocations;

@@ -3,7 +3,6 @@ using System.IO.Pipelines;
 using System.Net.ServerSentEvents;
 using System.Reflection;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Binary;
 using Waverless.Compatibility;
 using Waverless.Functions;
 using Waverless.Invocations;

@@ -5,7 +5,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Waverless.Apps;
-using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Serialization;

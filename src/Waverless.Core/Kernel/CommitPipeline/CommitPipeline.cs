@@ -269,28 +269,13 @@ internal sealed class CommitPipeline(
         var committing = hasRecords
             ? FeatureRecords.CommitAsync(engine, built, ct)
             : engine.CommitAsync(partition, commit, ct);
-
-        // Each of these steps allocates if the commit waits, so a commit gets only those that it needs.
-        if (delayed > 0 || touched is not null)
-        {
-            committing = AfterCommitAsync(committing, finished, touched, origin.Cascade, delayed);
-        }
-        else if (finished is not null)
-        {
-            committing = SettleAsync(committing, finished);
-        }
-
-        if (commit.HasTransfers)
-        {
-            committing = Queues.Order.AfterDeliveryAsync(partition, committing);
-        }
-
-        if (delayed > 0 && built.Merger is not null && origin.IsRoot && commit.Transaction is null)
-        {
-            committing = this.OrMergeAsync(committing, built, origin, ct);
-        }
-
-        return committing;
+        var settling = AddFollowUps(committing, finished, touched, origin.Cascade, delayed);
+        var result = commit.HasTransfers
+            ? Queues.Order.AfterDeliveryAsync(partition, settling)
+            : settling;
+        var mayMerge =
+            delayed > 0 && built.Merger is not null && origin.IsRoot && commit.Transaction is null;
+        return mayMerge ? this.OrMergeAsync(result, built, origin, ct) : result;
     }
 
     /// <summary>Commits conditions and mutations that trigger no functions.</summary>
@@ -338,18 +323,11 @@ internal sealed class CommitPipeline(
         var isTouched = forwarded.HasDeletionMark || blobs.Owners.AreTouchedBy(commit, partition);
         var touched = isTouched ? partition : default(PartitionId?);
         var committing = engine.CommitAsync(partition, commit, ct);
-        committing = AfterCommitAsync(committing, finished, touched, default, delayed: 0);
-        if (forwarded.AssignedBlob is { } named)
-        {
-            committing = EndLeaseAsync(committing, named);
-        }
-
-        if (commit.HasTransfers)
-        {
-            committing = Queues.Order.AfterDeliveryAsync(partition, committing);
-        }
-
-        return committing;
+        var settling = AfterCommitAsync(committing, finished, touched, default, delayed: 0);
+        var result = forwarded.AssignedBlob is { } named
+            ? EndLeaseAsync(settling, named)
+            : settling;
+        return commit.HasTransfers ? Queues.Order.AfterDeliveryAsync(partition, result) : result;
     }
 
     private async ValueTask<CommitResult> EndLeaseAsync(
@@ -366,6 +344,23 @@ internal sealed class CommitPipeline(
         return result;
     }
 
+    // Each step allocates if the commit waits, so a commit gets only the steps that it needs.
+    private ValueTask<CommitResult> AddFollowUps(
+        ValueTask<CommitResult> committing,
+        ICompletions? finished,
+        PartitionId? touched,
+        CascadeRef cascade,
+        int delayed
+    )
+    {
+        if (delayed > 0 || touched is not null)
+        {
+            return AfterCommitAsync(committing, finished, touched, cascade, delayed);
+        }
+
+        return finished is null ? committing : SettleAsync(committing, finished);
+    }
+
     private async ValueTask<CommitResult> AfterCommitAsync(
         ValueTask<CommitResult> committing,
         ICompletions? finished,
@@ -374,12 +369,8 @@ internal sealed class CommitPipeline(
         int delayed
     )
     {
-        if (finished is not null)
-        {
-            committing = SettleAsync(committing, finished);
-        }
-
-        var result = await committing;
+        var settling = finished is null ? committing : SettleAsync(committing, finished);
+        var result = await settling;
         if (result.IsCommitted && delayed > 0)
         {
             cascades.Deferred(cascade, delayed);

@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
-using Waverless.Binary;
 using Waverless.Serialization;
 
 namespace Waverless.Kv;

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Binary;
 using Waverless.Runtime.Managed;
 using Waverless.Serialization;
 

@@ -1,4 +1,3 @@
-using Waverless.Binary;
 using Waverless.Serialization;
 using static Waverless.Scripts.Grants.DeclaredTypes;
 

@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
-using Waverless.Binary;
 using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.Kv;

@@ -1,7 +1,6 @@
 using System.Reflection;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
-using Waverless.Binary;
 using Waverless.Functions;
 using Waverless.Serialization;
 

@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Binary;
 using Waverless.Serialization;
 
 namespace Waverless.Workflows;

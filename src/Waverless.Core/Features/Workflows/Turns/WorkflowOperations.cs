@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
-using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Messages;

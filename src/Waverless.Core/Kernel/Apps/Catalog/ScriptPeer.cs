@@ -3,7 +3,6 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using System.Text.Unicode;
-using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Serialization;
 

@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Unicode;
 using Waverless.Apps;
-using Waverless.Binary;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Serialization;
