@@ -51,6 +51,10 @@ smallest_host() {
     "$root/src/Waverless.AspNetCore/README.md"
 }
 
+readme_host() {
+  awk '/^```csharp/ { inside = 1; next } inside && /^```/ { exit } inside' "$root/README.md"
+}
+
 # Replaces app.Run(). HttpClient would add its own methods and memory.
 probe() {
   cat << 'CS'
@@ -73,9 +77,9 @@ measure_start() {
   mkdir bare smallest readme
   { smallest_host | sed '$d'; probe; } > smallest/Program.cs
   {
-    awk '/^```csharp/ { inside = 1; next } inside && /^```/ { exit } inside' "$root/README.md" |
-      grep -vxF 'app.Run();'
+    readme_host | sed '/^app.Run();/,$d'
     probe | sed 's/"GET /"POST /; s/Host: localhost/&\\r\\nContent-Length: 0/'
+    readme_host | sed '1,/^app.Run();/d'
   } > readme/Program.cs
   {
     echo 'var app = WebApplication.CreateBuilder(args).Build();'

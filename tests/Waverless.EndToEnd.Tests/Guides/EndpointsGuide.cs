@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.AspNetCore;
 using Waverless.EndToEnd.Endpoints;
+using Waverless.Functions;
 using Waverless.Hosting;
 using Waverless.Runtime;
 
@@ -59,11 +60,11 @@ public sealed class EndpointsGuide
         );
         Assert.Equal(
             200,
-            (await host.SendAsync("PUT /films/7", WebHost.Content("film", "video/mp4"))).Status
+            (await host.SendAsync("PUT /videos/7", WebHost.Content("film", "video/mp4"))).Status
         );
         Assert.Equal(
             "200 data: 2\n\ndata: 1\n\n",
-            $"{await host.SendAsync("GET /films/countdown?from=2")}"
+            $"{await host.SendAsync("GET /videos/countdown?from=2")}"
         );
     }
 
@@ -75,30 +76,34 @@ public sealed class EndpointsGuide
 
     private static void Add(IWaverlessBuilder waverless)
     {
-        waverless.AddFunction(
-            "shop/find",
-            [Authorize, EnableRateLimiting("search")]
-            (string text) => text
-        );
+        waverless.AddEndpointsGuideFindFunctions().AddEndpointsGuideVideoFunctions();
         waverless.Services.AddScoped<CurrentTenant>();
         waverless.CarryScoped<CurrentTenant>("tenant", now => now.Id, (now, id) => now.Id = id);
         waverless.AddFunction("shop/tenant", (CurrentTenant tenant) => tenant.Id);
-        waverless
-            .AddFunction(
-                "films/store",
-                (int id, Stream body, FunctionContext context) =>
-                    context.SetBlobAsync($"film_{id}", body),
-                f => f.Http(HttpVerb.Put, "{id:int}").Writes("film_{}").Body(1 << 30)
-            )
-            .AddFunction("films/countdown", Countdown);
     }
 
-    private static async IAsyncEnumerable<SseItem<int>> Countdown(int from)
+    [Functions("shop")]
+    public static class FindFunctions
     {
-        for (var left = from; left > 0; left--)
+        [HttpTrigger(HttpVerb.Get), Authorize, EnableRateLimiting("search")]
+        public static string Find(string text) => text;
+    }
+
+    [Functions("videos")]
+    public static class VideoFunctions
+    {
+        [HttpTrigger("{id:int}", HttpVerb.Put), Writes("film_{}"), Function(Body = 1 << 30)]
+        public static ValueTask StoreAsync(int id, Stream body, FunctionContext context) =>
+            context.SetBlobAsync($"film_{id}", body);
+
+        [HttpTrigger(HttpVerb.Get)]
+        public static async IAsyncEnumerable<SseItem<string>> CountdownAsync(int from)
         {
-            yield return new SseItem<int>(left);
-            await Task.Delay(100);
+            for (var left = from; left > 0; left--)
+            {
+                yield return new SseItem<string>($"{left}");
+                await Task.Delay(100);
+            }
         }
     }
 

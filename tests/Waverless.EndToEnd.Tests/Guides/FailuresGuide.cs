@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.Events;
+using Waverless.Functions;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
@@ -48,24 +49,14 @@ public sealed class FailuresGuide
     public async Task A_function_handles_the_failures_of_another()
     {
         await using var host = await GuideHost.StartAsync(waverless =>
-        {
-            waverless.AddFunction(
-                "shop/mail",
-                MailAsync,
-                f => f.OnSet("order_{}").Writes("mailed_{}").Retry(attempts: 1)
-            );
-            waverless.AddFunction(
-                "shop/alert",
-                AlertAsync,
-                f => f.OnDeadLetter("mail").Writes("alert_{*}")
-            );
-        });
-        await host.Store("shop").SetTextAsync("order_1", "tea");
+            waverless.AddFailuresGuideOfficeFunctions()
+        );
+        await host.Store("office").SetTextAsync("order_1", "tea");
 
         Assert.Equal(
-            "shop/mail: The mail server is gone.",
-            (await host.TextAsync("shop", "alert_order_1")).Replace(
-                "Failed: 'shop/mail' threw InvalidOperationException: ",
+            "office/mail: The mail server is gone.",
+            (await host.TextAsync("office", "alert_order_1")).Replace(
+                "Failed: 'office/mail' threw InvalidOperationException: ",
                 "",
                 StringComparison.Ordinal
             )
@@ -89,28 +80,36 @@ public sealed class FailuresGuide
     [Fact]
     public async Task A_timer_for_the_former_name_of_a_function_runs_the_renamed_function()
     {
-        await using var host = await GuideHost.StartAsync(Add);
-        var timers = host.Services.GetRequiredKeyedService<ITimers>("shop");
+        await using var host = await GuideHost.StartAsync(waverless =>
+            waverless.AddFailuresGuideOfficeFunctions()
+        );
+        var timers = host.Services.GetRequiredKeyedService<ITimers>("office");
         var soon = FunctionTimer.Once(DateTimeOffset.UtcNow.AddMilliseconds(20));
         var set = await timers.SetAsync(new NamedTimer("remind-1", "reminder", soon));
         Assert.True(set.IsCommitted, set.Reason);
-        Assert.Equal("yes", await host.TextAsync("shop", "reminded"));
+        Assert.Equal("yes", await host.TextAsync("office", "reminded"));
     }
 
-    private static void Add(Hosting.IWaverlessBuilder waverless) =>
-        waverless.AddFunction(
-            "shop/remind",
-            RemindAsync,
-            f => f.OnMessage().Writes("reminded").FormerNames("reminder")
-        );
-
-    static async Task RemindAsync(FunctionContext context) =>
-        await context.SetTextAsync("reminded", "yes");
-
-    static async Task AlertAsync(FunctionContext context)
+    [Functions("office")]
+    public static class OfficeFunctions
     {
-        var failed = context.GetFailedEvent();
-        await context.SetTextAsync($"alert_{failed.Key}", $"{failed.Function}: {failed.Reason}");
+        [KvTrigger("order_{}"), Retry(Attempts = 1)]
+        public static void Mail() =>
+            throw new InvalidOperationException("The mail server is gone.");
+
+        [OnDeadLetter("mail"), Writes("alert_{*}")]
+        public static async Task AlertAsync(FunctionContext context)
+        {
+            var failed = context.GetFailedEvent();
+            await context.SetTextAsync(
+                $"alert_{failed.Key}",
+                $"{failed.Function}: {failed.Reason}"
+            );
+        }
+
+        [QueueTrigger, Writes("reminded"), Function(FormerNames = ["reminder"])]
+        public static async Task RemindAsync(FunctionContext context) =>
+            await context.SetTextAsync("reminded", "yes");
     }
 
     static async Task PayAsync(FunctionContext context)
@@ -131,26 +130,28 @@ public sealed class FailuresGuide
     [Fact]
     public async Task A_batch_function_processes_every_event()
     {
-        await using var host = await GuideHost.StartAsync(Add);
-        await host.Store("shop")
+        await using var host = await GuideHost.StartAsync(waverless =>
+            waverless.AddFailuresGuideCatalogFunctions()
+        );
+        await host.Store("catalog")
             .CommitAsync(new KvBatch().Set("order_1", ""u8).Set("order_2", ""u8));
-        Assert.Equal("indexed", await host.TextAsync("shop", "index_1"));
-        Assert.Equal("indexed", await host.TextAsync("shop", "index_2"));
-
-        static void Add(Hosting.IWaverlessBuilder waverless) =>
-            waverless.AddFunction(
-                "shop/index",
-                IndexAsync,
-                f =>
-                    f.OnSet("order_{}").Writes("index_{}").Batch(100, TimeSpan.FromMilliseconds(20))
-            );
+        Assert.Equal("indexed", await host.TextAsync("catalog", "index_1"));
+        Assert.Equal("indexed", await host.TextAsync("catalog", "index_2"));
     }
 
-    static async Task IndexAsync(IReadOnlyList<FunctionEvent> events, FunctionContext context)
+    [Functions("catalog")]
+    public static class CatalogFunctions
     {
-        await context.ForEachAsync(async item =>
-            await context.SetTextAsync($"index_{item.Key.ToString()![6..]}", "indexed")
-        );
+        [KvTrigger("order_{}"), Writes("index_{}"), Batch(100, 20)]
+        public static async Task IndexAsync(
+            IReadOnlyList<FunctionEvent> events,
+            FunctionContext context
+        )
+        {
+            await context.ForEachAsync(async item =>
+                await context.SetTextAsync($"index_{item.Key.ToString()![6..]}", "indexed")
+            );
+        }
     }
 
     private static void Configure(FunctionBuilder f) =>

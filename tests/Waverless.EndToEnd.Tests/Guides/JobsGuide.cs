@@ -1,5 +1,7 @@
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
+using Waverless.Functions;
 using Waverless.Hosting;
 using Waverless.Jobs;
 using Waverless.Kv;
@@ -62,11 +64,7 @@ public sealed class JobsGuide
 
     private static void Add(IWaverlessBuilder waverless)
     {
-        waverless.AddFunction(
-            "shop/import",
-            ImportAsync,
-            f => f.OnMessage().Writes("item_{}").Timeout(TimeSpan.FromMinutes(10))
-        );
+        waverless.AddJobsGuideImportFunctions();
         waverless.AddFunction(
             "shop/report",
             (string text) => $"report: {text}",
@@ -75,16 +73,21 @@ public sealed class JobsGuide
         waverless.AddFunction("shop/alert", (string failure) => failure, f => f.OnMessage());
     }
 
-    static async Task<string> ImportAsync(string text, FunctionContext context)
+    [Functions("shop")]
+    public static class ImportFunctions
     {
-        var lines = text.Split('\n');
-        for (var i = 0; i < lines.Length; i++)
+        [QueueTrigger, HttpTrigger(HttpVerb.Post), Writes("item_{}"), Function(TimeoutMs = 600_000)]
+        public static async Task<string> ImportAsync(string text, FunctionContext context)
         {
-            context.CancellationToken.ThrowIfCancellationRequested();
-            await context.SetTextAsync($"item_{i}", lines[i]);
-            context.ReportProgress((i + 1.0) / lines.Length, $"line {i + 1}");
-        }
+            var lines = text.Split('\n');
+            for (var i = 0; i < lines.Length; i++)
+            {
+                context.CancellationToken.ThrowIfCancellationRequested();
+                await context.SetTextAsync($"item_{i}", lines[i]);
+                context.ReportProgress((i + 1.0) / lines.Length, $"line {i + 1}");
+            }
 
-        return $"{lines.Length} lines";
+            return $"{lines.Length} lines";
+        }
     }
 }

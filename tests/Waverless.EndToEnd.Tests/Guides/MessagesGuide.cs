@@ -1,4 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
+using Waverless.Functions;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
@@ -11,27 +13,19 @@ public sealed class MessagesGuide
     [Fact]
     public async Task Messages_commit_with_data()
     {
-        await using var host = await GuideHost.BuildAsync(builder =>
-        {
-            builder.Services.AddWaverless(waverless => waverless.UseMemory());
-            builder.Services.AddWaverless(waverless =>
-                waverless
-                    .UseDefaults("1.3")
-                    .AddFunction(
-                        "shop/order",
-                        PlaceOrderAsync,
-                        f => f.Post().Writes("order_{}").Sends("mail/send")
-                    )
-                    .AddFunction("mail/send", SendMailAsync, f => f.OnMessage().Writes("sent_{}"))
-            );
-        });
+        await using var host = await GuideHost.StartAsync(waverless =>
+            waverless
+                .UseDefaults("1.3")
+                .AddMessagesGuideOrderFunctions()
+                .AddMessagesGuideMailFunctions()
+        );
         var invoker = host.Services.GetRequiredService<IFunctionInvoker>();
         var order = "1"u8.ToArray();
         var result = await invoker.InvokeAsync(
             new InvocationRequest("shop/order", Payload.From(order))
         );
         Assert.Equal(InvocationStatus.Completed, result.Status);
-        Assert.Equal("1", await host.TextAsync("mail", "sent_1"));
+        Assert.Equal("sent", await host.TextAsync("mail", "mail_1"));
 
         var (store, id) = (host.Store("shop"), 2);
         order = "2"u8.ToArray();
@@ -49,16 +43,26 @@ public sealed class MessagesGuide
             )
             .EnsureCommittedAsync();
 
-        Assert.Equal("2", await host.TextAsync("mail", "sent_2"));
+        Assert.Equal("sent", await host.TextAsync("mail", "mail_2"));
     }
 
-    // In a function: committed together with the function's writes.
-    static async Task PlaceOrderAsync(FunctionContext context, byte[] order)
+    [Functions("shop")]
+    public static class OrderFunctions
     {
-        await context.SetAsync("order_1", order);
-        await context.EnqueueAsync("mail/send", order);
+        // The message is committed together with the key.
+        [HttpTrigger(HttpVerb.Post), Writes("order_{}"), Sends("mail/send")]
+        public static async Task OrderAsync(string id, FunctionContext context)
+        {
+            await context.SetTextAsync($"order_{id}", "placed");
+            await context.EnqueueTextAsync("mail/send", id);
+        }
     }
 
-    private static ValueTask SendMailAsync(FunctionContext context, byte[] order) =>
-        context.SetAsync($"sent_{(char)order[0]}", order);
+    [Functions("mail")]
+    public static class MailFunctions
+    {
+        [QueueTrigger, Writes("mail_{}")]
+        public static ValueTask SendAsync(string id, FunctionContext context) =>
+            context.SetTextAsync($"mail_{id}", "sent");
+    }
 }

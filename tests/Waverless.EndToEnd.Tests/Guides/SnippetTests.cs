@@ -54,7 +54,7 @@ public sealed partial class SnippetTests
         string snippet
     ) =>
         Assert.True(
-            Directive()
+            Boundary()
                 .Split(snippet)
                 .All(part => Code.Value.Contains(Squeeze(part), StringComparison.Ordinal)),
             $"{guide}({line}) contains code that does not exist in the folders 'Guides' of the tests."
@@ -151,9 +151,12 @@ public sealed partial class SnippetTests
     [GeneratedRegex("^```(\\w+)\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
     private static partial Regex Fence();
 
-    /// <summary>A using directive, which is apart from the other code in a test's file.</summary>
-    [GeneratedRegex(@"^(using [\w.]+;)$", RegexOptions.Multiline)]
-    private static partial Regex Directive();
+    /// <summary>
+    /// A using directive, or the start of a class with functions. Both are apart from the other code in a
+    /// test's file.
+    /// </summary>
+    [GeneratedRegex(@"^(using [\w.]+;)$|^(?=\[Functions\()", RegexOptions.Multiline)]
+    private static partial Regex Boundary();
 
     [GeneratedRegex(@"\s+")]
     private static partial Regex Blank();

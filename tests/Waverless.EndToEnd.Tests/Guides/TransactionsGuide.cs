@@ -1,5 +1,7 @@
 using System.Text.Json.Serialization;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
+using Waverless.Functions;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
@@ -12,19 +14,9 @@ public sealed partial class TransactionsGuide
     [Fact]
     public async Task Concurrent_transfers_keep_the_balances_consistent()
     {
-        await using var host = await GuideHost.BuildAsync(builder =>
-        {
-            builder.Services.AddWaverless(waverless => waverless.UseMemory());
-            builder.Services.AddWaverless(waverless =>
-                waverless
-                    .UseDefaults("1.3")
-                    .AddFunction(
-                        "bank/transfer",
-                        TransferAsync,
-                        f => f.OnNew("order_{}").Reads("balance_{}").Writes("balance_{}")
-                    )
-            );
-        });
+        await using var host = await GuideHost.StartAsync(waverless =>
+            waverless.UseDefaults("1.3").AddTransactionsGuideBankFunctions()
+        );
         var store = host.Store("bank");
         var json = TransferJson.Default.Transfer;
         var batch = new KvBatch().Set("balance_a", "10"u8).Set("balance_b", "0"u8);
@@ -86,13 +78,18 @@ public sealed partial class TransactionsGuide
         return $"{(await stock).Text} at {(await price).Text}";
     }
 
-    static async Task TransferAsync(FunctionContext context, KvKey key)
+    [Functions("bank")]
+    public static class BankFunctions
     {
-        var order = await context.GetJsonAsync(key, TransferJson.Default.Transfer);
-        var from = int.Parse(await context.GetTextAsync($"balance_{order!.From}") ?? "0");
-        var to = int.Parse(await context.GetTextAsync($"balance_{order.To}") ?? "0");
-        await context.SetTextAsync($"balance_{order.From}", $"{from - order.Amount}");
-        await context.SetTextAsync($"balance_{order.To}", $"{to + order.Amount}");
+        [KvTrigger("order_{}", On = KeyTriggerKind.New), Reads("balance_{}"), Writes("balance_{}")]
+        public static async Task TransferAsync(FunctionContext context, KvKey key)
+        {
+            var order = await context.GetJsonAsync(key, TransferJson.Default.Transfer);
+            var from = int.Parse(await context.GetTextAsync($"balance_{order!.From}") ?? "0");
+            var to = int.Parse(await context.GetTextAsync($"balance_{order.To}") ?? "0");
+            await context.SetTextAsync($"balance_{order.From}", $"{from - order.Amount}");
+            await context.SetTextAsync($"balance_{order.To}", $"{to + order.Amount}");
+        }
     }
 
     // In a function: held until it is disposed or the function ends.

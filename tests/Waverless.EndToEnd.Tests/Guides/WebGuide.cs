@@ -6,9 +6,11 @@ using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Waverless.Apps;
 using Waverless.AspNetCore;
 using Waverless.EndToEnd.Delegates;
 using Waverless.EndToEnd.Hosts;
+using Waverless.Functions;
 using Waverless.Runtime;
 
 namespace Waverless.EndToEnd.Guides;
@@ -168,22 +170,25 @@ public sealed class WebGuide : IDisposable
     {
         var builder = WebApplication.CreateBuilder(args);
         builder.Services.AddWaverless(waverless =>
-            waverless
-                .UseDefaults("1.3")
-                .AddFunction("hello/greet", GreetAsync, f => f.Post().Writes("guest_{*}"))
-                .AddFunction("hello/welcome", Welcome, f => f.OnSet("guest_{*name}"))
+            waverless.UseDefaults("1.3").AddGeneratedFunctions()
         );
         var app = builder.Build();
         app.MapWaverless();
         app.Run();
+    }
 
-        static async Task<string> GreetAsync(string name, FunctionContext context)
+    [Functions("hello")]
+    public static class HelloFunctions
+    {
+        [HttpTrigger(HttpVerb.Post), Writes("guest_{*}")]
+        public static async Task<string> GreetAsync(string name, FunctionContext context)
         {
             await context.SetTextAsync($"guest_{name}", "arrived");
             return $"hello {name}";
         }
 
-        static void Welcome(string name) => Console.WriteLine($"{name} has arrived");
+        [KvTrigger("guest_{*name}")]
+        public static void Welcome(string name) => Console.WriteLine($"{name} has arrived");
     }
 
     private void PackageReadme(string[] args)
@@ -329,4 +334,12 @@ public sealed class WebGuide : IDisposable
 
         public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
+}
+
+/// <summary>Replaces the generated method, which would add the functions of other tests.</summary>
+file static class GuideProject
+{
+    public static Hosting.IWaverlessBuilder AddGeneratedFunctions(
+        this Hosting.IWaverlessBuilder waverless
+    ) => waverless.AddWebGuideHelloFunctions();
 }

@@ -1,8 +1,11 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Waverless.EntityFrameworkCore.Support;
+using Waverless.Functions;
 using Waverless.Jobs;
 using Waverless.OutboxNode;
 
@@ -20,20 +23,7 @@ public sealed class ExistingApplicationGuide(Databases databases)
         );
         builder.Services.AddWaverlessDbContext<ShopDb>();
         builder.Services.AddWaverless(waverless =>
-            waverless.UseDefaults("1.3").UseDbContextOutbox<ShopDb>()
-        );
-        builder.Services.AddWaverless(waverless =>
-            waverless
-                .UseDefaults("1.3")
-                .AddFunction(
-                    "shop/confirm",
-                    async (int order, ShopDb db) =>
-                    {
-                        db.Notes.Add(new($"Order {order} is confirmed."));
-                        await db.SaveChangesAsync();
-                    },
-                    f => f.OnMessage()
-                )
+            waverless.UseDefaults("1.3").UseDbContextOutbox<ShopDb>().AddGeneratedFunctions()
         );
         builder
             .Services.AddDbContext<ShopDb>(options => database.Connect(options))
@@ -80,3 +70,18 @@ public sealed class ExistingApplicationGuide(Databases databases)
         await transaction.CommitAsync();
     }
 }
+
+[Functions("shop", Json = typeof(ShopJson))]
+public sealed class OrderFunctions(ShopDb db)
+{
+    [QueueTrigger]
+    public async Task ConfirmAsync(int order)
+    {
+        db.Notes.Add(new($"Order {order} is confirmed."));
+        await db.SaveChangesAsync();
+    }
+}
+
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+[JsonSerializable(typeof(int))]
+internal sealed partial class ShopJson : JsonSerializerContext;

@@ -44,7 +44,7 @@ public sealed class AspireTests
         builder.Services.AddWaverless(waverless => waverless
             .UseDefaults("1.3")
             .UsePostgres("shop-db")
-            .AddFunction("shop/greet", (string name) => $"Hello, {name}"));
+            .AddGeneratedFunctions());
 
         var app = builder.Build();
         app.MapDefaultEndpoints();
@@ -56,6 +56,13 @@ public sealed class AspireTests
             return previous is not null && previous != $"{Environment.ProcessId}";
         });
         app.Run();
+
+        // Replaces the source generator, which a project reference does not bring.
+        static class ShopFunctions
+        {
+            public static IWaverlessBuilder AddGeneratedFunctions(this IWaverlessBuilder waverless) =>
+                waverless.AddFunction("shop/greet", (string name) => $"Hello, {name}");
+        }
 
         // The health checks and the telemetry of Aspire's template.
         static class ServiceDefaults

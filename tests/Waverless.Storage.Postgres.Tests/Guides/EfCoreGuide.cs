@@ -1,7 +1,11 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Npgsql;
+using Waverless.Apps;
+using Waverless.Functions;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Storage.Postgres.EntityFramework;
@@ -21,19 +25,7 @@ public sealed class EfCoreGuide
             options.UseNpgsql(connectionString)
         );
         builder.Services.AddWaverless(waverless =>
-            waverless
-                .UseDefaults("1.3")
-                .UsePostgres(connectionString)
-                .AddFunction(
-                    "shop/order",
-                    async (Order order, ShopDb db, FunctionContext context) =>
-                    {
-                        db.Orders.Add(order);
-                        await db.SaveChangesAsync();
-                        await context.EnqueueJsonAsync("mail/confirm", order);
-                    },
-                    f => f.Post().Sends("mail/confirm")
-                )
+            waverless.UseDefaults("1.3").UsePostgres(connectionString).AddGeneratedFunctions()
         );
         var confirmed = new TaskCompletionSource<string>();
         builder.Services.AddWaverless(waverless =>
@@ -133,4 +125,28 @@ internal sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(optio
             order.Property(o => o.Id).HasColumnName("id").ValueGeneratedNever();
             order.Property(o => o.Item).HasColumnName("item");
         });
+}
+
+[Functions("shop", Json = typeof(ShopJson))]
+internal sealed class OrderFunctions(ShopDb db)
+{
+    [HttpTrigger(HttpVerb.Post), Sends("mail/confirm")]
+    public async Task OrderAsync(Order order, FunctionContext context)
+    {
+        db.Orders.Add(order);
+        await db.SaveChangesAsync();
+        await context.EnqueueJsonAsync("mail/confirm", order);
+    }
+}
+
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+[JsonSerializable(typeof(Order))]
+internal sealed partial class ShopJson : JsonSerializerContext;
+
+/// <summary>Replaces the generated method, which would add the functions of other tests.</summary>
+file static class GuideProject
+{
+    public static Hosting.IWaverlessBuilder AddGeneratedFunctions(
+        this Hosting.IWaverlessBuilder waverless
+    ) => waverless.AddOrderFunctions();
 }

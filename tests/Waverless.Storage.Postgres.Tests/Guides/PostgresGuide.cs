@@ -1,6 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Npgsql;
+using Waverless.Apps;
+using Waverless.Functions;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Runtime;
@@ -32,24 +34,7 @@ public sealed class PostgresGuide
         builder.Services.AddWaverless(waverless =>
         {
             waverless.UsePostgres(connectionString);
-            waverless.AddFunction(
-                "shop/order",
-                async (Order order, FunctionContext context, NpgsqlTransaction sql) =>
-                {
-                    await using var insert = new NpgsqlCommand(
-                        "INSERT INTO orders (id, item) VALUES ($1, $2)",
-                        sql.Connection,
-                        sql
-                    );
-                    insert.Parameters.Add(new() { Value = order.Id });
-                    insert.Parameters.Add(new() { Value = order.Item });
-                    await insert.ExecuteNonQueryAsync();
-
-                    // Sent if and only if the row is there.
-                    await context.EnqueueJsonAsync("mail/confirm", order);
-                },
-                f => f.Post().Sends("mail/confirm")
-            );
+            waverless.AddSaleFunctions();
         });
         builder.Services.AddWaverless(waverless =>
             waverless.AddFunction(
@@ -77,15 +62,7 @@ public sealed class PostgresGuide
         await SqlDatabase.RunAsync(database, SqlDatabase.Tables);
         await using var host = await PostgresHost.StartAsync(
             database,
-            waverless =>
-            {
-                waverless.AddFunction(
-                    "shop/record",
-                    (Order order, ISqlQueue sql) =>
-                        sql.Add($"INSERT INTO orders (id, item) VALUES ({order.Id}, {order.Item})"),
-                    f => f.OnMessage()
-                );
-            }
+            waverless => waverless.AddRecordFunctions()
         );
 
         await host.Store("shop").EnqueueJsonAsync("record", new Order(1, "a'; {0} $1 é"));
@@ -96,7 +73,35 @@ public sealed class PostgresGuide
     private static ValueTask<InvocationResult> OrderAsync(IHost host, Order order) =>
         host
             .Services.GetRequiredService<IFunctionInvoker>()
-            .InvokeAsync(new InvocationRequest("shop/order", SqlDatabase.Json(order)));
+            .InvokeAsync(new InvocationRequest("sales/order", SqlDatabase.Json(order)));
 }
 
 internal sealed record Order(int Id, string Item);
+
+[Functions("sales", Json = typeof(ShopJson))]
+internal static class SaleFunctions
+{
+    [HttpTrigger(HttpVerb.Post), Sends("mail/confirm")]
+    public static async Task OrderAsync(Order order, FunctionContext context, NpgsqlTransaction sql)
+    {
+        await using var insert = new NpgsqlCommand(
+            "INSERT INTO orders (id, item) VALUES ($1, $2)",
+            sql.Connection,
+            sql
+        );
+        insert.Parameters.Add(new() { Value = order.Id });
+        insert.Parameters.Add(new() { Value = order.Item });
+        await insert.ExecuteNonQueryAsync();
+
+        // Sent if and only if the row is there.
+        await context.EnqueueJsonAsync("mail/confirm", order);
+    }
+}
+
+[Functions("shop", Json = typeof(ShopJson))]
+internal static class RecordFunctions
+{
+    [QueueTrigger]
+    public static void Record(Order order, ISqlQueue sql) =>
+        sql.Add($"INSERT INTO orders (id, item) VALUES ({order.Id}, {order.Item})");
+}

@@ -1,4 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
+using Waverless.Functions;
 using Waverless.Jobs;
 using Waverless.Outputs;
 using Waverless.Runtime;
@@ -13,20 +15,7 @@ public sealed class OutputGuide
     {
         var ct = TestContext.Current.CancellationToken;
         await using var host = await WaverlessTestHost.StartAsync(
-            waverless =>
-            {
-                waverless.AddFunction(
-                    "shop/import",
-                    (FunctionContext context, string csv) =>
-                    {
-                        foreach (var line in csv.Split('\n'))
-                        {
-                            context.AppendOutput($"Imported {line}");
-                        }
-                    },
-                    function => function.Post().OnMessage()
-                );
-            },
+            waverless => waverless.AddImportFunctions(),
             ct
         );
         var outputs = host.Services.GetRequiredService<IWorkOutputs>();
@@ -48,5 +37,18 @@ public sealed class OutputGuide
         }
 
         Assert.Equal(["Imported tea", "Imported milk"], shown.Select(item => item.Text));
+    }
+}
+
+[Functions("shop")]
+public static class ImportFunctions
+{
+    [QueueTrigger, HttpTrigger(HttpVerb.Post)]
+    public static void Import(string csv, FunctionContext context)
+    {
+        foreach (var line in csv.Split('\n'))
+        {
+            context.AppendOutput($"Imported {line}");
+        }
     }
 }

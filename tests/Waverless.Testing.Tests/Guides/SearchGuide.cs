@@ -1,4 +1,7 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Functions;
 using Waverless.Search;
 using Waverless.Workflows;
 
@@ -13,15 +16,7 @@ public sealed class SearchGuide
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
         {
             waverless.AddSearchIndex();
-            waverless.AddWorkflow<int>(
-                "billing/collect",
-                async (flow, invoice) =>
-                {
-                    flow.AddTags($"invoice:{invoice}");
-                    flow.SetCustomStatus(new Dunning(Reminders: 1));
-                    await flow.WaitForEvent("paid", TimeSpan.FromDays(14));
-                }
-            );
+            waverless.AddDunningFunctions();
         });
         var workflows = host.Services.GetRequiredService<IWorkflows>();
         var search = host.Services.GetRequiredService<IWorkSearch>();
@@ -36,6 +31,23 @@ public sealed class SearchGuide
         await host.AdvanceAsync(TimeSpan.FromDays(22));
         Assert.Empty((await search.ListWorkflowsAsync(new())).Workflows);
     }
-
-    private sealed record Dunning(int Reminders);
 }
+
+internal sealed record Dunning(int Reminders);
+
+[Functions("billing", Json = typeof(DunningJson))]
+public static class DunningFunctions
+{
+    [Workflow]
+    public static async Task CollectAsync(WorkflowContext flow, int invoice)
+    {
+        flow.AddTags($"invoice:{invoice}");
+        flow.SetCustomStatus(new Dunning(Reminders: 1));
+        await flow.WaitForEvent("paid", TimeSpan.FromDays(14));
+    }
+}
+
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+[JsonSerializable(typeof(int))]
+[JsonSerializable(typeof(Dunning))]
+internal sealed partial class DunningJson : JsonSerializerContext;

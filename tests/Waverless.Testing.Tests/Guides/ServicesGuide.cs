@@ -1,5 +1,9 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
 using Waverless.Entities;
+using Waverless.Functions;
 using Waverless.Jobs;
 using Waverless.Kv;
 
@@ -17,11 +21,7 @@ public sealed class ServicesGuide
                 .UseDefaults("1.3")
                 .AddFunction("billing/mail", (Bill bill) => { }, f => f.OnMessage());
             waverless.Services.AddScoped<Billing>();
-            waverless.AddFunction(
-                "billing/issue",
-                (Bill bill, Billing billing) => billing.IssueAsync(bill),
-                f => f.Post().Writes<Bill>().Sends("mail")
-            );
+            waverless.AddBillFunctions();
         });
         await host.Invoke("billing/issue", new Bill(7));
         await host.RunUntilIdleAsync();
@@ -60,3 +60,14 @@ public sealed class Billing(IKvStore store, IJobs jobs)
         await jobs.EnqueueJsonAsync("billing/mail", bill);
     }
 }
+
+[Functions("billing", Json = typeof(BillJson))]
+public sealed class BillFunctions(Billing billing)
+{
+    [HttpTrigger(HttpVerb.Post), Writes<Bill>, Sends("mail")]
+    public Task IssueAsync(Bill bill) => billing.IssueAsync(bill);
+}
+
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+[JsonSerializable(typeof(Bill))]
+internal sealed partial class BillJson : JsonSerializerContext;

@@ -1,4 +1,7 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Functions;
 using Waverless.Hosting;
 using Waverless.Workflows;
 
@@ -134,27 +137,8 @@ public sealed class WorkflowsGuide
 
     private static void Add(IWaverlessBuilder waverless, Bank bank)
     {
-        waverless.AddWorkflow(
-            "claims/approve",
-            async (WorkflowContext flow, Claim claim) =>
-            {
-                await flow.Call("mail/ask", claim);
-                var decision = await flow.WaitForEvent<Decision>("decision", TimeSpan.FromDays(7));
-                if (decision is not { Approved: true })
-                {
-                    await flow.Call("mail/refuse", claim);
-                    return;
-                }
-
-                var payment = await flow.Step("pay", () => bank.PayAsync(claim));
-                flow.OnFailure(() => flow.Call("bank/refund", payment));
-                await flow.Sleep(TimeSpan.FromDays(1));
-                await Task.WhenAll(
-                    flow.Call("ledger/book", payment),
-                    flow.Call("mail/paid", claim)
-                );
-            }
-        );
+        waverless.Services.AddSingleton(bank);
+        waverless.AddWorkflowsGuideClaimFunctions();
         foreach (var mail in new[] { "ask", "refuse", "paid" })
         {
             waverless.AddFunction($"mail/{mail}", (Claim claim) => { });
@@ -162,6 +146,27 @@ public sealed class WorkflowsGuide
 
         waverless.AddFunction("bank/refund", (Payment payment) => { });
         waverless.AddFunction("ledger/book", (Payment payment) => { });
+    }
+
+    [Functions("claims", Json = typeof(ApprovalJson))]
+    public sealed class ClaimFunctions(Bank bank)
+    {
+        [Workflow]
+        public async Task ApproveAsync(WorkflowContext flow, Claim claim)
+        {
+            await flow.Call("mail/ask", claim);
+            var decision = await flow.WaitForEvent<Decision>("decision", TimeSpan.FromDays(7));
+            if (decision is not { Approved: true })
+            {
+                await flow.Call("mail/refuse", claim);
+                return;
+            }
+
+            var payment = await flow.Step("pay", () => bank.PayAsync(claim));
+            flow.OnFailure(() => flow.Call("bank/refund", payment));
+            await flow.Sleep(TimeSpan.FromDays(1));
+            await Task.WhenAll(flow.Call("ledger/book", payment), flow.Call("mail/paid", claim));
+        }
     }
 
     public sealed record Claim(string Id, decimal Amount);
@@ -181,3 +186,9 @@ public sealed class WorkflowsGuide
         }
     }
 }
+
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+[JsonSerializable(typeof(WorkflowsGuide.Claim))]
+[JsonSerializable(typeof(WorkflowsGuide.Decision))]
+[JsonSerializable(typeof(WorkflowsGuide.Payment))]
+internal sealed partial class ApprovalJson : JsonSerializerContext;
