@@ -51,7 +51,7 @@ internal sealed partial class TrapWarnings(ILogger logger)
         1300,
         LogLevel.Warning,
         "{Trap} {Advice}. See '{Behavior}' in "
-            + "docs/guides/upgrade.md. This warning appears only once."
+            + "docs/reference/upgrade.md. This warning appears only once."
     )]
     private static partial void TrapMet(
         ILogger logger,
