@@ -28,7 +28,7 @@
         - { name: "Tenants", href: guides/tenants.md }
         - { name: "Partitions", href: guides/partitions.md }
         - { name: "Entity Framework Core", href: guides/ef-core.md }
-        - { name: "SQLite, MySQL and other databases", href: guides/databases.md }
+        - { name: "SQL and databases", href: guides/databases.md }
     - name: Work in the background
       items:
         - { name: "Key triggers", href: guides/events.md }
