@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 
 namespace Waverless.Tidy;
@@ -65,12 +66,46 @@ public sealed partial class LimitsShownTests
         TestNames.AssertExist(tests, bound);
     }
 
+    [Fact]
+    public void The_common_limits_have_the_values_of_their_detailed_rows()
+    {
+        var text = Repository.Text("docs/reference/limits.md");
+        var rows = Common().Matches(text);
+
+        Assert.Equal(text.AsSpan().Count("<!--"), rows.Count);
+        Assert.NotEmpty(rows);
+        Assert.Empty(
+            from Match row in rows
+            let number = long.Parse(
+                row.Groups[1].Value,
+                NumberStyles.AllowThousands,
+                CultureInfo.InvariantCulture
+            )
+            let value = number * FactorOf(row.Groups[2].Value)
+            where !text.Contains($"| `{row.Groups[3].Value}` | {value} |", Ordinal)
+            select row.Groups[3].Value
+        );
+    }
+
     private const StringComparison Ordinal = StringComparison.Ordinal;
 
     private static IEnumerable<(string Title, string Text)> Sections() =>
         from section in Repository.Text("docs/reference/limits.md").Split("\n## ").Skip(1)
         let title = section.Split('\n')[0].Split(" (")[0].Trim()
         select (title, section);
+
+    private static long FactorOf(string unit) =>
+        unit switch
+        {
+            "KiB" => 1L << 10,
+            "MiB" => 1L << 20,
+            "GiB" => 1L << 30,
+            _ => 1,
+        };
+
+    /// <summary>Matches a number, its unit, and the name of the limit in a comment.</summary>
+    [GeneratedRegex(@"\| ([\d,]+) ?(\w*) \|.*<!-- (\S+) -->")]
+    private static partial Regex Common();
 
     [GeneratedRegex(@"^\| `(\w+\.\w+)` \| \d+ \|", RegexOptions.Multiline)]
     private static partial Regex Row();
