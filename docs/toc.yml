@@ -81,6 +81,7 @@
         - { name: "Cluster without a database", href: guides/cluster.md }
     - name: Operate
       items:
+        - { name: "Troubleshooting", href: guides/troubleshooting.md }
         - { name: "Dashboard", href: guides/dashboard.md }
         - { name: "Backup", href: guides/backup.md }
         - { name: "Personal data", href: guides/privacy.md }
@@ -104,6 +105,7 @@
     - { name: "Command line", href: reference/cli.md }
     - { name: "Export format", href: reference/export-format.md }
     - { name: "Metrics", href: reference/metrics.md }
+    - { name: "Log events", href: reference/log-events.md }
     - { name: "Process protocol", href: reference/process-protocol.md }
     - { name: "WebAssembly imports", href: reference/wasm-imports.md }
     - { name: "WASI interfaces", href: reference/wasi-interfaces.md }
