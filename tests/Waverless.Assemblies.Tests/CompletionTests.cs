@@ -6,7 +6,7 @@ using Waverless.Runtime;
 
 namespace Waverless.Tidy;
 
-/// <summary>Code completion shows what users need, and hides what only generated code or extensions need.</summary>
+/// <summary>Code completion hides what only generated code and extensions need.</summary>
 public sealed partial class CompletionTests
 {
     /// <summary>Methods that the manual omits, but that handwritten functions can call too.</summary>
@@ -18,7 +18,7 @@ public sealed partial class CompletionTests
         "ReadTextAsync",
     ];
 
-    /// <summary>Pages for the authors of extensions, and the list that names the constant of each limit.</summary>
+    /// <summary>Pages for the authors of extensions, and the list of the limits with their constants.</summary>
     private static readonly string[] PagesWithHiddenTypes =
     [
         "contracts.md",

@@ -7,7 +7,7 @@ using Waverless.Storage.Postgres.Sql;
 
 namespace Waverless.Storage.Postgres.Sending;
 
-/// <summary>Tracks this host's transactions with rows in the outbox, and delivers them. Thread-safe.</summary>
+/// <summary>Tracks this host's transactions, and delivers the rows of the outbox. Thread-safe.</summary>
 /// <remarks>
 /// The host asks the database for the end of its own transactions, because <c>NOTIFY</c> would serialize
 /// their commits.
