@@ -18,7 +18,7 @@ public sealed partial class CompletionTests
         "ReadTextAsync",
     ];
 
-    /// <summary>Pages for the authors of extensions, and the list of the limits with their constants.</summary>
+    /// <summary>Pages for the authors of extensions, and the list of limits.</summary>
     private static readonly string[] PagesWithHiddenTypes =
     [
         "contracts.md",
