@@ -186,10 +186,19 @@ public sealed class AttributeTests
 
         var graph = await host.Client.GetFromJsonAsync<JsonElement>("/_waverless/api/v1/graph");
 
+        // The examples of other guides add functions to the same app.
+        string[] own =
+        [
+            "shop/bill",
+            "shop/place_order",
+            "shop/report",
+            "shop/send_mail",
+            "shop/total",
+        ];
         var starts = graph
             .GetProperty("starts")
             .EnumerateArray()
-            .Where(start => start.GetProperty("function").GetString()!.StartsWith("shop/"))
+            .Where(start => own.Contains(start.GetProperty("function").GetString()))
             .Select(start =>
                 $"{start.GetProperty("function")} {start.GetProperty("kind")} "
                 + (start.TryGetProperty("on", out var on) ? on.GetString() : "")
@@ -206,7 +215,10 @@ public sealed class AttributeTests
             ],
             starts
         );
-        var message = Assert.Single(graph.GetProperty("messages").EnumerateArray());
+        var message = Assert.Single(
+            graph.GetProperty("messages").EnumerateArray(),
+            one => own.Contains(one.GetProperty("from").GetString())
+        );
         Assert.Equal("shop/place_order", message.GetProperty("from").GetString());
         Assert.Equal("shop/send_mail", message.GetProperty("to").GetString());
         Assert.Contains(

@@ -1,9 +1,6 @@
-using System.ComponentModel;
-
 namespace Waverless.Events;
 
 /// <summary>State of an event record. The values are part of the disk format.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public enum EventState : byte
 {
     /// <summary>The event can run.</summary>
