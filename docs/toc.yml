@@ -36,6 +36,7 @@
         - { name: "Jobs", href: guides/jobs.md }
         - { name: "Timers", href: guides/timers.md }
         - { name: "Workflows", href: guides/workflows.md }
+        - { name: "Split, map and gather", href: guides/map-reduce.md }
         - { name: "Search", href: guides/search.md }
         - { name: "Live output", href: guides/output.md }
         - { name: "Flow control", href: guides/flow-control.md }
@@ -135,6 +136,7 @@
         - { name: "Containers and SignalR", href: reference/host.md }
         - { name: "Tenants", href: reference/tenants.md }
         - { name: "Partitions", href: reference/partitions.md }
+        - { name: "Split, map and gather", href: reference/map-reduce.md }
         - { name: "Entity Framework Core", href: reference/ef-core.md }
         - { name: "Key triggers", href: reference/events.md }
         - { name: "Messages", href: reference/messages.md }

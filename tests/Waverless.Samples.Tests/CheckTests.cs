@@ -58,6 +58,18 @@ public sealed class CheckTests
         Assert.Contains("All 8 steps passed.", child.Output);
     }
 
+    [DeepRunTheory]
+    [Alone]
+    [InlineData("tcp")]
+    [InlineData("automatic")]
+    public async Task MapReduce_builds_both_indexes_although_a_worker_is_killed(string transport)
+    {
+        var output = await CheckAsync("MapReduce", "--transport", transport);
+
+        Assert.Matches(@"index: Succeeded, (\d+) of \1 words are right, 0 are wrong", output);
+        Assert.Matches(@"index_c: Succeeded, (\d+) of \1 words are right, 0 are wrong", output);
+    }
+
     [DeepRunFact]
     public async Task HelloDelegates_shows_json_services_keys_and_cancellation()
     {

@@ -384,6 +384,11 @@ internal sealed class FunctionCalls(
             return RequestParts.HeadOf(call.Context, call.Function, call.Trigger);
         }
 
+        if (call.Function.Manifest.Split is not null)
+        {
+            return HttpHead.OfQuery(call.Query.Rest.ToString());
+        }
+
         var isRead =
             traits.Kind == InstanceKind.Managed
             && !call.Query.Rest.IsEmpty

@@ -190,7 +190,10 @@ internal readonly struct RequestBody
             return null;
         }
 
-        var limit = Math.Min(function.Manifest.Limits.Body, HostLimitOf(context) ?? long.MaxValue);
+        var limit = Math.Min(
+            function.Manifest.Split?.InputMax ?? function.Manifest.Limits.Body,
+            HostLimitOf(context) ?? long.MaxValue
+        );
         if (length <= limit)
         {
             return null;

@@ -14,6 +14,7 @@ using Waverless.Locks;
 using Waverless.Repartitioning;
 using Waverless.Runtime;
 using Waverless.Scheduling.Warming;
+using Waverless.Splitting;
 using Waverless.Tenancy;
 using Waverless.Timers;
 using Waverless.Workflows;
@@ -39,10 +40,12 @@ internal sealed class Node : IAsyncDisposable
         _node = new NodeFoundation(parts, _stopping.Token);
         _events = new NodeEvents(_node);
         _writes = new NodeWrites(_node, _events);
+        Splits = new NodeSplitRuns(StoredKeys, parts.Delays, _node.BootId);
         Execution = new NodeExecution(
             _node,
             _events,
             _writes,
+            Splits,
             app => Member?.MayArrive(app) == true
         );
         _timers = new NodeTimers(_node, _events, _writes);
@@ -137,6 +140,8 @@ internal sealed class Node : IAsyncDisposable
     public NodeWrites Writes => _writes;
 
     public NodeExecution Execution { get; }
+
+    public NodeSplitRuns Splits { get; }
 
     public NodeParts Parts => _node.Parts;
 

@@ -5,6 +5,7 @@ using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
+using Waverless.Splitting;
 using Waverless.Tenancy;
 using Waverless.Transactions;
 using Waverless.Workflows;
@@ -17,11 +18,13 @@ internal sealed class NodeExecution
     /// <param name="node">Common components.</param>
     /// <param name="events">Queues of the events to run.</param>
     /// <param name="writes">Commits the writes of functions.</param>
+    /// <param name="splits">Starts the runs of functions that split their input.</param>
     /// <param name="mayArrive">Returns whether the cluster may still deploy an app on this node.</param>
     public NodeExecution(
         NodeFoundation node,
         NodeEvents events,
         NodeWrites writes,
+        NodeSplitRuns splits,
         Func<string, bool> mayArrive
     )
     {
@@ -46,7 +49,7 @@ internal sealed class NodeExecution
             LimitsCommitRight = parts.Settings.Behaviors.LongTransactions,
         };
         metrics.Observe(writes.Locks, Contention.CommitRights, Contention.Hot);
-        Hosts = CreateHosts(node, events, writes);
+        Hosts = CreateHosts(node, events, writes, splits);
         var limiter = new CallLimiter(node.Limiter, deadlocks, node.Catalog, time);
         Runner = new FunctionRunner(Hosts, Listeners, Contention, limiter, threads, time);
 
@@ -156,7 +159,12 @@ internal sealed class NodeExecution
 
     public LaneDispatcher Dispatcher { get; }
 
-    private InvocationHosts CreateHosts(NodeFoundation node, NodeEvents events, NodeWrites writes)
+    private InvocationHosts CreateHosts(
+        NodeFoundation node,
+        NodeEvents events,
+        NodeWrites writes,
+        NodeSplitRuns splits
+    )
     {
         var parts = node.Parts;
         var steps = new Lazy<StepQueues>(() =>
@@ -185,6 +193,7 @@ internal sealed class NodeExecution
 
         // The first interceptor is the outermost one.
         plugins.Add(new TenantRunCheck(), new EvictableRuns());
+        plugins.Add(new SplitExpansion(parts.Threads.Slots), new SplitInterceptor(splits), splits);
         RunPlugins.AddTo(plugins, parts.Settings.Behaviors, writes.Commits.Limits);
         if (parts.Middleware is { } middleware)
         {

@@ -18,6 +18,8 @@ internal static class Names
     public const string Timer = "Waverless.Functions.TimerAttribute";
     public const string Workflow = "Waverless.Functions.WorkflowAttribute";
     public const string Tool = "Waverless.Tools.ToolAttribute";
+    public const string Split = "Waverless.Splitting.SplitAttribute";
+    public const string Gather = "Waverless.Splitting.GatherAttribute";
     public const string Reads = "Waverless.Functions.ReadsAttribute";
     public const string Writes = "Waverless.Functions.WritesAttribute";
     public const string Deletes = "Waverless.Functions.DeletesAttribute";
@@ -72,6 +74,8 @@ internal static class Names
         Kv,
         AllKeys,
         Queue,
+        Split,
+        Gather,
         OnDeadLetter,
         Timer,
         Workflow,

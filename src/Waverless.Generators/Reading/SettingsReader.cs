@@ -68,6 +68,7 @@ internal static class SettingsReader
                             or "Tenancy"
                             or "Permissions"
                             or "Tools"
+                            or "Splitting"
                             or "Workflows"
                     }
                 }

@@ -6,9 +6,11 @@ using Waverless.Compatibility;
 using Waverless.Hosting.Outputs;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Nodes;
 using Waverless.Outputs;
 using Waverless.Runtime;
 using Waverless.Search;
+using Waverless.Splitting;
 using Waverless.Sql;
 using Waverless.Timers;
 using Waverless.Workflows;
@@ -49,6 +51,7 @@ internal sealed class InjectedServices(
         services.AddSingleton<IWorkSearch>(provider => new NodeSearch(
             provider.GetRequiredService<NodeSource>()
         ));
+        services.AddSingleton<ISplitRuns>(provider => provider.GetRequiredService<Node>().Splits);
         services.AddSingleton<IJobs>(provider => Of(provider).Jobs());
         services.AddSingleton<IWorkflows>(provider => Of(provider).Workflows());
         services.AddKeyedSingleton<IKvStore>(

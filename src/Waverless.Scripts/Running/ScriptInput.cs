@@ -27,6 +27,13 @@ internal readonly record struct ScriptInput(ReadOnlyMemory<byte> Bytes, bool IsB
     /// <exception cref="InvocationRefusedException">The payload does not match its media type.</exception>
     public static ScriptInput Of(ScriptEnvironment app, Invocation call, EventRecord? record)
     {
+        if (record is not null && call.Function.IsStage)
+        {
+            // A part with one line of JSON must not have another type than a part with two.
+            var isBinary = call.Function.Split?.RecordSize is not null;
+            return OfBody(record.Body, isBinary ? "application/octet-stream" : "text/plain");
+        }
+
         if (record is not null)
         {
             return record.Kind.IsKeyChange()

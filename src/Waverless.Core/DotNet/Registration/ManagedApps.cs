@@ -174,6 +174,7 @@ internal static class ManagedApps
             Name = app,
             IsManaged = true,
             Functions = [.. functions],
+            Partitions = FunctionSplit.DefaultPartitionsOf([.. functions]),
             Limits = limits,
             Shares = shares,
             Rules = rules,

@@ -427,7 +427,7 @@ internal sealed class AppDeployer(
 
     private AppVersion ConfineAndCheck(AppVersion version)
     {
-        version = loader.Confine(version);
+        version = loader.Expand(loader.Confine(version));
         var manifest = version.Package.Manifest;
         loader.Check(manifest);
         Limits.Check(manifest);

@@ -89,8 +89,15 @@ internal sealed class AppLoader(AppCatalog catalog, IReadOnlyList<IFunctionRunti
                 },
                 sandbox.GeneratedLimits
             ).Apply();
-        return version with { Package = package with { Manifest = manifest } };
+        return WithManifest(version, manifest);
     }
+
+    /// <inheritdoc cref="IDeploymentRule.Expand"/>
+    public AppVersion Expand(AppVersion version) =>
+        WithManifest(
+            version,
+            Rules.Aggregate(version.Package.Manifest, (app, rule) => rule.Expand(app))
+        );
 
     /// <summary>Checks the parts of a manifest that do not depend on the artifact.</summary>
     /// <exception cref="AppRejectedException">
@@ -124,6 +131,10 @@ internal sealed class AppLoader(AppCatalog catalog, IReadOnlyList<IFunctionRunti
     /// </exception>
     public async Task<ILoadedApp> LoadAsync(AppVersion version, CancellationToken ct)
     {
+        version = WithManifest(
+            version,
+            version.Package.Manifest.Unexpanded ?? version.Package.Manifest
+        );
         PackageContent.ThrowIfSeveral(
             version.App,
             ArtifactFiles,
@@ -164,6 +175,14 @@ internal sealed class AppLoader(AppCatalog catalog, IReadOnlyList<IFunctionRunti
 
         void Warn(string warning) => Log.WithoutEffect(Logger, version.App, warning);
     }
+
+    private static AppVersion WithManifest(AppVersion version, AppManifest manifest) =>
+        ReferenceEquals(manifest, version.Package.Manifest)
+            ? version
+            : version with
+            {
+                Package = version.Package with { Manifest = manifest },
+            };
 
     private AppRejectedException RuntimeMissing(AppVersion version)
     {

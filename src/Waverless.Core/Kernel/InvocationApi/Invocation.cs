@@ -379,6 +379,13 @@ public sealed class Invocation : IStrand
     /// <summary>Replaces a stream that a run has read from, for the next run and the history.</summary>
     internal void KeepInput(in Payload input) => _payload = input;
 
+    /// <summary>Replaces the message, and with it the payload, that the function's code sees.</summary>
+    internal void Present(EventRecord message)
+    {
+        _event = message;
+        _payload = Payload.From(message.Payload);
+    }
+
     /// <summary>Returns a copy whose input is another event of the batch.</summary>
     internal Invocation WithEvent(FunctionEvent item)
     {

@@ -27,6 +27,8 @@ public sealed class SchemaTests
             { "timer", [.. ManifestKeys.Timer] },
             { "retry", [.. ManifestKeys.Retry] },
             { "retryRule", [.. ManifestKeys.RetryRule] },
+            { "split", [.. ManifestKeys.Split] },
+            { "gather", [.. ManifestKeys.Gather] },
             { "debounce", [.. ManifestKeys.Debounce] },
             { "tool", [.. ManifestKeys.Tool] },
             { "retryOn", [.. ManifestKeys.RetryOn] },

@@ -13,6 +13,9 @@ internal interface IDeploymentRule : IPlugin
     /// <summary>Completes the grants of a confined app.</summary>
     Confinement Grant(string app, Confinement grants) => grants;
 
+    /// <summary>Translates declarations into others, and appends built-in functions.</summary>
+    AppManifest Expand(AppManifest app) => app;
+
     /// <summary>Checks the settings of the functions, also in a draft.</summary>
     void CheckFunctions(AppManifest app) { }
 

@@ -103,6 +103,9 @@ public sealed record AppManifest
     /// <summary>Set when a node loads the app. Null unless the app is confined or a script.</summary>
     internal AppBoundary? Boundary { get; init; }
 
+    /// <summary>The manifest without the node's additions, for runtimes. Null if there are none.</summary>
+    internal AppManifest? Unexpanded { get; init; }
+
     /// <summary>Limits that the app declares for its own functions.</summary>
     internal ImmutableArray<AppLimit> NamedLimits { get; init; } = [];
 

@@ -149,6 +149,17 @@ public sealed record FunctionManifest
     /// <summary>Merges the waiting events of each key. Null if every change runs the function.</summary>
     public FunctionDebounce? Debounce { get; init; }
 
+    /// <summary>Null unless the function receives large inputs in parts.</summary>
+    internal FunctionSplit? Split { get; init; }
+
+    /// <summary>Null unless the function receives shares of another function's output.</summary>
+    internal FunctionGather? Gather { get; init; }
+
+    internal bool IsStage => Split is not null || Gather is not null;
+
+    /// <summary>The function for which the node has added this one. Null if the app has its code.</summary>
+    internal string? BuiltInFor { get; init; }
+
     /// <summary>How the function is offered to agents. Null if it is not a tool.</summary>
     public ToolDeclaration? Tool { get; init; }
 

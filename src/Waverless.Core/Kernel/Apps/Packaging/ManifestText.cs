@@ -173,6 +173,19 @@ internal static class ManifestText
             Line(text, $"debounce {debounce.Quiet} {debounce.DelayMax}");
         }
 
+        if (function.Split is { } split)
+        {
+            Line(
+                text,
+                $"split {split.Size} {split.RecordSize} {split.InputMax} {split.Key} {split.Delimiter}"
+            );
+        }
+
+        if (function.Gather is { } gather)
+        {
+            Line(text, $"gather {gather.From} {gather.Shares} {gather.Output}");
+        }
+
         if (function.AllKeys is { } set)
         {
             Line(text, $"all keys {set}");

@@ -126,7 +126,10 @@ internal sealed class KeyPartitioner
     /// <summary>
     /// Returns the partition of all keys in which the partitioning placeholder has the given value.
     /// </summary>
-    public int PartitionOfValue(ReadOnlySpan<byte> value)
+    public int PartitionOfValue(ReadOnlySpan<byte> value) => PartitionOfValue(value, Count);
+
+    /// <summary>Returns the partition of a value among a number of partitions.</summary>
+    public static int PartitionOfValue(ReadOnlySpan<byte> value, int count)
     {
         // FNV-1a hash. A final step mixes the high bits into the low bits, because the partition
         // number depends mostly on the low bits.
@@ -139,7 +142,7 @@ internal sealed class KeyPartitioner
         hash ^= hash >> 33;
         hash *= 0xFF51AFD7ED558CCDUL;
         hash ^= hash >> 33;
-        return (int)(hash % (ulong)Count);
+        return (int)(hash % (ulong)count);
     }
 
     /// <summary>Returns the partition rules of an app, without duplicates.</summary>

@@ -64,7 +64,7 @@ internal sealed class AppReader
             Shares = SharesReader.Read(_context, fields["shares"]),
             Limits = seed.Limits,
             NamedLimits = [.. _context.NamedLimits],
-            Partitions = partitions ?? 1,
+            Partitions = partitions ?? manifest.Partitions,
             Quota = QuotaReader.Read(_context, fields["quota"]),
             Scheduler = SchedulerReader.Read(_context, fields["scheduler"]),
             Snapshot = ReadSnapshot(fields["snapshot"]),
@@ -117,6 +117,7 @@ internal sealed class AppReader
             Name = _name,
             Functions = functions,
             DefaultFunction = FindDefault(body),
+            Partitions = FunctionSplit.DefaultPartitionsOf(functions),
         };
         foreach (var (name, user) in _context.Conditions)
         {
@@ -151,6 +152,11 @@ internal sealed class AppReader
         )
         {
             ReportMissingFunction(name, manifest);
+        }
+
+        foreach (var (function, error) in StageRules.FindErrors(manifest))
+        {
+            _context.Errors.Add(function.Line, 1, error);
         }
 
         PartitionRules.Check(manifest, _context.Errors);

@@ -59,6 +59,8 @@ internal sealed class FunctionReader(ManifestContext context, FunctionManifest d
             Kvs = keys.Grants,
             Triggers = [.. conditions, .. keys.Triggers],
             Timer = TimerReader.Read(context, fields["timer"]),
+            Split = StageReader.ReadSplit(context, fields["split"]),
+            Gather = StageReader.ReadGather(context, fields["gather"]),
             Home = HomeReader.Read(context, fields["partition"]),
             Tenants = context.Scalars.Word(fields["tenants"], "each", "across") switch
             {

@@ -63,6 +63,8 @@ internal static class ManifestKeys
         "condition",
         "timer",
         "debounce",
+        "split",
+        "gather",
         "partition",
         "tenants",
         "tool",
@@ -129,6 +131,11 @@ internal static class ManifestKeys
     public static ImmutableArray<string> Batch { get; } = ["events", "within"];
 
     public static ImmutableArray<string> Debounce { get; } = ["quiet", "longest"];
+
+    public static ImmutableArray<string> Split { get; } =
+    ["size", "delimiter", "record_size", "input_max", "key"];
+
+    public static ImmutableArray<string> Gather { get; } = ["from", "shares", "output"];
 
     public static ImmutableArray<string> Tool { get; } = ["name", "description", "task"];
 

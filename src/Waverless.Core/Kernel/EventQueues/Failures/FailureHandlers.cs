@@ -14,6 +14,10 @@ internal static class FailureHandlers
     /// </summary>
     private static ReadOnlySpan<byte> Tag => "dead letter"u8;
 
+    /// <summary>Returns whether an event is the message for a handler of dead letters.</summary>
+    public static bool IsNotice(EventRecord record) =>
+        record.Kind == EventKind.Message && record.Key.Span.SequenceEqual(Tag);
+
     /// <summary>Adds a message for each function that handles the failure.</summary>
     /// <param name="commit">Commit that creates the dead letter.</param>
     /// <param name="catalog">Deployed functions.</param>
@@ -22,7 +26,7 @@ internal static class FailureHandlers
     public static void AddTo(Commit commit, CatalogSnapshot catalog, DeadLetter letter, long nowMs)
     {
         var failed = letter.Record;
-        if (failed.Kind == EventKind.Message && failed.Key.Span.SequenceEqual(Tag))
+        if (IsNotice(failed))
         {
             return;
         }

@@ -125,7 +125,15 @@ internal sealed class FunctionInvoker(
             return new ValueTask<InvocationResult>(refused);
         }
 
-        return function!.App.Declared.IsKeyed
+        if (function!.Manifest.Split is not null)
+        {
+            // A long upload must not keep its version loaded.
+            FunctionFinder.Leave(function, hasSlot: false);
+            Use.Mark();
+            return function.Plan.Find<IUploadReceiver>()!.ReceiveAsync(request, ct);
+        }
+
+        return function.App.Declared.IsKeyed
             ? RunKeyedAsync(function, request, ct)
             : RunAsync(function, request, ct);
     }

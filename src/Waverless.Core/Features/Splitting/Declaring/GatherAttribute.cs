@@ -1,0 +1,34 @@
+using Waverless.Apps;
+using Waverless.Runtime.Managed;
+
+namespace Waverless.Splitting;
+
+/// <summary>
+/// Runs the function once for each share of the lines that another function has returned, when that
+/// function has processed all parts of an input. Lines with the same text before their first tab are in
+/// the same share.
+/// </summary>
+/// <param name="from">Name of a function of the same app that splits or gathers.</param>
+[AttributeUsage(AttributeTargets.Method, Inherited = false)]
+public sealed class GatherAttribute(string from) : Attribute, IFunctionMark, IUnconditionalSetting
+{
+    /// <summary>Name of the function whose lines are gathered.</summary>
+    public string From { get; } = from;
+
+    /// <summary>Number of shares, from 1 to 512. Default: 64.</summary>
+    public int Shares { get; set; } = FunctionGather.SharesDefault;
+
+    /// <summary>
+    /// Pattern such as <c>index_{run}_{share}</c>, for the keys that store the function's responses.
+    /// Default: null, which stores none.
+    /// </summary>
+    public string? Output { get; set; }
+
+    void IFunctionSetting.ApplyTo(SettingTarget target)
+    {
+        if (target.Nearer.Manifest.Gather is null)
+        {
+            target.Function.GathersFrom(From, Shares, Output);
+        }
+    }
+}

@@ -1,0 +1,56 @@
+using Waverless.Invocations;
+
+namespace Waverless.Splitting;
+
+/// <summary>
+/// Starts and follows the runs of functions that <see cref="SplitAttribute">split</see> their input.
+/// Thread-safe.
+/// </summary>
+/// <remarks>
+/// Each <c>function</c> is the address of the function that splits, such as <c>index/map</c>. The methods
+/// join no transaction. They throw <see cref="InvocationRefusedException"/> if the function does not exist
+/// or does not split, if a name is not valid, or if the store is unavailable.
+/// </remarks>
+public interface ISplitRuns
+{
+    /// <summary>Starts a run, and returns when all parts of the input are stored.</summary>
+    /// <param name="function">Address of the function.</param>
+    /// <param name="input">The input. The first parts run while it is being read.</param>
+    /// <param name="name">
+    /// Name of the run: 1 to 80 letters, digits or hyphens in ASCII. Null to generate a name.
+    /// </param>
+    /// <param name="ct">Stops reading the input, which fails the run.</param>
+    /// <exception cref="InvocationRefusedException">
+    /// <c>Conflict</c>: a run with this name has not ended. With other statuses, the input could not be
+    /// split, and the run fails.
+    /// </exception>
+    ValueTask<SplitRun> StartAsync(
+        string function,
+        Stream input,
+        string? name = null,
+        CancellationToken ct = default
+    );
+
+    /// <summary>Returns the latest run with a name, or null. An ended run is kept for 7 days.</summary>
+    /// <param name="function">Address of the function.</param>
+    /// <param name="name">Name of the run.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    ValueTask<SplitRun?> GetAsync(string function, string name, CancellationToken ct = default);
+
+    /// <summary>Returns the runs of a function in the order of their names.</summary>
+    /// <param name="function">Address of the function.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    IAsyncEnumerable<SplitRun> ListAsync(string function, CancellationToken ct = default);
+
+    /// <summary>Waits until a run with this name exists and has ended, in any state.</summary>
+    /// <param name="function">Address of the function.</param>
+    /// <param name="name">Name of the run.</param>
+    /// <param name="ct">Ends the wait. The run continues.</param>
+    ValueTask<SplitRun> WaitAsync(string function, string name, CancellationToken ct = default);
+
+    /// <summary>Requests that a run ends. Returns false if no such run is receiving or running.</summary>
+    /// <param name="function">Address of the function.</param>
+    /// <param name="name">Name of the run.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    ValueTask<bool> CancelAsync(string function, string name, CancellationToken ct = default);
+}

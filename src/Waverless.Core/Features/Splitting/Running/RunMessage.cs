@@ -1,0 +1,123 @@
+using System.Globalization;
+using System.Text.Json;
+using Waverless.Kv;
+
+namespace Waverless.Splitting;
+
+/// <summary>The invocation for one part or share, as the payload of its stored message.</summary>
+internal sealed record StageTask
+{
+    public required RunId Run { get; init; }
+
+    public required string Function { get; init; }
+
+    /// <summary>Number of the part or share, starting at 0.</summary>
+    public required int Number { get; init; }
+
+    /// <summary>The partition key of the task's keys.</summary>
+    public required int Slot { get; init; }
+
+    /// <summary>Size of the task's input.</summary>
+    public required long Bytes { get; init; }
+
+    /// <summary>Number of slots that can contain the share. Null for a part.</summary>
+    public int? SourceSlots { get; init; }
+
+    /// <summary>The step that gathers the response. Null if there is none.</summary>
+    public RunStep? Next { get; init; }
+
+    /// <summary>Key for the response. Null if it is not stored.</summary>
+    public string? Output { get; init; }
+
+    /// <summary>Returns null if the payload is not a task.</summary>
+    public static StageTask? Decode(ReadOnlySpan<byte> payload)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(payload, SplitJson.Default.StageTask);
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Opens the task in a batch of its slot, unless the task exists.</summary>
+    public KvBatch AddTo(KvBatch batch, MessageOptions options)
+    {
+        var marker = KvKey.FromString(SplitKeys.Marker(this));
+        var payload = JsonSerializer.SerializeToUtf8Bytes(this, SplitJson.Default.StageTask);
+        var inSlot = options with { PartitionKey = Slot.ToString(CultureInfo.InvariantCulture) };
+        return batch.RequireAbsent(marker).Set(marker, []).Enqueue(Function, payload, inSlot);
+    }
+}
+
+/// <summary>Kind of a <see cref="RunMessage"/>. The values are part of the stored format.</summary>
+internal enum RunMessageKind
+{
+    /// <summary>To the run: all parts are stored.</summary>
+    Received = 1,
+
+    /// <summary>To the run: a task has committed.</summary>
+    Done = 2,
+
+    /// <summary>To the run: the input or a task has failed.</summary>
+    Failed = 3,
+
+    /// <summary>To the run: a user cancels it.</summary>
+    Cancel = 4,
+
+    /// <summary>To the run: a slot has no keys left.</summary>
+    Cleaned = 5,
+
+    /// <summary>To a slot: open a task.</summary>
+    Open = 6,
+
+    /// <summary>To a slot: remove the keys of the run, and report that.</summary>
+    Clean = 7,
+
+    /// <summary>To a slot: remove keys that were written after the run had ended.</summary>
+    CleanLate = 8,
+}
+
+/// <summary>A message to the coordinator, in the partition of a run or of a slot.</summary>
+internal sealed record RunMessage(RunMessageKind Kind, RunId Run)
+{
+    /// <summary>The receiving slot, or the slot of the sending task. Null if there is neither.</summary>
+    public int? Slot { get; init; }
+
+    public StageTask? Task { get; init; }
+
+    public int? Parts { get; init; }
+
+    public long? InputBytes { get; init; }
+
+    /// <summary>Bytes that a task has produced for each share of the next step.</summary>
+    public int[]? ShareBytes { get; init; }
+
+    public RunFailure? Failure { get; init; }
+
+    public static RunMessage Decode(ReadOnlySpan<byte> payload) =>
+        JsonSerializer.Deserialize(payload, SplitJson.Default.RunMessage)!;
+
+    public static RunMessage Failed(StageTask task, string error) =>
+        new(RunMessageKind.Failed, task.Run)
+        {
+            Slot = task.Slot,
+            Failure = new(error, task.Function, task.Number),
+        };
+
+    /// <summary>Adds the message to a batch. The messages to one run or slot keep their order.</summary>
+    public KvBatch AddTo(KvBatch batch, MessageOptions? options = null)
+    {
+        var isForSlot = Kind >= RunMessageKind.Open;
+        var key = isForSlot ? Slot!.Value.ToString(CultureInfo.InvariantCulture) : Run.Name;
+        var routed = (options ?? MessageOptions.Default) with
+        {
+            PartitionKey = key,
+            OrderingKey = $"{Run.Token}/{key}",
+        };
+        var payload = JsonSerializer.SerializeToUtf8Bytes(this, SplitJson.Default.RunMessage);
+        return batch.Enqueue(SplitKeys.CoordinatorOf(Run.Function), payload, routed);
+    }
+}

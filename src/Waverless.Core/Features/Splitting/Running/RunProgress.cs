@@ -1,0 +1,123 @@
+using Waverless.Apps;
+using Waverless.Kv;
+
+namespace Waverless.Splitting;
+
+/// <summary>Applies a message to the record of a run, and adds the effects to a batch.</summary>
+internal readonly struct RunProgress(
+    RunRecord run,
+    AppManifest app,
+    KvBatch batch,
+    DateTimeOffset now
+)
+{
+    public void Apply(RunMessage message)
+    {
+        switch (message.Kind)
+        {
+            case RunMessageKind.Received when run.State == SplitRunState.Receiving:
+                run.SetInput(message);
+                Advance();
+                break;
+            case RunMessageKind.Done:
+                Count(message.ShareBytes);
+                Advance();
+                break;
+            case RunMessageKind.Failed:
+                Fail(message.Failure!);
+                break;
+            case RunMessageKind.Cancel:
+                End(SplitRunState.Cancelled);
+                break;
+            case RunMessageKind.Cleaned:
+                run.SlotsLeft--;
+                break;
+        }
+
+        Save();
+    }
+
+    private void Count(int[]? shareBytes)
+    {
+        var step = run.Steps[run.Current];
+        run.Steps[run.Current] = step with { Done = step.Done + 1 };
+        if (shareBytes is null)
+        {
+            return;
+        }
+
+        run.ShareBytes ??= new long[shareBytes.Length];
+        foreach (var (share, bytes) in shareBytes.Index())
+        {
+            run.ShareBytes[share] += bytes;
+        }
+    }
+
+    /// <summary>Opens the tasks of the next step if the current step is complete.</summary>
+    private void Advance()
+    {
+        if (run.Steps[run.Current].Done != run.Steps[run.Current].Total)
+        {
+            return;
+        }
+
+        if (run.Steps.ElementAtOrDefault(run.Current + 1) is not { } next)
+        {
+            End(SplitRunState.Succeeded);
+            return;
+        }
+
+        if (!IsDeclared(next.Function))
+        {
+            Fail(new("A deployment has removed the function from the chain.", next.Function));
+            return;
+        }
+
+        run.Current++;
+        for (var share = 0; share < next.Total; share++)
+        {
+            var task = run.TaskOf(run.Current, share, run.ShareBytes?[share] ?? 0);
+            new RunMessage(RunMessageKind.Open, run.Id) { Slot = task.Slot, Task = task }.AddTo(
+                batch
+            );
+        }
+
+        run.ShareBytes = null;
+    }
+
+    private bool IsDeclared(string function) =>
+        StageRules.ChainOf(app, app.Find(run.Id.Function)!).Any(stage => stage.Name == function);
+
+    private void Fail(RunFailure failure)
+    {
+        run.Failure = failure;
+        End(SplitRunState.Failed);
+    }
+
+    private void End(SplitRunState outcome)
+    {
+        run.State = SplitRunState.Ending;
+        run.Outcome = outcome;
+        run.ShareBytes = null;
+        run.SlotsLeft = Enumerable.Range(0, run.Current + 1).Max(run.SlotsOf);
+        batch.Delete(KvKey.FromString(SplitKeys.Lease(run.Id)));
+        for (var slot = 0; slot < run.SlotsLeft; slot++)
+        {
+            new RunMessage(RunMessageKind.Clean, run.Id) { Slot = slot }.AddTo(batch);
+        }
+    }
+
+    private void Save()
+    {
+        var key = KvKey.FromString(SplitKeys.Record(run.Id.Function, run.Id.Name));
+        if (run is not { State: SplitRunState.Ending, SlotsLeft: 0 })
+        {
+            batch.Set(key, run.Encode());
+            return;
+        }
+
+        run.State = run.Outcome;
+        run.EndedAt = now;
+        batch.Set(key, run.Encode(), RunRecord.Retention);
+    }
+}

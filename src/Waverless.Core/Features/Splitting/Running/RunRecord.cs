@@ -1,0 +1,133 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Waverless.Splitting;
+
+/// <summary>Identifies a run.</summary>
+/// <param name="Function">Name of the function that splits.</param>
+/// <param name="Name">Name of the run, which a later run can use again.</param>
+/// <param name="Token">Text that no other run has.</param>
+internal sealed record RunId(string Function, string Name, string Token);
+
+/// <summary>One function of a run, as it was declared when the run began.</summary>
+/// <param name="Function">Name of the function.</param>
+/// <param name="Total">Number of its tasks. Null while the input is arriving.</param>
+/// <param name="Output">Pattern of the keys for its responses. Null if they are not stored.</param>
+/// <param name="Done">Number of tasks that have committed.</param>
+internal sealed record RunStep(
+    string Function,
+    int? Total = null,
+    string? Output = null,
+    int Done = 0
+);
+
+/// <summary>The stored state of a run. After its creation, only the coordinator changes it.</summary>
+internal sealed class RunRecord
+{
+    public static readonly TimeSpan Retention = TimeSpan.FromDays(7);
+
+    public required RunId Id { get; init; }
+
+    /// <summary>Identifies the stored value that is split, and its boundaries. Null for an upload.</summary>
+    public string? Source { get; init; }
+
+    public required RunStep[] Steps { get; init; }
+
+    public required DateTimeOffset StartedAt { get; init; }
+
+    public SplitRunState State { get; set; }
+
+    /// <summary>The state that follows <see cref="SplitRunState.Ending"/>.</summary>
+    public SplitRunState Outcome { get; set; }
+
+    /// <summary>Index of the step whose tasks are running.</summary>
+    public int Current { get; set; }
+
+    /// <summary>Bytes that the current step has produced for each share of the next step.</summary>
+    public long[]? ShareBytes { get; set; }
+
+    /// <summary>Number of slots whose keys have not yet been removed.</summary>
+    public int SlotsLeft { get; set; }
+
+    public long InputBytes { get; set; }
+
+    public DateTimeOffset? EndedAt { get; set; }
+
+    public RunFailure? Failure { get; set; }
+
+    [JsonIgnore]
+    public bool IsActive => State < SplitRunState.Ending;
+
+    public static RunRecord Decode(ReadOnlySpan<byte> bytes) =>
+        JsonSerializer.Deserialize(bytes, SplitJson.Default.RunRecord)!;
+
+    public byte[] Encode() =>
+        JsonSerializer.SerializeToUtf8Bytes(this, SplitJson.Default.RunRecord);
+
+    public void SetInput(RunMessage received)
+    {
+        State = SplitRunState.Running;
+        Steps[0] = Steps[0] with { Total = received.Parts };
+        InputBytes = received.InputBytes!.Value;
+    }
+
+    /// <summary>Returns the number of slots in which the tasks of a step can run.</summary>
+    public int SlotsOf(int step) =>
+        step == 0
+            ? Math.Min(Steps[0].Total ?? int.MaxValue, SplitKeys.PartSlots)
+            : Steps[step].Total!.Value;
+
+    public StageTask TaskOf(int step, int number, long bytes) =>
+        new()
+        {
+            Run = Id,
+            Function = Steps[step].Function,
+            Number = number,
+            Slot = step == 0 ? number % SplitKeys.PartSlots : number,
+            Bytes = bytes,
+            SourceSlots = step == 0 ? null : SlotsOf(step - 1),
+            Next = Steps.ElementAtOrDefault(step + 1),
+            Output = Steps[step].Output is { } pattern
+                ? SplitKeys.Output(pattern, Id.Name, number)
+                : null,
+        };
+
+    public SplitRun ToRun() =>
+        new()
+        {
+            Name = Id.Name,
+            State = State,
+            Stages =
+            [
+                .. Steps.Select(step => new SplitProgress(step.Function, step.Done, step.Total)),
+            ],
+            InputBytes = InputBytes,
+            StartedAt = StartedAt,
+            EndedAt = EndedAt,
+            Error = Failure?.Error,
+            FailedFunction = Failure?.Function,
+            FailedPart = Failure?.Part,
+            Outputs =
+                State == SplitRunState.Succeeded
+                && Steps[^1] is { Output: { } pattern, Total: { } shares }
+                    ?
+                    [
+                        .. Enumerable
+                            .Range(0, shares)
+                            .Select(share => SplitKeys.Output(pattern, Id.Name, share)),
+                    ]
+                    : [],
+        };
+}
+
+/// <summary>Why a run has failed, with the task that has failed if there is one.</summary>
+internal sealed record RunFailure(string Error, string? Function = null, int? Part = null);
+
+[JsonSourceGenerationOptions(
+    JsonSerializerDefaults.Web,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
+)]
+[JsonSerializable(typeof(RunRecord))]
+[JsonSerializable(typeof(RunMessage))]
+[JsonSerializable(typeof(SplitRun))]
+internal sealed partial class SplitJson : JsonSerializerContext;

@@ -1,0 +1,152 @@
+using System.Buffers;
+using Waverless.Apps;
+using Waverless.Concurrency;
+using Waverless.Invocations;
+using Waverless.Kv;
+
+namespace Waverless.Splitting;
+
+/// <summary>Reads and writes one function's runs, outside of any transaction. Thread-safe.</summary>
+/// <remarks>Each method throws <see cref="InvocationRefusedException"/> if the store fails.</remarks>
+internal sealed class RunStore(
+    AppKvStore store,
+    AppManifest app,
+    FunctionManifest function,
+    TimeProvider delays,
+    Func<string> nextToken
+)
+{
+    /// <summary>Time for which a commit is repeated while its partition is unavailable.</summary>
+    public static readonly TimeSpan CommitTimeout = TimeSpan.FromMinutes(1);
+
+    private static readonly Backoff RetryDelays = new(
+        TimeSpan.FromMilliseconds(20),
+        TimeSpan.FromSeconds(1)
+    );
+
+    public FunctionManifest Function => function;
+
+    public TimeProvider Delays => delays;
+
+    public int ValueBytesMax => store.Commits.Limits.ValueBytesMax;
+
+    /// <summary>Returns the record of a new run, which is not yet stored.</summary>
+    public RunRecord Create(string? name, string? source)
+    {
+        var token = nextToken();
+        var steps = StageRules
+            .ChainOf(app, function)
+            .Select(stage => new RunStep(
+                stage.Name,
+                stage.Gather?.Shares,
+                stage.Gather?.Output?.Text
+            ));
+        return new()
+        {
+            Id = new(function.Name, name ?? token, token),
+            Source = source,
+            Steps = [.. steps],
+            StartedAt = store.Commits.Now,
+        };
+    }
+
+    /// <summary>Stores a new run with further changes. Returns false if its name is in use.</summary>
+    public async ValueTask<bool> TryAddAsync(RunRecord run, KvBatch batch, CancellationToken ct)
+    {
+        var key = KeyOf(run.Id.Name);
+        var (earlier, revision) = await ReadAsync(run.Id.Name, ct);
+        if (earlier is { State: <= SplitRunState.Ending })
+        {
+            return false;
+        }
+
+        if (earlier is null)
+        {
+            batch.RequireAbsent(key);
+        }
+        else
+        {
+            batch.RequireRevision(key, revision);
+        }
+
+        // The condition also fails if an attempt with an unknown result has stored the run.
+        return await TryCommitAsync(batch.Set(key, run.Encode()), ct)
+            || (await ReadAsync(run.Id.Name, ct)).Run?.Id == run.Id;
+    }
+
+    public async ValueTask<(RunRecord? Run, ulong Revision)> ReadAsync(
+        string name,
+        CancellationToken ct
+    )
+    {
+        var key = KeyOf(name);
+        var value = new ArrayBufferWriter<byte>();
+        try
+        {
+            var read = await store.GetAsync(key, value, ct);
+            return (read.Found ? RunRecord.Decode(value.WrittenSpan) : null, read.Number);
+        }
+        catch (StorageException failure)
+        {
+            throw CommitFailures.ToException(failure);
+        }
+    }
+
+    /// <summary>Reads the first runs from a key on, in all partitions.</summary>
+    public async ValueTask<KvPage> ScanAsync(KvKey? from, CancellationToken ct)
+    {
+        var all = KvRange.Prefix(SplitKeys.Record(function.Name, ""));
+        var layout = (await store.GetLayoutsAsync(ct)).Stored;
+        try
+        {
+            return await MergedScan.ReadPageAsync(
+                layout,
+                [.. Enumerable.Range(0, layout.Count)],
+                from is { } next ? all.ContinueAt(next) : all,
+                store.Commits.Limits,
+                (number, range) => store.Open(layout, number, ct).ScanAsync(range)
+            );
+        }
+        catch (StorageException failure)
+        {
+            throw CommitFailures.ToException(failure);
+        }
+    }
+
+    /// <summary>Commits a batch that can be repeated. Returns false if a condition is not met.</summary>
+    public async ValueTask<bool> TryCommitAsync(KvBatch batch, CancellationToken ct)
+    {
+        var poll = new Poll(delays, RetryDelays) { Timeout = CommitTimeout };
+        var result = await poll.RepeatAsync(() => store.CommitAsync(batch, ct), IsFinal, ct);
+        return result.Status is CommitStatus.Committed or CommitStatus.ConditionFailed
+            ? result.IsCommitted
+            : throw CommitFailures.ToException(result, result.Reason!);
+
+        static bool IsFinal(CommitResult result) =>
+            result
+                is not (
+                    { Status: CommitStatus.Unknown }
+                    or { Rejection: CommitRejection.Unavailable or CommitRejection.Overloaded }
+                );
+    }
+
+    /// <summary>Sends a message that can be repeated, from the partition of its run.</summary>
+    public async ValueTask SendAsync(
+        RunMessage message,
+        MessageOptions? options,
+        CancellationToken ct
+    ) =>
+        await TryCommitAsync(
+            message.AddTo(new KvBatch().RequirePresent(KeyOf(message.Run.Name)), options),
+            ct
+        );
+
+    private KvKey KeyOf(string name) =>
+        SplitKeys.IsName(name)
+            ? KvKey.FromString(SplitKeys.Record(function.Name, name))
+            : throw new InvocationRefusedException(
+                InvocationStatus.BadPayload,
+                $"The name of the run is not valid; expected 1 to {SplitKeys.NameLengthMax} "
+                    + "ASCII letters, digits or hyphens."
+            );
+}

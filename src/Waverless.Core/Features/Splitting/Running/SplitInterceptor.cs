@@ -1,0 +1,112 @@
+using Waverless.Apps;
+using Waverless.Events;
+using Waverless.Invocations;
+using Waverless.Kv;
+
+namespace Waverless.Splitting;
+
+/// <summary>Runs the built-in functions, and gives the functions of a chain their parts and shares.</summary>
+internal sealed class SplitInterceptor(NodeSplitRuns runs) : IRunInterceptor
+{
+    private static readonly Throttle UntilRunHasEnded = Throttle.FromMs(1_000, isRequested: true);
+
+    public bool AppliesTo(DeployedFunction function) =>
+        function.Manifest is { IsStage: true } or { BuiltInFor: not null };
+
+    public async ValueTask<InvocationResult> InvokeAsync(RunChain rest, CancellationToken ct)
+    {
+        var host = rest.Host;
+        var call = rest.Run.Call;
+        try
+        {
+            return (call.Function.BuiltInFor, call.Event) switch
+            {
+                // Host code, such as a test, can call a function that gathers with an input of its own.
+                (null, null) => await rest.InvokeAsync(ct),
+                (null, { } message) => await RunTaskAsync(rest, message, ct),
+                (_, null) => InvocationResult.Fail(
+                    InvocationStatus.NotCallable,
+                    $"'{call.Address}' is built in, and cannot be called."
+                ),
+                (var first, { } cause) when call.Address.Function == SplitKeys.SplitterOf(first) =>
+                    await Wait(host, SplitValueAsync(host, first, cause, ct)),
+                (_, { } cause) => await Wait(host, new RunCoordinator(host, ct).RunAsync(cause)),
+            };
+        }
+        catch (InvocationRefusedException refused)
+        {
+            return InvocationResult.Fail(refused.Status, refused.Message);
+        }
+        catch (StorageException failure)
+        {
+            return InvocationResult.Fail(CommitFailures.StatusOf(failure), failure.Message);
+        }
+        catch (KvWriteException refusal)
+        {
+            return CommitFailures.ToResult(refusal);
+        }
+        catch (OperationCanceledException) when (ct.IsCancellationRequested)
+        {
+            return CallRejection.Cancelled(call.Address);
+        }
+    }
+
+    private static async ValueTask<InvocationResult> RunTaskAsync(
+        RunChain rest,
+        EventRecord message,
+        CancellationToken ct
+    )
+    {
+        var host = rest.Host;
+        var call = rest.Run.Call;
+        if (StageTask.Decode(message.Payload.Span) is not { } task)
+        {
+            return InvocationResult.Fail(
+                InvocationStatus.BadPayload,
+                $"'{call.Address}' takes only the parts of a run. Start a run in place of a message or job."
+            );
+        }
+
+        var stage = new StageInvocation(host, task, ct);
+        if (await Wait(host, stage.LoadAsync()) is not { } input)
+        {
+            return InvocationResult.Completed();
+        }
+
+        InvocationResult result;
+        call.Present(message with { Payload = input });
+        try
+        {
+            result = await rest.InvokeAsync(ct);
+        }
+        finally
+        {
+            call.Present(message);
+        }
+
+        return result.IsCompleted ? await Wait(host, stage.StoreAsync(result)) : result;
+    }
+
+    private async ValueTask<InvocationResult> SplitValueAsync(
+        InvocationHost host,
+        string function,
+        EventRecord cause,
+        CancellationToken ct
+    )
+    {
+        var app = host.Run.Function.App.Manifest;
+        var store = runs.StoreOf(app, app.Find(function)!);
+        var name = SplitKeys.NameIn(store.Function.Split!.Key!, cause.LocalKey.Span);
+        var context = host.Run.Call.Inherited;
+        var splitter = new Splitter(store, new() { Baggage = context.Baggage });
+
+        using var value = await host.OpenBlobReadAsync(new KvKey(cause.LocalKey), ct);
+        return await splitter.TrySplitValueAsync(value, name, ct)
+            ? InvocationResult.Completed()
+            : UntilRunHasEnded.ToResult($"The earlier run '{name}' has not ended.");
+    }
+
+    // The code of a synchronous runtime must run on the guest thread on which the invocation began.
+    private static ValueTask<T> Wait<T>(InvocationHost host, ValueTask<T> work) =>
+        host.Run.Function.App.Traits.RunsSynchronously ? new(host.Wait(work)) : work;
+}

@@ -1,0 +1,177 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Json;
+using Waverless.Invocations;
+using Waverless.Kv;
+
+namespace Waverless.Splitting;
+
+/// <summary>Loads the input of a task for its function, and commits the function's response.</summary>
+internal sealed class StageInvocation(InvocationHost host, StageTask task, CancellationToken ct)
+{
+    private readonly KvKey _marker = KvKey.FromString(SplitKeys.Marker(task));
+    private readonly KvBatch _batch = new();
+
+    private int ValueBytesMax => host.Run.Commits.Limits.ValueBytesMax;
+
+    /// <summary>Returns the input. Null if the function must not run.</summary>
+    public async ValueTask<byte[]?> LoadAsync()
+    {
+        var marker = await host.GetAsync(_marker, new ArrayBufferWriter<byte>(), ct);
+        if (marker is not { Found: true, Length: 0 })
+        {
+            return null;
+        }
+
+        _batch.RequireRevision(_marker, marker.Number);
+        var bodyMax = host.Run.Function.Manifest.Limits.Body;
+        if (task.Bytes > bodyMax)
+        {
+            var advice = task.SourceSlots is null ? "Raise" : "Raise the number of shares, or";
+            await FailRunAsync(
+                $"The input has {task.Bytes} bytes; expected at most {bodyMax}. {advice} 'limits: body'."
+            );
+            return null;
+        }
+
+        var entries = await ReadEntriesAsync();
+        var foundBytes = entries.Sum(entry => (long)entry.Value.Length);
+        if (foundBytes != task.Bytes)
+        {
+            // If the keys are missing because the run is ending, the coordinator ignores the message.
+            await FailRunAsync(
+                $"The store has {foundBytes} of the input's {task.Bytes} bytes. Start the run again."
+            );
+            return null;
+        }
+
+        if (task.SourceSlots is null)
+        {
+            entries.ForEach(entry => _batch.Delete(entry.Key));
+        }
+
+        return Concatenate(entries);
+    }
+
+    /// <summary>Commits the response with the end of the task.</summary>
+    public async ValueTask<InvocationResult> StoreAsync(InvocationResult result)
+    {
+        if (result.HttpStatus >= 400)
+        {
+            return InvocationResult.Fail(
+                InvocationStatus.Failed,
+                $"The function responded with status {result.HttpStatus}."
+            );
+        }
+
+        var response = BodyOf(result);
+        if (task is { Next: null, Output: null } && !response.IsEmpty)
+        {
+            await FailRunAsync(
+                "Nothing receives the function's response. Add a function that gathers it, or an output."
+            );
+            return InvocationResult.Completed();
+        }
+
+        if (task.Output is { } output)
+        {
+            await AddOutputAsync(KvKey.FromString(output), response);
+        }
+
+        var shareBytes = task.Next is { } next ? AddShares(next, response.Span) : null;
+        await CommitAsync(
+            new(RunMessageKind.Done, task.Run) { Slot = task.Slot, ShareBytes = shareBytes }
+        );
+        return result;
+    }
+
+    private async ValueTask<List<KvEntry>> ReadEntriesAsync()
+    {
+        var entries = new List<KvEntry>();
+        var slots = task.SourceSlots is { } count ? Enumerable.Range(0, count) : [task.Slot];
+        var missingBytes = task.Bytes;
+        foreach (var slot in slots.TakeWhile(_ => missingBytes > 0))
+        {
+            var prefix = SplitKeys.Input(task.Run, slot, task.Function, task.Number);
+            var partition = host.Layouts.Stored.IdOf(Encoding.UTF8.GetBytes(prefix));
+            for (KvRange? rest = KvRange.Prefix(prefix); rest is { } range; )
+            {
+                // The values never change, so the transaction does not have to check them.
+                var page = await host.ScanAsync(partition, range, isDetached: true, ct);
+                entries.AddRange(page.Entries);
+                missingBytes -= page.Entries.Sum(entry => entry.Value.Length);
+                rest = page.Next is { } next ? range.ContinueAt(next) : null;
+            }
+        }
+
+        return entries;
+    }
+
+    /// <summary>Joins the values in the order of the tasks that have produced them.</summary>
+    private byte[] Concatenate(List<KvEntry> entries)
+    {
+        entries.Sort(static (one, other) => SourceOf(one).SequenceCompareTo(SourceOf(other)));
+        var input = GC.AllocateUninitializedArray<byte>((int)task.Bytes);
+        var position = 0;
+        foreach (var entry in entries)
+        {
+            entry.Value.CopyTo(input.AsMemory(position));
+            position += entry.Value.Length;
+        }
+
+        return input;
+
+        static ReadOnlySpan<byte> SourceOf(KvEntry entry) =>
+            entry.Key.Span[entry.Key.Span.LastIndexOf((byte)'/')..];
+    }
+
+    private ReadOnlyMemory<byte> BodyOf(in InvocationResult result)
+    {
+        if (!host.Run.Function.App.Traits.ReturnsJson || result.Body.IsEmpty)
+        {
+            return result.Body;
+        }
+
+        using var json = JsonDocument.Parse(result.Body);
+        return json.RootElement.ValueKind switch
+        {
+            JsonValueKind.String => Encoding.UTF8.GetBytes(json.RootElement.GetString()!),
+            JsonValueKind.Null => default,
+            _ => result.Body,
+        };
+    }
+
+    private int[] AddShares(RunStep next, ReadOnlySpan<byte> lines)
+    {
+        var shares = Shuffle.Divide(lines, next.Total!.Value);
+        foreach (var (number, share) in shares.Index())
+        {
+            if (share is not null)
+            {
+                var prefix = SplitKeys.Input(task.Run, task.Slot, next.Function, number);
+                _batch.AddInput(prefix, task.Number, share.WrittenSpan, ValueBytesMax);
+            }
+        }
+
+        return Array.ConvertAll(shares, share => share?.WrittenCount ?? 0);
+    }
+
+    private async ValueTask AddOutputAsync(KvKey key, ReadOnlyMemory<byte> response)
+    {
+        if (response.Length <= ValueBytesMax)
+        {
+            _batch.Set(key, response.Span);
+            return;
+        }
+
+        await using var writer = await host.OpenBlobWriteAsync(key, ct);
+        await writer.WriteAsync(response, ct);
+        _batch.SetBlob(await writer.CompleteAsync(ct));
+    }
+
+    private ValueTask FailRunAsync(string error) => CommitAsync(RunMessage.Failed(task, error));
+
+    // The condition on the marker fails if the run has ended meanwhile. The batch then has no effect.
+    private async ValueTask CommitAsync(RunMessage report) =>
+        await host.CommitAsync(report.AddTo(_batch.Set(_marker, "done"u8)), ct);
+}

@@ -1,0 +1,87 @@
+using System.Collections.Immutable;
+using System.Text;
+
+namespace Waverless.Apps;
+
+/// <summary>The manifest key <c>split</c>: the function receives large inputs in parts.</summary>
+internal sealed record FunctionSplit
+{
+    public const int SizeDefault = 1 << 20;
+    public const int SizeMax = 8 << 20;
+    public const int DelimiterBytesMax = 16;
+    public const long InputMaxDefault = 64L << 30;
+
+    private const int PartitionsDefault = 64;
+
+    /// <summary>Size of a part in bytes. A longer record is a part of its own.</summary>
+    public int Size { get; init; } = SizeDefault;
+
+    /// <summary>Text that ends a record. Null for a line feed, or for records of a fixed size.</summary>
+    public string? Delimiter { get; init; }
+
+    /// <summary>Size of each record in bytes. Null if a delimiter ends the records.</summary>
+    public int? RecordSize { get; init; }
+
+    /// <summary>Maximum size of one input in bytes.</summary>
+    public long InputMax { get; init; } = InputMaxDefault;
+
+    /// <summary>Keys whose values are inputs. Null if inputs come only from calls.</summary>
+    public KeyPattern? Key { get; init; }
+
+    /// <summary>Returns the number of partitions of an app that declares none.</summary>
+    /// <remarks>With several partitions, an ordering key would move a message away from its data.</remarks>
+    public static int DefaultPartitionsOf(ImmutableArray<FunctionManifest> functions) =>
+        functions.Any(function => function.Split is not null)
+        && functions.All(function => function.IsStage || !function.Messages)
+            ? PartitionsDefault
+            : 1;
+
+    /// <summary>Returns what is wrong with the values. Null if they are valid.</summary>
+    public string? FindError() =>
+        this switch
+        {
+            { Size: < 1 or > SizeMax } => $"The size of a part is {Size}; expected 1 B to 8 MiB",
+            { InputMax: < 1 } => $"The largest input is {InputMax} bytes; expected at least 1",
+            { Delimiter: not null, RecordSize: not null } =>
+                "Records have both a delimiter and a size; expected one of them",
+            { RecordSize: < 1 or > SizeMax } =>
+                $"The size of a record is {RecordSize}; expected 1 B to 8 MiB",
+            { Delimiter: { } text }
+                when Encoding.UTF8.GetByteCount(text) is 0 or > DelimiterBytesMax =>
+                $"The delimiter is empty or too long; expected 1 to {DelimiterBytesMax} bytes",
+            { Key: { } key } when !HasPlainPlaceholders(key, 1) =>
+                $"The key '{key}' cannot name a run; expected a key of this app with one {{}}",
+            _ => null,
+        };
+
+    /// <summary>Returns whether a pattern of the own app has this many placeholders, all <c>{}</c>.</summary>
+    public static bool HasPlainPlaceholders(KeyPattern pattern, int count) =>
+        pattern.App is null
+        && pattern.PlaceholderCount == count
+        && !pattern.Text.EndsWith("{*}", StringComparison.Ordinal);
+}
+
+/// <summary>The manifest key <c>gather</c>: the function receives a share of another's output.</summary>
+/// <param name="From">Name of a function with <c>split</c> or <c>gather</c>.</param>
+internal sealed record FunctionGather(string From)
+{
+    public const int SharesDefault = 64;
+    public const int SharesMax = 512;
+
+    public int Shares { get; init; } = SharesDefault;
+
+    /// <summary>Keys for the responses, by run and share. Null if they are not stored.</summary>
+    public KeyPattern? Output { get; init; }
+
+    /// <inheritdoc cref="FunctionSplit.FindError"/>
+    public string? FindError() =>
+        this switch
+        {
+            { Shares: < 1 or > SharesMax } =>
+                $"The number of shares is {Shares}; expected 1 to {SharesMax}",
+            { Output: { } output } when !FunctionSplit.HasPlainPlaceholders(output, 2) =>
+                $"The output '{output}' is not valid; expected a key of this app with one {{}} for the run "
+                    + "and one for the share",
+            _ => null,
+        };
+}

@@ -1,0 +1,110 @@
+using Waverless.Cluster.Messages;
+using Waverless.Simulation;
+using Waverless.Simulation.Clusters;
+using Waverless.Simulation.Databases;
+
+namespace Waverless.Splitting;
+
+[ExpectsLog(Faults.Peers | Faults.Store | Faults.Database)]
+public sealed class SplitSimulationTests(ITestOutputHelper output)
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_run_is_exact_under_crashes_moves_repartitioning_and_deployments(
+        bool hasDatabase
+    ) => SimSeeds.Run(quick: 3, full: 100, seed => Simulate(seed, hasDatabase));
+
+    [DeepRunFact]
+    public void The_messages_for_a_part_do_not_grow_with_the_workers()
+    {
+        var few = CountMessagesPerPart(workers: 10);
+        var many = CountMessagesPerPart(workers: 100);
+
+        output.WriteLine(
+            $"Messages per part: {few:F1} with 10 workers, {many:F1} with 100 ({many / few:F2}x)"
+        );
+        Assert.InRange(many / few, 0, 1.2);
+    }
+
+    private static void Simulate(int seed, bool hasDatabase)
+    {
+        var sim = new ClusterSim(seed, 3, hasDatabase ? loop => new SimDatabase(loop) : null)
+        {
+            Moves = !hasDatabase,
+            Depots = true,
+        };
+        var random = sim.Loop.Random;
+        var text = WordCount.Text(lines: 400, seed);
+        sim.Run(async () =>
+        {
+            await sim.DeployAsync(sim.Nodes[1], Version(partitions: 8));
+            await sim.Nodes[1].SetAsync("words", "text_stored", text);
+            await sim.Nodes[1].StartAsync(WordCount.StreamOf(text), "uploaded");
+            for (var round = 0u; round < 6; round++)
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(random.Next(2_000)), sim.Loop.Clock);
+                await InjectFaultAsync(round);
+            }
+
+            foreach (var name in (string[])["stored", "uploaded"])
+            {
+                var run = await sim.Nodes[1].WaitAsync(name);
+                await sim.Nodes[1].AssertCountedAsync(run, text);
+                Assert.All(run.Stages, stage => Assert.Equal(stage.Total, stage.Done));
+            }
+
+            Assert.Empty(await sim.Nodes[1].IntermediateKeysAsync());
+        });
+
+        async Task InjectFaultAsync(uint round)
+        {
+            switch (random.Next(4))
+            {
+                case 0 when !hasDatabase:
+                    await sim.JoinAsync(4 + round);
+                    break;
+                case 1:
+                    await sim.ConvergedAsync();
+                    await sim.DeployAsync(sim.Nodes[1], Version(random.Next(1, 20)));
+                    break;
+                default:
+                    var victim = (uint)random.Next(2, 4);
+                    sim.Crash(victim);
+                    await Task.Delay(TimeSpan.FromMilliseconds(random.Next(1_000)), sim.Loop.Clock);
+                    await sim.BootAsync(victim);
+                    break;
+            }
+        }
+
+        // The number of shares of a run is fixed at its start.
+        TestApp Version(int partitions) =>
+            WordCount.Declare(
+                new("words"),
+                partitions,
+                shares: random.Next(1, 12),
+                before: ComputeAsync
+            );
+
+        Task ComputeAsync(ScriptCall call) =>
+            Task.Delay(TimeSpan.FromMilliseconds(random.Next(400)), sim.Loop.Clock);
+    }
+
+    private static double CountMessagesPerPart(int workers)
+    {
+        var sim = new ClusterSim(nodes: workers);
+        WordCount.Declare(sim.App("words"), partitions: 256, shares: 16);
+        var messages = 0;
+        var parts = 0;
+        sim.Run(async () =>
+        {
+            sim.Network.Sent = packet => messages += IsBackground(packet.Kind) ? 0 : 1;
+            await sim.Nodes[1].StartAsync(WordCount.StreamOf(WordCount.Text(lines: 1_000)));
+            parts = (await sim.Nodes[1].WaitAsync()).Stages[0].Done;
+            sim.Network.Sent = null;
+        });
+        return (double)messages / parts;
+    }
+
+    private static bool IsBackground(ushort kind) => kind <= ClusterMessages.MembershipLast;
+}
