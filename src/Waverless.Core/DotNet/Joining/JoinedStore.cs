@@ -180,13 +180,34 @@ internal sealed class JoinedStore(Func<AppKvStore> store, INodeSource node, IWor
             ? run
             : throw Refusal(run, $"change the keys or timers of the app '{App}'");
 
-    private ValueTask<KvPage> ScanAsync(FunctionContext run, KvRange range, int? partition) =>
-        partition is null && store().Layouts.IsKeyed ? run.ScanAsync(range)
-        : Tenant is not null ? throw Refusal(run, "scan one partition of an app with tenants")
-        : store()
+    private ValueTask<KvPage> ScanAsync(FunctionContext run, KvRange range, int? partition)
+    {
+        if (partition is null && store().Layouts.IsKeyed)
+        {
+            return run.ScanAsync(range);
+        }
+
+        if (Tenant is not null)
+        {
+            throw Refusal(run, "scan one partition of an app with tenants");
+        }
+
+        var layout = Layouts.Stored;
+        ValueTask<KvPage> ScanOneAsync(int number, KvRange part) =>
+            new FunctionEntityStore(run).Open(layout, number).ScanAsync(part);
+        return store()
             .MarkBlobs(
-                new FunctionEntityStore(run).Open(Layouts.Stored, partition ?? 0).ScanAsync(range)
+                partition is null && Layouts.IsSpread
+                    ? MergedScan.ReadPageAsync(
+                        layout,
+                        layout.PartitionsOf(range.From.Span, range.To.Span),
+                        range,
+                        Commits.Limits,
+                        ScanOneAsync
+                    )
+                    : ScanOneAsync(partition ?? 0, range)
             );
+    }
 
     private async ValueTask<CommitResult> CommitAfterOutboxAsync(
         KvBatch batch,

@@ -188,7 +188,7 @@ internal sealed partial class AppKvStore(
 
         // The token of a merged scan names no partition, so it stays valid in every layout.
         var partition =
-            layouts.IsKeyed && scan.NamedPartition is null
+            layouts.IsSpread && scan.NamedPartition is null
                 ? new PartitionId(app, -1)
                 : IdOf(layouts, scan.Partition);
         var tokens = await ScanToken.CreateAsync(commits.Engine, partition, tenant, ct);
@@ -235,8 +235,9 @@ internal sealed partial class AppKvStore(
     )
     {
         CallerContext.Leave();
-        ThrowIfKeyed(await GetLayoutsAsync(ct), nameof(GetPartitionRevisionAsync));
-        return await GetPartitionRevisionAsync(partition, ct);
+        var layouts = await GetLayoutsAsync(ct);
+        var number = OnePartition(layouts, partition, nameof(GetPartitionRevisionAsync));
+        return await GetPartitionRevisionAsync(number, ct);
     }
 
     public async ValueTask<Revision> GetPartitionRevisionAsync(
@@ -324,8 +325,12 @@ internal sealed partial class AppKvStore(
     )
     {
         CallerContext.Leave();
-        ThrowIfKeyed(await GetLayoutsAsync(ct), nameof(WatchPartitionAsync));
-        await foreach (var change in WatchPartitionAsync(partition, after, ct))
+        var number = OnePartition(
+            await GetLayoutsAsync(ct),
+            partition,
+            nameof(WatchPartitionAsync)
+        );
+        await foreach (var change in WatchPartitionAsync(number, after, ct))
         {
             yield return change;
             CallerContext.Leave();
@@ -344,16 +349,23 @@ internal sealed partial class AppKvStore(
             App = app,
         };
 
-    private void ThrowIfKeyed(AppLayouts layouts, string replacement)
+    private int OnePartition(AppLayouts layouts, int partition, string replacement)
     {
-        if (layouts is { IsKeyed: true } and ({ Declared.Count: > 1 } or { Stored.Count: > 1 }))
+        var isWholeApp = partition == AppLayouts.WholeApp;
+        if (
+            (isWholeApp ? layouts.IsSpread : layouts.IsKeyed)
+            && layouts is { Declared.Count: > 1 } or { Stored.Count: > 1 }
+        )
         {
             throw new InvalidOperationException(
-                $"App '{app}' has partition keys, and each partition has its own revisions. Call "
+                $"App '{app}' has {(layouts.IsKeyed ? "partition keys" : "several partitions")}, "
+                    + "and each partition has its own revisions. Call "
                     + $"{replacement} with the result of GetPartitionAsync(key), or with each number "
                     + "below GetPartitionCountAsync()."
             );
         }
+
+        return isWholeApp ? 0 : partition;
     }
 
     private async ValueTask<KvLock> AcquireAsync(

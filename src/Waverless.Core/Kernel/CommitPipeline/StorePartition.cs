@@ -21,7 +21,7 @@ internal sealed class StorePartition(
     /// <param name="commits">The node's pipeline.</param>
     /// <param name="app">Name of the app.</param>
     /// <param name="layouts">Layouts of the app.</param>
-    /// <param name="number">The partition. Null for all partitions of a keyed app, or else 0.</param>
+    /// <param name="number">The partition. Null for all partitions.</param>
     /// <param name="range">The range.</param>
     /// <param name="ct">Cancels the operation.</param>
     public static ValueTask<KvPage> ScanAsync(
@@ -36,7 +36,7 @@ internal sealed class StorePartition(
         var layout = layouts.Stored;
         StorePartition Open(int one) =>
             new(commits, app, layout, one, ct) { RefusesImports = app != PartitionId.MetadataApp };
-        if (!layouts.IsKeyed)
+        if (number is null ? !layouts.IsSpread : !layouts.IsKeyed)
         {
             return Open(number ?? 0).ScanStoredAsync(range);
         }

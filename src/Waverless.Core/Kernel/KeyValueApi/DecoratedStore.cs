@@ -1,3 +1,5 @@
+using Waverless.Apps;
+
 namespace Waverless.Kv;
 
 /// <summary>Finds the node's store inside a user's implementation of <see cref="IKvStore"/>.</summary>
@@ -29,6 +31,11 @@ internal static class DecoratedStore
             _found = null;
         }
     }
+
+    /// <summary>Returns the argument <c>partition</c> that selects all keys of a store.</summary>
+    /// <remarks>A store that does not forward to the node has only partition 0.</remarks>
+    public static int WholeAppOf(IKvStore store) =>
+        store is IPartitionedStore || Find(store) is IPartitionedStore ? AppLayouts.WholeApp : 0;
 
     /// <summary>Implements <see cref="IKvStore.App"/> for a store of the node.</summary>
     public static string Report(IKvStore store, string app)

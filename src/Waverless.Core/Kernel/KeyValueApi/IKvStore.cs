@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Data.Common;
+using System.Runtime.CompilerServices;
 using Waverless.Invocations;
 
 namespace Waverless.Kv;
@@ -39,13 +40,23 @@ public interface IKvStore
         CancellationToken ct = default
     ) => SnapshotReads.ReadEachAsync(keys, (key, into) => GetAsync(key, into, ct));
 
+    /// <summary>Reads one page of a range in key order, from all partitions.</summary>
+    /// <remarks>The page is a snapshot only if the app has one partition.</remarks>
+    /// <param name="range">Range to read.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    /// <exception cref="StorageException">The store is closed or failed.</exception>
+    [OverloadResolutionPriority(1)]
+    ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct = default) =>
+        ScanAsync(range, DecoratedStore.WholeAppOf(this), ct);
+
     /// <summary>
-    /// Reads one page of a range in key order. All entries of the page come from the same snapshot.
+    /// Reads one page of a range in one partition, in key order. All entries of the page come from the
+    /// same snapshot.
     /// </summary>
     /// <param name="range">Range to read.</param>
     /// <param name="partition">
-    /// Number of the partition. An app has only partition 0 unless its manifest declares more. Must be 0
-    /// in an app with partition keys, whose partitions are merged into a page that is not a snapshot.
+    /// Number of the partition, or -1 for all partitions. In an app with partition keys, 0 also selects all
+    /// partitions, and larger numbers are rejected.
     /// </param>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
@@ -63,6 +74,7 @@ public interface IKvStore
     /// store was restored from a backup after the token was created. Other errors: the store is
     /// closed or failed.
     /// </exception>
+    [OverloadResolutionPriority(2)] // Keeps the meaning of ScanAsync(new() { ... }, ct).
     ValueTask<KvScanPage> ScanAsync(KvScan scan, CancellationToken ct = default);
 
     /// <summary>
@@ -125,16 +137,32 @@ public interface IKvStore
         CancellationToken ct = default
     );
 
+    /// <summary>Returns the revision of the latest commit of an app that has one partition.</summary>
+    /// <exception cref="InvalidOperationException">The app has several partitions.</exception>
+    /// <inheritdoc cref="GetRevisionAsync(int, CancellationToken)"/>
+    [OverloadResolutionPriority(1)]
+    ValueTask<Revision> GetRevisionAsync(CancellationToken ct = default) =>
+        GetRevisionAsync(DecoratedStore.WholeAppOf(this), ct);
+
     /// <summary>
     /// Returns the revision of the latest commit. Later reads, scans and queries contain all changes up
     /// to this revision, so a watch that starts there misses no change.
     /// </summary>
-    /// <param name="partition">Number of the partition.</param>
+    /// <param name="partition">Number of the partition, or -1 for the app's only partition.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <returns>The revision. The default value if the partition has no commits.</returns>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
     ValueTask<Revision> GetRevisionAsync(int partition = 0, CancellationToken ct = default) =>
         throw new NotSupportedException($"{GetType().Name} cannot return its revision.");
+
+    /// <summary>Returns every change after a revision, in an app that has one partition.</summary>
+    /// <exception cref="InvalidOperationException">The app has several partitions.</exception>
+    /// <inheritdoc cref="WatchAsync(Revision, int, CancellationToken)"/>
+    [OverloadResolutionPriority(1)]
+    IAsyncEnumerable<KvChange> WatchAsync(
+        Revision after = default,
+        CancellationToken ct = default
+    ) => WatchAsync(after, DecoratedStore.WholeAppOf(this), ct);
 
     /// <summary>
     /// Returns every change after a revision in order and without gaps, until the watch is
@@ -144,7 +172,7 @@ public interface IKvStore
     /// Revision of the last change that the caller has processed. The default value starts at the
     /// oldest change in the change log.
     /// </param>
-    /// <param name="partition">Number of the partition.</param>
+    /// <param name="partition">Number of the partition, or -1 for the app's only partition.</param>
     /// <param name="ct">Ends the watch.</param>
     /// <exception cref="StorageException">
     /// <c>Compacted</c>: the change log no longer contains all changes after the revision.
@@ -155,7 +183,7 @@ public interface IKvStore
         CancellationToken ct = default
     );
 
-    /// <summary>Like <see cref="WatchAsync"/>, but also supports apps with partition keys.</summary>
+    /// <summary>Returns every change of one partition, also in an app with partition keys.</summary>
     /// <param name="partition">Number of the partition.</param>
     /// <param name="after">Revision of the last change that the caller has processed.</param>
     /// <param name="ct">Ends the watch.</param>
@@ -165,7 +193,7 @@ public interface IKvStore
         CancellationToken ct = default
     ) => throw new NotSupportedException($"{GetType().Name} gives no access to partitions.");
 
-    /// <summary>Like <see cref="GetRevisionAsync"/>, but also supports apps with partition keys.</summary>
+    /// <summary>Returns the revision of one partition, also in an app with partition keys.</summary>
     /// <param name="partition">Number of the partition.</param>
     /// <param name="ct">Cancels the operation.</param>
     ValueTask<Revision> GetPartitionRevisionAsync(int partition, CancellationToken ct = default) =>

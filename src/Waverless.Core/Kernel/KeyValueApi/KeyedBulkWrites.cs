@@ -2,7 +2,7 @@ using Waverless.Apps;
 
 namespace Waverless.Kv;
 
-/// <summary>Changes many keys of an app with partition keys. Each commit has one partition key.</summary>
+/// <summary>Changes many keys of a partitioned app. No commit spans partition keys.</summary>
 /// <param name="store">Store of the app.</param>
 /// <param name="chunks">Commits the changes.</param>
 /// <param name="ct">Interrupts the changes.</param>

@@ -1,6 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Serialization;
 
@@ -47,6 +49,19 @@ public static class KvStoreBulkExtensions
         CancellationToken ct = default
     ) => store.GetManyJsonAsync(keys, WebJson.TypeOf<T>(), ct);
 
+    /// <summary>Deletes the keys of a range in all partitions, in several commits.</summary>
+    /// <inheritdoc cref="DeleteRangeAsync(IKvStore, KvRange, int, CancellationToken)"/>
+    [OverloadResolutionPriority(1)]
+    public static ValueTask<long> DeleteRangeAsync(
+        this IKvStore store,
+        KvRange range,
+        CancellationToken ct = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(store);
+        return store.DeleteRangeAsync(range, DecoratedStore.WholeAppOf(store), ct);
+    }
+
     /// <summary>
     /// Deletes all keys of a range, in several commits. Each deleted key triggers functions as usual. The
     /// method waits while the app has too many waiting events. If the method is interrupted, call it again
@@ -57,7 +72,10 @@ public static class KvStoreBulkExtensions
     /// The range, for example <c>KvRange.Prefix("orders/")</c>. Keys that are written meanwhile may
     /// remain.
     /// </param>
-    /// <param name="partition">Number of the partition. Must be 0, for all, with partition keys.</param>
+    /// <param name="partition">
+    /// Number of the partition, or -1 for all partitions. In an app with partition keys, 0 also selects all
+    /// partitions, and larger numbers are rejected.
+    /// </param>
     /// <param name="ct">Interrupts the method.</param>
     /// <returns>Number of deleted keys.</returns>
     /// <exception cref="KvWriteException">The store failed or is unavailable.</exception>
@@ -81,7 +99,7 @@ public static class KvStoreBulkExtensions
     /// <param name="store">Store of the app.</param>
     /// <param name="items">
     /// The items. In an app with partition keys, each item changes the keys of one partition key. In other
-    /// apps, all changed keys must belong to one partition.
+    /// apps, each item changes the keys of one partition.
     /// </param>
     /// <param name="write">
     /// Adds the changes for an item to a batch. The changes for one item take effect together.
@@ -102,7 +120,7 @@ public static class KvStoreBulkExtensions
         ArgumentNullException.ThrowIfNull(items);
         ArgumentNullException.ThrowIfNull(write);
         var chunks = new BatchChunks(batch => CommitAsync(store, batch, ct));
-        if (store is IPartitionedStore own && (await own.GetLayoutsAsync(ct)).IsKeyed)
+        if (store is IPartitionedStore own && (await own.GetLayoutsAsync(ct)).IsSpread)
         {
             await new KeyedBulkWrites(own, chunks, ct).CommitAsync(items, write);
             return;
@@ -134,7 +152,7 @@ public static class KvStoreBulkExtensions
         var chunks = new BatchChunks(batch => CommitAsync(store, batch, ct));
         return
             store is IPartitionedStore own
-            && ((await own.GetLayoutsAsync(ct)).IsKeyed || partition > 0)
+            && ((await own.GetLayoutsAsync(ct)).IsSpread || partition > 0)
             ? await new KeyedBulkWrites(own, chunks, ct).DeleteAsync(
                 range,
                 own.Layouts.SelectedBy(partition)

@@ -10,8 +10,7 @@ public sealed record KvScan
     public required KvRange Range { get; init; }
 
     /// <summary>
-    /// Number of the partition. If it is not set, the scan reads all partitions of an app with partition
-    /// keys, and partition 0 of other apps.
+    /// Number of the partition. If it is not set, the scan reads all partitions.
     /// </summary>
     public int Partition
     {

@@ -275,7 +275,8 @@ internal sealed partial class TenantStore(AppKvStore stored, AmbientTenant? sele
 
     /// <summary>Returns the partition of all keys that a tenant sees. Null if there can be several.</summary>
     private static int? OnlyPartitionOf(TenantView view, int asked) =>
-        asked == 0 && view is { Caller.Key: not null, Classes.Shared.IsEmpty: true }
+        asked is 0 or AppLayouts.WholeApp
+        && view is { Caller.Key: not null, Classes.Shared.IsEmpty: true }
             ? view.PartitionOf(KeyClass.Private).Number
             : null;
 

@@ -7,22 +7,32 @@ namespace Waverless.Apps;
 /// <param name="Stored">See <see cref="DeployedApp.Partitions"/>.</param>
 internal readonly record struct AppLayouts(KeyPartitioner Declared, KeyPartitioner Stored)
 {
+    /// <summary>The argument <c>partition</c> of a caller that names no partition.</summary>
+    public const int WholeApp = -1;
+
     private static readonly KeyPartitioner Single = new(1, []) { Epoch = PartitionId.PlainEpoch };
 
     /// <summary>Whether the code or the stored data has partition keys.</summary>
     public bool IsKeyed => Declared.IsKeyed || Stored.IsKeyed;
 
+    /// <summary>Whether the keys of a range must be collected from the partitions.</summary>
+    public bool IsSpread => IsKeyed || Stored is { Count: > 1, Rules.IsEmpty: false };
+
     /// <summary>Returns the partition that an optional argument selects. Null for all partitions.</summary>
-    /// <remarks>Compiled callers pass 0 for an omitted argument, and then expect all keys.</remarks>
-    /// <exception cref="ArgumentException">The app is keyed, and the argument is not 0.</exception>
+    /// <remarks>Callers compiled for 1.3.0 or earlier pass 0 for an omitted argument.</remarks>
+    /// <exception cref="ArgumentException">The app is keyed, and the argument names a partition.</exception>
     public int? SelectedBy(int partition) =>
-        !IsKeyed ? partition
-        : partition == 0 ? null
-        : throw new ArgumentException(
-            $"App '{Declared.App}' has partition keys, so this method covers all its partitions. Omit "
-                + "'partition', or scan one partition with KvScan.Partition.",
-            nameof(partition)
-        );
+        partition switch
+        {
+            WholeApp => null,
+            _ when !IsKeyed => partition,
+            0 => null,
+            _ => throw new ArgumentException(
+                $"App '{Declared.App}' has partition keys, so this method covers all its partitions. Omit "
+                    + "'partition', or scan one partition with KvScan.Partition.",
+                nameof(partition)
+            ),
+        };
 
     /// <summary>Returns the layouts of an app. An app that is not deployed has one partition.</summary>
     public static AppLayouts Of(DeployedApp? app) =>
