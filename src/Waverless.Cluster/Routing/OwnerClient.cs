@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Waverless.Cluster.Messages;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Peers;
 using Waverless.Cluster.Placement;
@@ -73,6 +74,15 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners owners, Time
             if (response.Reply is not null || response.Failure is not null)
             {
                 return new(response.Reply, false, response.Failure, hasBegun, null);
+            }
+
+            if (
+                kind == ClusterMessages.Commit
+                && response.Refusal?.Code == Refusal.Types.Code.OtherVersion
+            )
+            {
+                // The caller waits until both nodes run the same version.
+                return Refused(partition, owner, response, hasBegun);
             }
 
             var wasSent = response.Error is { MayHaveBegun: true };
@@ -155,6 +165,7 @@ internal sealed class OwnerClient(PeerClient peers, PartitionOwners owners, Time
         )
         {
             IsUnsupported = response.Refusal?.Code == Refusal.Types.Code.Malformed,
+            IsOtherVersion = response.Refusal?.Code == Refusal.Types.Code.OtherVersion,
         };
     }
 }

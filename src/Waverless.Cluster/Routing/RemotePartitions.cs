@@ -179,14 +179,22 @@ internal sealed class RemotePartitions(OwnerClient client)
         {
             var result = PartitionCodec.Result(reply);
             return response.MayHaveBegun && IsOwnerFailure(result)
-                ? Unknown(result.Reason, result.Code)
+                ? Unknown(
+                    result.Reason,
+                    result.Code,
+                    result.Rejection == CommitRejection.StorageFailed
+                )
                 : result;
         }
 
         if (response.MayHaveBegun)
         {
             var cause = response.Failure is null ? null : PartitionCodec.Failure(response.Failure);
-            return Unknown(response.Reason ?? cause?.Message, cause?.Code ?? FailureCode.None);
+            return Unknown(
+                response.Reason ?? cause?.Message,
+                cause?.Code ?? FailureCode.None,
+                cause is { Error: not StorageError.Unavailable }
+            );
         }
 
         if (response.IsLocal)
@@ -203,9 +211,13 @@ internal sealed class RemotePartitions(OwnerClient client)
             );
         }
 
+        var code =
+            transaction == 0 && response.IsOtherVersion
+                ? FailureCode.OtherVersion
+                : FailureCode.None;
         return response.Failure is { } failure
             ? throw PartitionCodec.Failure(failure)
-            : CommitResult.Rejected(CommitRejection.Unavailable, response.Reason!);
+            : CommitResult.Rejected(CommitRejection.Unavailable, response.Reason!, code);
     }
 
     /// <inheritdoc cref="Waverless.Events.IOutboxPeers.WaitForDeliveryAsync"/>
@@ -331,14 +343,14 @@ internal sealed class RemotePartitions(OwnerClient client)
         return target;
     }
 
-    private static CommitResult Unknown(string? reason, FailureCode code) =>
+    private static CommitResult Unknown(string? reason, FailureCode code, bool hasStoreFailed) =>
         new(
             CommitStatus.Unknown,
             default,
             Reason: reason ?? "The connection was lost before the partition's owner responded."
         )
         {
-            Code = code,
+            Code = code == FailureCode.None && !hasStoreFailed ? FailureCode.OwnerLost : code,
         };
 
     private static T ReplyOrThrow<T>(in OwnerResponse<T> response)

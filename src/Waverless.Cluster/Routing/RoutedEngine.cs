@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using Waverless.Apps;
+using Waverless.Cluster.Deployment;
 using Waverless.Cluster.Placement;
 using Waverless.Events;
 using Waverless.Kv;
@@ -438,6 +439,32 @@ internal sealed class RoutedEngine(
             if (result is not { } response)
             {
                 // This node owns the partition now.
+                continue;
+            }
+
+            if (response is { Status: CommitStatus.Rejected, Code: FailureCode.OtherVersion })
+            {
+                // The nodes activate a version one after the other, and either node can be the first.
+                var current = versionOf(p.App) ?? "";
+                if (current != version && (commit.CanRebuild || current.Length == 0))
+                {
+                    return doubt ?? response;
+                }
+
+                if (gate.Time.GetElapsedTime(began) > DeployLimits.PhaseTimeout)
+                {
+                    return doubt ?? response with { Code = FailureCode.None };
+                }
+
+                if (current == version)
+                {
+                    var delay = OwnerRequestLimits.RetryDelays.After(
+                        Math.Min(tries + 1, OwnerRequestLimits.TriesMax)
+                    );
+                    await Task.Delay(delay, gate.Time, doubt is null ? ct : CancellationToken.None);
+                }
+
+                version = current;
                 continue;
             }
 

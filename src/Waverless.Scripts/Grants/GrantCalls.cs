@@ -245,6 +245,7 @@ internal sealed class GrantCalls(OperationContext context)
                     Status: InvocationStatus.Conflict
                         or InvocationStatus.Diverged
                         or InvocationStatus.LockLost
+                        or InvocationStatus.NodeLost
                         or InvocationStatus.StorageFailed
                         or InvocationStatus.Unavailable
                 } refused

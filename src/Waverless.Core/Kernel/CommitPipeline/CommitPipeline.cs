@@ -172,7 +172,7 @@ internal sealed class CommitPipeline(
         return await CommitCoreAsync(app, home, commit, origin, ct);
     }
 
-    /// <summary>Makes one attempt to commit, with bound messages.</summary>
+    /// <summary>Adds the events to a commit with bound messages, and applies it.</summary>
     public ValueTask<CommitResult> CommitCoreAsync(
         string app,
         PartitionId? home,
@@ -214,7 +214,9 @@ internal sealed class CommitPipeline(
             return this.ApplyIfMergedAsync(built, origin, ct);
         }
 
-        return ApplyAsync(built, origin, ct);
+        return completions.IsLocal(partition)
+            ? ApplyAsync(built, origin, ct)
+            : ApplyOnOwnerAsync(built, origin, ct);
     }
 
     /// <summary>Passes a commit that has its events to the store.</summary>
@@ -328,6 +330,34 @@ internal sealed class CommitPipeline(
             ? EndLeaseAsync(settling, named)
             : settling;
         return commit.HasTransfers ? Queues.Order.AfterDeliveryAsync(partition, result) : result;
+    }
+
+    /// <summary>Applies a commit on another node, with the events of the version that both run.</summary>
+    private async ValueTask<CommitResult> ApplyOnOwnerAsync(
+        BuiltCommit built,
+        CommitOrigin origin,
+        CancellationToken ct
+    )
+    {
+        CommitResult result;
+        built.Commit.CanRebuild = true;
+        try
+        {
+            result = await ApplyAsync(built, origin, ct);
+        }
+        finally
+        {
+            built.Commit.CanRebuild = false;
+        }
+
+        if (result is not { Status: CommitStatus.Rejected, Code: FailureCode.OtherVersion })
+        {
+            return result;
+        }
+
+        // This node has activated another version, so each repetition needs a deployment.
+        built.Commit.ResetTo(built.BeforeEvents);
+        return await CommitCoreAsync(built.App, built.Home, built.Commit, origin, ct);
     }
 
     private async ValueTask<CommitResult> EndLeaseAsync(

@@ -285,6 +285,7 @@ internal sealed class EventSettlement(
             is InvocationStatus.Overloaded
                 or InvocationStatus.QueueFull
                 or InvocationStatus.Unavailable
+                or InvocationStatus.NodeLost
                 or InvocationStatus.StorageFull
                 or InvocationStatus.StorageFailed;
 

@@ -10,6 +10,8 @@ internal static class CommitFailures
         result switch
         {
             { Status: CommitStatus.ConditionFailed } => InvocationStatus.Conflict,
+            { Status: CommitStatus.Unknown, Code: FailureCode.OwnerLost } =>
+                InvocationStatus.NodeLost,
             { Status: CommitStatus.Unknown } => InvocationStatus.StorageFailed,
             _ => result.Rejection switch
             {

@@ -57,8 +57,8 @@ internal readonly struct ContendedCommit(InvocationRun run, ICommitCoordinator? 
         }
 
         // A commit can be stored although the node got no confirmation for the commit before it.
-        return outcome.Result.Status == InvocationStatus.StorageFailed
-            ? new FunctionOutcome(Lost(InvocationStatus.StorageFailed), false)
+        return outcome.Result.Status is InvocationStatus.StorageFailed or InvocationStatus.NodeLost
+            ? new FunctionOutcome(Lost(outcome.Result.Status), false)
             : new FunctionOutcome(Lost(InvocationStatus.Unavailable), false);
     }
 

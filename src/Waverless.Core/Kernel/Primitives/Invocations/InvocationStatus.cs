@@ -123,8 +123,8 @@ public enum InvocationStatus
     QuotaExceeded,
 
     /// <summary>
-    /// The node that ran the function failed or did not respond. The call may or may not have taken
-    /// effect.
+    /// The node that ran the function, or that received its commit, failed or did not respond. The call
+    /// may or may not have taken effect.
     /// </summary>
     NodeLost,
 

@@ -22,4 +22,10 @@ internal enum FailureCode : byte
 
     /// <summary>The node is stopping, so another node can run the call.</summary>
     Stopping = 5,
+
+    /// <summary>The partition's owner runs another version of the app. Nothing was written.</summary>
+    OtherVersion = 6,
+
+    /// <summary>The partition's owner did not respond to a commit, which may have taken effect.</summary>
+    OwnerLost = 7,
 }

@@ -134,6 +134,9 @@ public sealed class Commit
     /// <summary>Generation for which the commit was created. 0 to use the node's current one.</summary>
     internal long WriterGeneration { get; set; }
 
+    /// <summary>Whether the writer adds its events again if the app's version changes. Not encoded.</summary>
+    internal bool CanRebuild { get; set; }
+
     /// <summary>Id by which the store detects that a commit is repeated.</summary>
     public CommandId CommandId => _buffer.CommandId;
 
