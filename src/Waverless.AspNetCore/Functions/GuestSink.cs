@@ -21,7 +21,7 @@ internal sealed class GuestSink(
     private long? _missingBytes;
     private byte? _lastByte;
 
-    // Other requests run where their data is, although a forwarded response cannot be streamed.
+    // Other requests run where their data is, and get a stream between the nodes only with their first part.
     public bool IsNeeded =>
         _isNeeded ??=
             trigger.Stream is not null

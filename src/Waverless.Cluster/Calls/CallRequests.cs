@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Waverless.Apps;
 using Waverless.Cluster.Locking;
 using Waverless.Cluster.Messages;
@@ -21,6 +22,11 @@ internal sealed class CallRequests(
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromHours(24);
 
     private readonly StoredResults _storedResults = new();
+
+    // Each entry belongs to a running invocation, so the limits on concurrency bound their number.
+    private readonly ConcurrentDictionary<ulong, (RunningResponse, FunctionAddress)> _running =
+        new();
+    private ulong _lastRunningId;
 
     public void Serve(PeerRequests requests)
     {
@@ -54,7 +60,48 @@ internal sealed class CallRequests(
             ? Payload.From(wire.Payload.Memory, wire.HasContentType ? wire.ContentType : null)
             : Payload.None;
         var timeout = patience - CallLimits.ResponseGrace;
-        var result = await RunAsync(wire, version, payload, timeout, null, ct);
+        if (!wire.AcceptsRunning)
+        {
+            return Reply(wire, await RunAsync(wire, version, payload, timeout, null, ct));
+        }
+
+        return await CallWithSinkAsync(wire, version, payload, timeout, ct);
+    }
+
+    private async ValueTask<TransportReply> CallWithSinkAsync(
+        CallRequest wire,
+        DeployedApp? version,
+        Payload payload,
+        TimeSpan? timeout,
+        CancellationToken ct
+    )
+    {
+        var response = new RunningResponse();
+        await response.StartAsync(
+            cancel => RunAsync(wire, version, payload, timeout, response, cancel),
+            ct
+        );
+        if (response.HasEnded)
+        {
+            return Reply(wire, await response.Result);
+        }
+
+        var id = Interlocked.Increment(ref _lastRunningId);
+        _running[id] = (response, new(wire.App, wire.Function));
+        _ = RemoveAtEndAsync(id, response.Result);
+        return PeerCodec.Reply(new CallReply { ResponseId = id, IsRunning = true });
+    }
+
+    private async Task RemoveAtEndAsync(ulong id, Task call)
+    {
+        await call.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+        );
+        _running.TryRemove(id, out _);
+    }
+
+    private TransportReply Reply(CallRequest wire, in InvocationResult result)
+    {
         var reply = CallCodec.Encode(result, new(wire.App, wire.Function));
         if (result.Body.Length <= CallLimits.MessageBytesMax)
         {
@@ -121,9 +168,18 @@ internal sealed class CallRequests(
     private async ValueTask SendResultAsync(TransportStream stream, CancellationToken ct)
     {
         var wire = await PeerFrames.ReadAsync(stream.Input, ResponseRequest.Parser, ct);
-        if (wire is not null && _storedResults.Take(wire.Id) is { } result)
+        if (wire is { IsRunning: false } && _storedResults.Take(wire.Id) is { } result)
         {
             await WriteAsync(stream, result, called: default, ct);
+        }
+        else if (wire is { IsRunning: true } && _running.TryRemove(wire.Id, out var running))
+        {
+            var (response, called) = running;
+            var sink = new RemoteSink(stream.Output, time);
+            if (await sink.RunAsync(cancel => response.ContinueAsync(sink, cancel), ct) is { } last)
+            {
+                await WriteAsync(stream, last, called, ct);
+            }
         }
     }
 

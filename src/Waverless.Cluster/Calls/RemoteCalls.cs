@@ -70,13 +70,18 @@ internal sealed class RemoteCalls(
             var isLarge =
                 request.Payload.Reader is not null
                 || request.Payload.Bytes.Length > CallLimits.MessageBytesMax;
-            if (request.Sink is { IsNeeded: true })
+
+            // The response of a guest can turn out to be too large to be held.
+            var mayHaveParts =
+                request.Sink is not null && function.App.Traits.Http != GuestHttp.None;
+            if (request.Sink is { IsNeeded: true } || (isLarge && mayHaveParts))
             {
                 wire.AcceptsParts = true;
                 wire.IsBuffered = !isLarge;
             }
             else if (!isLarge)
             {
+                wire.AcceptsRunning = mayHaveParts;
                 return await SendAsync(node, wire, request.Payload, TimeoutOf(left, caller), ct);
             }
 
@@ -90,7 +95,7 @@ internal sealed class RemoteCalls(
             );
             isConnecting = false;
             return wire.AcceptsParts
-                ? await RelayAsync(stream, wire, request, ct)
+                ? await RelayAsync(stream, node, wire, request, ct)
                 : await StreamAsync(stream, node, wire, request.Payload, ct);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
@@ -131,7 +136,7 @@ internal sealed class RemoteCalls(
             );
             if (response.Reply is { ResponseId: not 0 } kept)
             {
-                return Responded(await FetchAsync(to, kept, cancel));
+                return Responded(await FetchAsync(to, kept, request, cancel));
             }
 
             if (response.Reply is { OtherVersion: true })
@@ -190,6 +195,7 @@ internal sealed class RemoteCalls(
     /// <summary>Like <see cref="StreamAsync"/>, and passes on the parts of the response at once.</summary>
     private static async ValueTask<CallOutcome> RelayAsync(
         TransportStream stream,
+        NodeId node,
         CallRequest call,
         InvocationRequest request,
         CancellationToken ct
@@ -199,35 +205,13 @@ internal sealed class RemoteCalls(
 
         // The function can respond before it has read its whole payload.
         var sending = SendAsync();
-        var hasStarted = false;
         try
         {
-            CallReply? reply;
-            while (
-                (reply = await PeerFrames.ReadAsync(stream.Input, CallReply.Parser, ct))
-                    is { IsPart: true }
-                        or { IsProbe: true }
-            )
-            {
-                if (reply.IsPart)
-                {
-                    hasStarted = true;
-                    var part = CallCodec.Decode(reply, reply.Body.Memory);
-                    await request.Sink!.WriteAsync(part.ContentType, part.Head, part.Body, ct);
-                }
-            }
-
-            return Responded((await ReadResponseAsync(stream, request.Function, ct, reply)).Result);
-        }
-        catch (Exception broken) when (hasStarted && broken is IOException or InvalidDataException)
-        {
-            // Another attempt would repeat the parts.
-            return Responded(
-                InvocationResult.Fail(
-                    InvocationStatus.NodeLost,
-                    $"'{request.Function}': {broken.Message}"
-                )
-            );
+            var (result, isOther) = await ReadPartsAsync(stream, request, ct);
+            var failure = request.Payload.Reader is null
+                ? CallFailure.OtherVersion
+                : CallFailure.None;
+            return isOther ? VersionMismatch(node, call, failure) : Responded(result);
         }
         finally
         {
@@ -255,6 +239,41 @@ internal sealed class RemoteCalls(
         }
     }
 
+    /// <summary>Passes the parts of a response to the request's sink, and reads the result.</summary>
+    private static async ValueTask<(InvocationResult Result, bool IsOther)> ReadPartsAsync(
+        TransportStream stream,
+        InvocationRequest request,
+        CancellationToken ct
+    )
+    {
+        var hasStarted = false;
+        try
+        {
+            CallReply? reply;
+            while (
+                (reply = await PeerFrames.ReadAsync(stream.Input, CallReply.Parser, ct))
+                    is { IsPart: true }
+                        or { IsProbe: true }
+            )
+            {
+                if (reply.IsPart)
+                {
+                    hasStarted = true;
+                    var part = CallCodec.Decode(reply, reply.Body.Memory);
+                    await request.Sink!.WriteAsync(part.ContentType, part.Head, part.Body, ct);
+                }
+            }
+
+            return await ReadResponseAsync(stream, request.Function, ct, reply);
+        }
+        catch (Exception broken) when (hasStarted && broken is IOException or InvalidDataException)
+        {
+            // Another attempt would repeat the parts.
+            var message = $"'{request.Function}': {broken.Message}";
+            return (InvocationResult.Fail(InvocationStatus.NodeLost, message), false);
+        }
+    }
+
     private static CallOutcome VersionMismatch(NodeId node, CallRequest call, CallFailure failure)
     {
         var result = InvocationResult.Fail(
@@ -268,13 +287,34 @@ internal sealed class RemoteCalls(
     private async ValueTask<InvocationResult> FetchAsync(
         NodeId node,
         CallReply kept,
+        InvocationRequest request,
         CancellationToken ct
     )
     {
-        await using var stream = await peers.ConnectAsync(node, ClusterMessages.FetchResult, ct);
-        PeerFrames.Write(stream.Output, 0, new ResponseRequest { Id = kept.ResponseId });
-        await stream.Output.CompleteAsync();
-        return (await ReadResponseAsync(stream, default, ct)).Result;
+        try
+        {
+            await using var stream = await peers.ConnectAsync(
+                node,
+                ClusterMessages.FetchResult,
+                ct
+            );
+            PeerFrames.Write(
+                stream.Output,
+                0,
+                new ResponseRequest { Id = kept.ResponseId, IsRunning = kept.IsRunning }
+            );
+            await stream.Output.CompleteAsync();
+            var read = kept.IsRunning
+                ? await ReadPartsAsync(stream, request, ct)
+                : await ReadResponseAsync(stream, default, ct);
+            return read.Result;
+        }
+        catch (TransportStreamException lost)
+            when (lost.Error is { MayHaveBegun: false, Code: not TransportErrorCode.Cancelled })
+        {
+            // The function has started, even if the stream has not reached the node.
+            throw new IOException(lost.Message, lost);
+        }
     }
 
     private static async ValueTask CopyAsync(
