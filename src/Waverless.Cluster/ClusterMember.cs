@@ -160,6 +160,16 @@ internal sealed class ClusterMember : IClusterMember
     /// <inheritdoc cref="ClusterConnection.Apps"/>
     public ClusterApps? Apps => _connection.Apps;
 
+    /// <summary>Returns a reason for each function whose events no node may run.</summary>
+    public IEnumerable<string> FindUnmatchedAffinities(Waverless.Apps.CatalogSnapshot catalog) =>
+        catalog
+            .Apps.Values.SelectMany(app => app.Functions.Values)
+            .Where(function => !function.Affinity.IsUnrestricted && function.Manifest.HasEvents)
+            .Select(function => _connection.Picker.Allowed(function).Reason)
+            .OfType<string>()
+            .Distinct()
+            .Order(StringComparer.Ordinal);
+
     /// <inheritdoc cref="ClusterConnection.AvailableNodes"/>
     public IEnumerable<ClusterNode> AvailableNodes() => _connection.AvailableNodes();
 

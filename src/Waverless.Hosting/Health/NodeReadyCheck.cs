@@ -64,8 +64,8 @@ internal sealed class NodeReadyCheck(
                         + $"{string.Join(", ", awaited.Take(NamedMax))}. They become dead letters "
                         + $"after {node.Events.Awaited.Timeout} ('Waverless:MissingFunctionTimeout')."
                 )
-            : node.Cluster?.Apps?.FindSharedShard() is { } shared
-                ? HealthCheckResult.Degraded(shared)
+            : (FindUnmatchedAffinities() ?? node.Cluster?.Apps?.FindSharedShard()) is { } placement
+                ? HealthCheckResult.Degraded(placement)
             : node.Missing.Functions is { Count: > 0 } gone
                 ? HealthCheckResult.Degraded(
                     "Timers or events are waiting for functions that do not exist: "
@@ -100,6 +100,13 @@ internal sealed class NodeReadyCheck(
         node.Catalog.Current.Apps.Count == 0
             ? HealthCheckResult.Unhealthy(AppsCheck.Describe(missing))
             : HealthCheckResult.Degraded(AppsCheck.Describe(missing));
+
+    private string? FindUnmatchedAffinities() =>
+        node.Cluster?.FindUnmatchedAffinities(node.Catalog.Current).Take(NamedMax).ToList()
+            is [_, ..] reasons
+            ? $"{string.Join(" ", reasons)} Events wait until a worker matches. Start such a worker, or "
+                + "change 'affinity'."
+            : null;
 
     private bool IsDeployed(string app) =>
         node.Catalog.Current.Apps.ContainsKey(app)

@@ -51,6 +51,31 @@ public sealed class AffinityTests
     }
 
     [Fact]
+    public void A_triggered_function_is_reported_while_no_node_matches_its_affinity()
+    {
+        var sim = new ClusterSim();
+        sim.Tag(3, "gpu");
+        sim.App("photos")
+            .Function("shrink", f => f.OnSet("photo_{}"), _ => Task.CompletedTask)
+            .On("shrink", new FunctionAffinity { Tags = ["gpu"] });
+        sim.Run(async () =>
+        {
+            var node = sim.Nodes[1].Node;
+            List<string> Reasons() =>
+                [.. node.Cluster!.FindUnmatchedAffinities(node.Catalog.Current)];
+            await sim.ConvergedAsync();
+            Assert.Empty(Reasons());
+
+            await sim.LeaveAsync(3);
+            await sim.UntilAsync(() => Reasons().Count > 0);
+            Assert.StartsWith(
+                "'photos/shrink' needs a node with the tags gpu",
+                Assert.Single(Reasons())
+            );
+        });
+    }
+
+    [Fact]
     public void A_call_fails_with_the_required_tags_if_no_node_matches_the_affinity()
     {
         var sim = new ClusterSim();

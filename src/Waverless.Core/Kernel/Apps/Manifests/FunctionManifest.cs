@@ -218,6 +218,14 @@ public sealed record FunctionManifest
                 DeadLettersOf: null,
             };
 
+    /// <summary>Whether events can start the function.</summary>
+    internal bool HasEvents =>
+        Messages
+        || IsWorkflow
+        || !Triggers.IsEmpty
+        || Timer is not null
+        || DeadLettersOf is not null;
+
     internal static ImmutableSortedDictionary<string, string> EmptyMap { get; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
