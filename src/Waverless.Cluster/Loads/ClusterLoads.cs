@@ -85,6 +85,7 @@ internal sealed class ClusterLoads(IMembership members, FunctionStatisticsTable 
         var node = new NodeView(member.Id, member.Profile.Weight, member.Profile.Tags, Active: 0)
         {
             IsSuspected = member.State == MemberState.Suspect,
+            IsMaster = member.Profile.Roles.HasFlag(NodeRoles.Master),
         };
         return _received.TryGetValue(member.Id, out var heard) && heard.Boot == member.Boot
             ? heard.Load.ApplyTo(node, heard.Counter)

@@ -50,6 +50,33 @@ public sealed class AffinityTests
         });
     }
 
+    [Theory]
+    [InlineData("worker", false, "1,2,3")]
+    [InlineData("master", false, "1")]
+    [InlineData("worker", true, "3")]
+    [InlineData("master", true, "3")]
+    public void A_role_counts_as_a_tag_unless_a_worker_declares_the_tag(
+        string tag,
+        bool isDeclared,
+        string nodes
+    )
+    {
+        var sim = new ClusterSim { Scheduler = new CallerFirst() };
+        sim.SetRoles(2, NodeRoles.Worker);
+        sim.SetRoles(3, NodeRoles.Worker);
+        sim.Tag(3, isDeclared ? [tag] : []);
+        Echo(sim).On("say", new FunctionAffinity { Tags = [tag] });
+        sim.Run(async () =>
+        {
+            await sim.ConvergedAsync();
+            await CallEverywhereAsync(sim, "echo/say");
+            Assert.Equal(
+                nodes,
+                string.Join(',', sim.Attempts.Select(one => one.Node).Distinct().Order())
+            );
+        });
+    }
+
     [Fact]
     public void A_triggered_function_is_reported_while_no_node_matches_its_affinity()
     {

@@ -50,4 +50,7 @@ public readonly record struct NodeView(
     /// determine which invocations the report already includes. 0 if the node has not reported yet.
     /// </summary>
     public ulong Report { get; init; }
+
+    /// <summary>Whether the worker also has the role of a master.</summary>
+    internal bool IsMaster { get; init; }
 }

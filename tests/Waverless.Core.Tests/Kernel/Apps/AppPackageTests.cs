@@ -111,7 +111,7 @@ public sealed class AppPackageTests : IDisposable
 
     [Theory]
     [InlineData("other: {f: }")]
-    [InlineData("app: {f: }\nother: {f: }")]
+    [InlineData("third: {f: }\nother: {f: }")]
     public void A_manifest_of_other_apps_is_rejected(string manifest)
     {
         var fault = Assert.Throws<PackageException>(() =>
@@ -120,6 +120,25 @@ public sealed class AppPackageTests : IDisposable
         Assert.Equal(PackageProblem.WrongApp, fault.Problem);
         Assert.Contains("'other'", fault.Message, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void A_manifest_with_several_apps_gives_a_package_for_each_name()
+    {
+        var zip = ZipBuilder.Package("one: {f: {sync: sync}}\ntwo: {g: {sync: async}}");
+
+        var one = AppPackageReader.FromZip(zip, "one");
+        var two = AppPackageReader.FromZip(zip, "two");
+
+        Assert.Equal("f", Assert.Single(one.Manifest.Functions).Name);
+        Assert.Equal("g", Assert.Single(two.Manifest.Functions).Name);
+        Assert.NotEqual(one.ContentHash, two.ContentHash);
+    }
+
+    [Fact]
+    public void A_manifest_with_an_unknown_value_of_sync_is_rejected() =>
+        Assert.Throws<ManifestException>(() =>
+            AppPackageReader.FromZip(ZipBuilder.Package("app: {f: {sync: later}}"), "app")
+        );
 
     [Fact]
     public void A_manifest_that_names_its_own_app_is_accepted() =>

@@ -229,6 +229,7 @@ public sealed class ManifestKeyTests
             _ => [],
         }
         from key in ((ImmutableArray<string>)mapping.GetValue(null)!).Except(shared)
+        where key != "sync" // Has no effect in the original either.
         select $"{mapping.Name}.{key}";
 
     private static AppManifest Read(string yaml) =>

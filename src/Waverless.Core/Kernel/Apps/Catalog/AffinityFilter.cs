@@ -11,6 +11,9 @@ namespace Waverless.Apps;
 /// </summary>
 internal sealed class AffinityFilter(FunctionAddress function, FunctionAffinity affinity)
 {
+    private const string WorkerTag = "worker";
+    private const string MasterTag = "master";
+
     private CachedChoice? _last;
 
     /// <summary>Returns the nodes of the cluster that the function may run on.</summary>
@@ -41,7 +44,18 @@ internal sealed class AffinityFilter(FunctionAddress function, FunctionAffinity 
             return new AffinityChoice(cluster, null);
         }
 
-        var allowed = cluster.Nodes.Where(node => Allows(node.Id, node.Tags)).ToImmutableArray();
+        // A role counts as a tag only if no worker declares a tag of that name.
+        bool IsRole(string tag) =>
+            affinity.Tags.Contains(tag) && !cluster.Nodes.Any(node => node.Tags.Contains(tag));
+        var isWorkerRole = IsRole(WorkerTag);
+        var isMasterRole = IsRole(MasterTag);
+        ImmutableArray<string> TagsOf(NodeView node)
+        {
+            var tags = isWorkerRole ? node.Tags.Add(WorkerTag) : node.Tags;
+            return isMasterRole && node.IsMaster ? tags.Add(MasterTag) : tags;
+        }
+
+        var allowed = cluster.Nodes.Where(node => Allows(node.Id, TagsOf(node))).ToImmutableArray();
         if (affinity.NodesMax is { } most && most < allowed.Length)
         {
             allowed = SelectSubset(allowed, most);

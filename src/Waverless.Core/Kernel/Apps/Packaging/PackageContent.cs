@@ -195,7 +195,7 @@ internal sealed class PackageContent(string app, PackageLimits limits)
 
         var errors = new ErrorList(name) { AcceptsIneffective = IsRestored, IsStored = IsStored };
         var apps = ManifestReader.Parse(_files[name], App, errors);
-        if (apps is [var manifest] && manifest.Name == App)
+        if (apps.FirstOrDefault(app => app.Name == App) is { } manifest)
         {
             return AppPackage.Create(manifest, _files, _links) with
             {

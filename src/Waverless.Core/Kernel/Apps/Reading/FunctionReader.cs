@@ -69,6 +69,9 @@ internal sealed class FunctionReader(ManifestContext context, FunctionManifest d
                 _ => TenantMode.Across,
             },
         };
+
+        // As in the original, both values mean the same for code in a sandbox or a process.
+        _ = context.Scalars.Word(fields["sync"], "sync", "async");
         if (fields["debounce"] is { } debounce)
         {
             function = function with

@@ -68,6 +68,7 @@ internal static class ManifestKeys
         "partition",
         "tenants",
         "tool",
+        "sync",
         .. Settings,
     ];
 
