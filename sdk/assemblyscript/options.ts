@@ -14,6 +14,8 @@ export class SetOptions {
 
 export class ScanOptions {
   reverse: bool = false;
+  /** Whether to load no values. The entries then have empty values. */
+  keysOnly: bool = false;
   /** Maximum number of entries. */
   limit: i32 = 0;
   /** Number of entries that are read at once. */

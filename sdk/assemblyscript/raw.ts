@@ -188,6 +188,7 @@ export const enum Tag {
   Missed = 55,
   Event = 56,
   Events = 57,
+  KeysOnly = 58,
 }
 
 /** The kind of a failure. */

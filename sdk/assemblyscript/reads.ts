@@ -85,6 +85,7 @@ export class Scan {
     let size = this.options.pageSize;
     if (limit && (!size || limit - this.count < size)) size = limit - this.count;
     const fields = new Fields().number(Tag.Limit, size).number(Tag.Reverse, i64(this.options.reverse));
+    fields.number(Tag.KeysOnly, i64(this.options.keysOnly));
     fields.append(this.range.buffer, this.range.length);
     if (cursor) fields.put(Tag.Cursor, cursor);
 

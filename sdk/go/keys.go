@@ -52,8 +52,9 @@ func GetMany(keys ...string) (entries []*Entry, err error) {
 type ScanOptions struct {
 	To       string // the first key after the range
 	Reverse  bool
-	Limit    int // maximum number of entries
-	PageSize int // number of entries that are read at once
+	Limit    int  // maximum number of entries
+	PageSize int  // number of entries that are read at once
+	KeysOnly bool // loads no values, so that the entries have empty values
 }
 
 // Scan reads the keys that begin with from in order, or with the option To, the keys of that range.
@@ -96,6 +97,7 @@ func readPage(from string, options *ScanOptions, count int, cursor []byte) (fiel
 	}
 	f.number(tagLimit, int64(limit))
 	f.flag(tagReverse, options.Reverse)
+	f.flag(tagKeysOnly, options.KeysOnly)
 	f.text(tagCursor, view(cursor))
 	return output(func(out *byte, size int32) int32 { return rawKvScan(view(f), out, size) })
 }

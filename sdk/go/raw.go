@@ -233,4 +233,5 @@ const (
 	tagMissed          = 55
 	tagEvent           = 56
 	tagEvents          = 57
+	tagKeysOnly        = 58
 )

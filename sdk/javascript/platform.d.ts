@@ -213,6 +213,8 @@ export interface ScanOptions {
   /** End of the range, exclusive. Without it, the scan reads all keys that start with `from`. */
   to?: Key;
   reverse?: boolean;
+  /** Whether to load no values. The entries then have empty values. */
+  keysOnly?: boolean;
   /** Maximum number of entries. */
   limit?: number;
   /** Number of entries that are read at once. */

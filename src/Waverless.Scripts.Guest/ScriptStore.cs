@@ -78,6 +78,32 @@ public sealed class ScriptStore
 
         return new(entries, page.Text("cursor"));
     }
+
+    /// <summary>Reads a page of the keys with a prefix, in order, without loading their values.</summary>
+    /// <returns>The keys, and the argument that reads the next page, which is null after the last.</returns>
+    public async Task<(IReadOnlyList<string> Keys, string? Cursor)> ListKeysAsync(
+        string? prefix = null,
+        int? limit = null,
+        bool reverse = false,
+        string? cursor = null
+    )
+    {
+        var reply = await new Operation("store.list")
+            .With("prefix", prefix)
+            .With("limit", limit)
+            .With("reverse", reverse)
+            .With("cursor", cursor)
+            .With("keysOnly", true)
+            .SendAsync();
+        var page = reply.Parse();
+        var keys = new List<string>();
+        foreach (var entry in page.GetProperty("entries").EnumerateArray())
+        {
+            keys.Add(entry.Text("key")!);
+        }
+
+        return (keys, page.Text("cursor"));
+    }
 }
 
 /// <summary>A page of keys and their values.</summary>

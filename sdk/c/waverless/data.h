@@ -52,6 +52,7 @@ typedef struct {
   bool reverse;
   uint32_t limit;      // maximum number of entries, or 0 for all
   uint32_t page_size;  // entries that are read at once, or 0 for the node's default
+  bool keys_only;      // loads no values, so that the entries have empty values
   wv_bytes page_, cursor_;
   uint32_t count_;
 } wv_scan;
@@ -76,6 +77,7 @@ WV_CHECKED wv_status wv_kv_scan(wv_scan *scan, wv_entry *entry) {
     wv_option_(&fields, WV_TAG_TO, scan->to);
     wv_option_(&fields, WV_TAG_CURSOR, scan->cursor_);
     wv_option_number_(&fields, WV_TAG_REVERSE, scan->reverse);
+    wv_option_number_(&fields, WV_TAG_KEYS_ONLY, scan->keys_only);
     wv_option_number_(&fields, WV_TAG_LIMIT, size);
     char first[WV_FIRST_BYTES_];
     int32_t len = wv_raw_kv_scan(WV_IN_(fields), first, sizeof first);

@@ -170,6 +170,7 @@ typedef enum {
   WV_TAG_MISSED = 55,
   WV_TAG_EVENT = 56,
   WV_TAG_EVENTS = 57,
+  WV_TAG_KEYS_ONLY = 58,
 } wv_tag;
 
 typedef enum {

@@ -187,6 +187,7 @@ public sealed class FunctionCall
                 To = UnsafeByteOperations.UnsafeWrap(options.To?.Utf8 ?? default),
                 Limit = left == int.MaxValue ? 0 : (uint)left,
                 Reverse = options.Reverse,
+                KeysOnly = options.KeysOnly,
                 After = after,
             };
             var page = await _requests.ScanAsync(request, ct);

@@ -12,6 +12,9 @@ public sealed class ScanOptions
     /// <summary>Whether to read the keys in descending order. Default: false.</summary>
     public bool Reverse { get; init; }
 
+    /// <summary>Whether to load no values. The entries then have empty values. Default: false.</summary>
+    public bool KeysOnly { get; init; }
+
     /// <summary>Maximum number of entries. Default: no limit.</summary>
     public int Limit { get; init; } = int.MaxValue;
 }

@@ -12,7 +12,7 @@ import { Batch, Writes } from './writes.js';
 const TRIGGERS = { call: 'rpc', 'key-set': 'key_set', 'key-deleted': 'key_delete', 'key-expired': 'key_expired' };
 const toTrigger = (name) => TRIGGERS[name] ?? name;
 const toCount = (value) => Math.min(Number(toNumber(value)), 2 ** 31 - 1);
-const SCAN = { to: toKey, reverse: Boolean, limit: toCount, pageSize: toCount };
+const SCAN = { to: toKey, reverse: Boolean, keysOnly: Boolean, limit: toCount, pageSize: toCount };
 
 class Entry {
   constructor({ key, value, revision, expiresAt }) {
@@ -72,11 +72,12 @@ export class Platform extends Writes {
   }
 
   *scan(from, options) {
-    let { to, reverse, limit = Infinity, pageSize = Infinity } = readOptions(options, SCAN);
+    let { to, reverse, keysOnly, limit = Infinity, pageSize = Infinity } = readOptions(options, SCAN);
     const range = to ? { start: toKey(from), end: to, reverse } : { prefix: toKey(from), reverse };
     for (let cursor; limit > 0; ) {
       const size = Math.min(limit, pageSize);
-      const page = attempt(() => store.scan({ ...range, cursor, limit: size < Infinity ? size : undefined }));
+      const part = { ...range, cursor, limit: size < Infinity ? size : undefined };
+      const page = attempt(() => (keysOnly ? store.scanKeys(part) : store.scan(part)));
       yield* page.entries.map(toEntry);
       limit -= page.entries.length;
       cursor = page.cursor;

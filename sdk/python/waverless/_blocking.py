@@ -39,10 +39,16 @@ class BlockingCall(CallFacts):
         return self._wait(self._call.get(key))
 
     def scan(
-        self, start: Key, *, to: Key = b"", reverse: bool = False, limit: int | None = None
+        self,
+        start: Key,
+        *,
+        to: Key = b"",
+        reverse: bool = False,
+        limit: int | None = None,
+        keys_only: bool = False,
     ) -> Iterator[Entry]:
         """Reads keys in order, see Call.scan."""
-        entries = self._call.scan(start, to=to, reverse=reverse, limit=limit)
+        entries = self._call.scan(start, to=to, reverse=reverse, limit=limit, keys_only=keys_only)
         while (entry := self._wait(_next(entries))) is not None:
             yield entry
 

@@ -59,14 +59,21 @@ class Call(CallFacts):
         return Entry(key_text(request.key), reply.value, reply.revision) if reply.found else None
 
     async def scan(
-        self, start: Key, *, to: Key = b"", reverse: bool = False, limit: int | None = None
+        self,
+        start: Key,
+        *,
+        to: Key = b"",
+        reverse: bool = False,
+        limit: int | None = None,
+        keys_only: bool = False,
     ) -> AsyncIterator[Entry]:
         """Reads all keys with the prefix `start` in order.
 
         With `to`, reads the keys from `start` to before `to`. The entries are read in pages, and
-        each page is a snapshot.
+        each page is a snapshot. With `keys_only`, the entries have empty values.
         """
         request = ScanRequest(self._id, to_bytes(start), to_bytes(to), limit or 0, reverse)
+        request.keys_only = keys_only
         left = limit
         while left is None or left > 0:
             request.limit = left or 0

@@ -165,6 +165,7 @@ class ScanRequest(Message):
     limit: int = _uint(4)
     reverse: bool = _bool(5)
     after: bytes = _bytes(6)
+    keys_only: bool = _bool(30)
 
 
 @dataclass(slots=True)

@@ -100,6 +100,7 @@ pub fn scan_range(from: impl AsRef<[u8]>, to: impl AsRef<[u8]>) -> Scan {
 pub struct Scan {
     range: Fields,
     is_reverse: bool,
+    is_keys_only: bool,
     page_size: Option<u32>,
     page: VecDeque<Entry>,
     cursor: Option<Vec<u8>>,
@@ -108,13 +109,25 @@ pub struct Scan {
 
 impl Scan {
     fn new(range: Fields) -> Self {
-        let page = VecDeque::new();
-        Self { range, is_reverse: false, page_size: None, page, cursor: None, has_more: true }
+        Self {
+            range,
+            is_reverse: false,
+            is_keys_only: false,
+            page_size: None,
+            page: VecDeque::new(),
+            cursor: None,
+            has_more: true,
+        }
     }
 
     /// Begins with the last key.
     pub fn reverse(self) -> Self {
         Self { is_reverse: true, ..self }
+    }
+
+    /// Loads no values. The entries then have empty values.
+    pub fn keys_only(self) -> Self {
+        Self { is_keys_only: true, ..self }
     }
 
     /// Sets the number of entries that are read at once. Use it with `take` to read no more.
@@ -128,6 +141,7 @@ impl Scan {
             .range
             .clone()
             .flag(Tag::Reverse, self.is_reverse)
+            .flag(Tag::KeysOnly, self.is_keys_only)
             .number(Tag::Limit, self.page_size.map(i64::from))
             .bytes(Tag::Cursor, self.cursor.take());
         let page = output(|out| import!(kv_scan([fields], [mut out])))?;

@@ -209,4 +209,5 @@ pub enum Tag {
     Missed = 55,
     Event = 56,
     Events = 57,
+    KeysOnly = 58,
 }

@@ -165,6 +165,7 @@ internal sealed class PartitionRequests(
                 )
                 {
                     Reverse = request.Reverse,
+                    IsKeysOnly = request.IsKeysOnly,
                 };
                 var how = new ReadOptions(request.AtLeast, (KeyArea)request.Area)
                 {

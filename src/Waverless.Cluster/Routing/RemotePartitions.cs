@@ -73,6 +73,7 @@ internal sealed class RemotePartitions(OwnerClient client)
                 To = UnsafeByteOperations.UnsafeWrap(range.To.Utf8),
                 Limit = range.Limit,
                 Reverse = range.Reverse,
+                IsKeysOnly = range.IsKeysOnly,
                 Area = (uint)how.Area,
                 AtLeast = how.AtLeast,
                 Snapshot = snapshot,

@@ -96,7 +96,7 @@ internal static class HostRequests
         var range = request.To.IsEmpty
             ? KvRange.Prefix(Key(request.From), limit)
             : new KvRange(Key(request.From), Key(request.To), limit);
-        range = range with { Reverse = request.Reverse };
+        range = range with { Reverse = request.Reverse, IsKeysOnly = request.KeysOnly };
         if (!request.After.IsEmpty)
         {
             range = range.ContinueAt(Key(request.After));

@@ -60,6 +60,10 @@ interface ScriptStore {
   list<T = any>(
     prefixOrOptions?: string | { prefix?: string; limit?: number; reverse?: boolean; cursor?: string },
   ): Promise<{ entries: { readonly key: string; readonly value: T }[]; cursor?: string }>;
+  /** Like `list`, but loads no values. */
+  listKeys(
+    prefixOrOptions?: string | { prefix?: string; limit?: number; reverse?: boolean; cursor?: string },
+  ): Promise<{ keys: string[]; cursor?: string }>;
 }
 
 interface ScriptInvocation {

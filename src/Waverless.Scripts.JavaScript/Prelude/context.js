@@ -85,6 +85,13 @@ const store = {
     }
     return { entries, cursor: json.cursor ?? undefined };
   },
+  async listKeys(options) {
+    const args = typeof options === "string" ? { prefix: options } : withOptions({}, options);
+    const { json } = await begin("store.list", { ...args, keysOnly: true });
+    const keys = [];
+    for (const { key } of json.entries) keys.push(key);
+    return { keys, cursor: json.cursor ?? undefined };
+  },
 };
 
 /** @type {(operation: string, name: string, input: unknown, options: unknown) => ReturnType<typeof begin>} */

@@ -71,7 +71,8 @@ internal static class StoreOperations
 
     public static async Task<ScriptReply> ListAsync(OperationContext context, Operation operation)
     {
-        var page = await ScanAsync(context, RangeOf(operation));
+        var range = RangeOf(operation);
+        var page = await ScanAsync(context, range);
         var (entries, next) = (new List<(string Key, long Length)>(), page.Next);
         await using var values = new ReplyBuffer(context, operation);
         foreach (var entry in page.Entries.Where(entry => !IsReserved(entry.Key)))
@@ -79,7 +80,11 @@ internal static class StoreOperations
             var start = values.Length;
             if (BlobDescriptor.Decode(entry.Value.Span) is not { } blob)
             {
-                values.Write(context.App.MarkEntity(context.Call, entry.Key, entry.Value).Span);
+                values.Write(
+                    range.IsKeysOnly
+                        ? []
+                        : context.App.MarkEntity(context.Call, entry.Key, entry.Value).Span
+                );
             }
             else if (entries.Count > 0 && start + blob.Length > BlobStore.ChunkBytes)
             {
@@ -133,7 +138,14 @@ internal static class StoreOperations
 
     private static KvRange RangeOf(Operation operation)
     {
-        var options = new OperationOptions(operation.Json, "prefix", "limit", "reverse", "cursor");
+        var options = new OperationOptions(
+            operation.Json,
+            "prefix",
+            "limit",
+            "reverse",
+            "cursor",
+            "keysOnly"
+        );
         var cursor = options.FindText("cursor") ?? "";
         return Base64Url.IsValid(cursor)
             ? new GuestScan(
@@ -143,7 +155,10 @@ internal static class StoreOperations
                 options.FindInteger("limit"),
                 options.Flag("reverse"),
                 new KvKey(Base64Url.DecodeFromChars(cursor))
-            ).ToRange()
+            )
+            {
+                IsKeysOnly = options.Flag("keysOnly"),
+            }.ToRange()
             : throw PlatformException.BadCursor(
                 "'cursor' must be the cursor of the previous page."
             );

@@ -60,4 +60,5 @@ internal enum Field
     Missed = 55,
     Event = 56,
     Events = 57,
+    KeysOnly = 58,
 }

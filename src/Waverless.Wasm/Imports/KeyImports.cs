@@ -50,7 +50,8 @@ internal static class KeyImports
             Field.To,
             Field.Limit,
             Field.Reverse,
-            Field.Cursor
+            Field.Cursor,
+            Field.KeysOnly
         );
         var scan = new GuestScan(
             options.Key(Field.Prefix),
@@ -59,7 +60,10 @@ internal static class KeyImports
             options.Number(Field.Limit),
             options.Flag(Field.Reverse),
             options.Key(Field.Cursor)
-        );
+        )
+        {
+            IsKeysOnly = options.Flag(Field.KeysOnly),
+        };
         var page = GuestKeys.Scan(call.Guest, scan);
         var result = call.Result;
         foreach (var entry in page.Entries)

@@ -111,6 +111,9 @@ internal readonly record struct GuestScan(
     KvKey? Cursor
 )
 {
+    /// <summary>Whether the entries have empty values.</summary>
+    internal bool IsKeysOnly { get; init; }
+
     internal KvRange ToRange()
     {
         if (Prefix is not null && (From ?? To) is not null)
@@ -132,6 +135,7 @@ internal readonly record struct GuestScan(
         ) with
         {
             Reverse = IsReverse,
+            IsKeysOnly = IsKeysOnly,
         };
         if (Cursor is not { Utf8.IsEmpty: false } cursor)
         {

@@ -54,7 +54,16 @@ internal static class StoreInterface
             "(keys: list<list<u8>>) -> result<list<option<entry>>, failure>",
             Fallible.Function(GetMany)
         );
-        wit.Function("scan", "(range: range) -> result<page, failure>", Fallible.Function(Scan));
+        wit.Function(
+            "scan",
+            "(range: range) -> result<page, failure>",
+            Fallible.Function((guest, arguments) => Scan(guest, arguments[0], isKeysOnly: false))
+        );
+        wit.Function(
+            "scan-keys",
+            "(range: range) -> result<page, failure>",
+            Fallible.Function((guest, arguments) => Scan(guest, arguments[0], isKeysOnly: true))
+        );
         wit.Function(
             "set",
             "(key: list<u8>, value: list<u8>, expiry: option<expiry>, batch: option<borrow<batch>>)"
@@ -108,9 +117,8 @@ internal static class StoreInterface
         ]);
     }
 
-    private static WitValue Scan(GuestContext guest, ReadOnlySpan<WitValue> arguments)
+    private static WitValue Scan(GuestContext guest, WitValue range, bool isKeysOnly)
     {
-        var range = arguments[0];
         var scan = new GuestScan(
             Prefix: range[0].KeyOrNull(),
             From: range[1].KeyOrNull(),
@@ -119,7 +127,7 @@ internal static class StoreInterface
             IsReverse: range[4].IsTrue(),
             Cursor: range[5].KeyOrNull()
         );
-        var page = GuestKeys.Scan(guest, scan);
+        var page = GuestKeys.Scan(guest, scan with { IsKeysOnly = isKeysOnly });
         return WitValue.Record(
             WitValue.List([.. page.Entries.Select(ToValue)]),
             PlatformValues.Option(page.Next?.Utf8)

@@ -24,7 +24,7 @@ public sealed class ContextApp : IAsyncLifetime
                 var first = await store.ListAsync<long>("k/", 1, reverse: true);
                 var rest = await store.ListAsync<long>("k/", reverse: true, cursor: first.Cursor);
                 return [first.Entries, rest, await store.GetAsync<int?>("k/3"),
-                    await store.GetBytesAsync("raw")];
+                    await store.GetBytesAsync("raw"), (await store.ListKeysAsync("k/")).Keys];
             }
 
             public async Task<object?[]> Grant()

@@ -16,7 +16,8 @@ public sealed class ScriptContextTests(ContextApp app) : IClassFixture<ContextAp
     public async Task The_store_reads_writes_and_lists_exact_values() =>
         Assert.Equal(
             """[[{"key":"k/2","value":2}],"""
-                + """{"entries":[{"key":"k/1","value":9223372036854775807}],"cursor":null},null,"/wA="]""",
+                + """{"entries":[{"key":"k/1","value":9223372036854775807}],"cursor":null},"""
+                + """null,"/wA=",["k/1","k/2"]]""",
             await app.Host.CallAsync("uses/keys")
         );
 

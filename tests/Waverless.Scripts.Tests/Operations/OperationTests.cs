@@ -52,6 +52,19 @@ public sealed class OperationTests(OperationsHost host) : IClassFixture<Operatio
         );
 
     [Fact]
+    public async Task Keys_are_listed_in_pages_without_their_values() =>
+        Assert.Equal(
+            """[["k0","k1"],["k2"]]""",
+            await host.CallAsync(
+                """
+                await times(3, (i) => store.set("k" + i, i));
+                const first = await store.listKeys({ limit: 2 });
+                return [first.keys, (await store.listKeys({ cursor: first.cursor })).keys];
+                """
+            )
+        );
+
+    [Fact]
     public async Task A_blob_is_read_as_its_content()
     {
         var app = await host.DeployAsync(

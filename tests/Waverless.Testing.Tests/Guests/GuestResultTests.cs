@@ -54,6 +54,32 @@ public sealed class GuestResultTests
         """;
 
     [Fact]
+    public async Task A_scan_with_keys_only_returns_neither_values_nor_blobs()
+    {
+        const int KeysOnlyTag = 58;
+        await using var node = await StartAsync();
+        using var content = new MemoryStream(new byte[3_000_000]);
+        await node.Store.SetBlobAsync("b_1", content);
+        await node.Store.SetTextAsync("b_2", "value");
+        byte[] options =
+        [
+            .. BitConverter.GetBytes(PrefixTag),
+            .. BitConverter.GetBytes(2),
+            .. "b_"u8,
+            .. BitConverter.GetBytes(KeysOnlyTag),
+            .. BitConverter.GetBytes(sizeof(long)),
+            .. BitConverter.GetBytes(1L),
+        ];
+
+        var result = await node.TryAsync("scan", options);
+
+        Assert.Null(result.Error);
+        Assert.Matches("(?s)b_1.*b_2", result.Text);
+        Assert.DoesNotContain("value", result.Text);
+        Assert.InRange(result.Body.Length, 1, 200);
+    }
+
+    [Fact]
     public async Task A_scan_finds_the_keys_of_other_partitions_in_order()
     {
         await using var node = await StartAsync();

@@ -53,6 +53,8 @@ WV_EXPORT(verify) void verify(void) {
   wv_scan all = {.prefix = T("k/"), .page_size = 1};
   wv_scan last = {.from = T("k/at"), .to = T("k/empty"), .reverse = true, .limit = 1};
   assert(IS(keys(all), "k/atk/bigk/emptyk/ü") && IS(keys(last), "k/big"));
+  wv_scan bare = {.prefix = T("k/big"), .keys_only = true};
+  assert(!wv_kv_scan(&bare, &one) && IS(one.key, "k/big") && IS(one.value, ""));
 
   wv_handle batch, lock, blob;
   int64_t outcome;

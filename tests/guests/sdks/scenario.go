@@ -85,6 +85,9 @@ func verify() {
 	assert(len(many[0].Value) == 0 && many[1] == nil && many[2].ExpiresAt.Equal(year2100))
 	assert(keys("k/", wv.ScanOptions{PageSize: 1}) == "k/atk/bigk/emptyk/ü")
 	assert(keys("k/at", wv.ScanOptions{To: "k/empty", Reverse: true, Limit: 1}) == "k/big")
+	for entry, err := range wv.Scan("k/big", &wv.ScanOptions{KeysOnly: true}) {
+		assert(err == nil && len(entry.Value) == 0)
+	}
 
 	batch := must(wv.NewBatch())
 	check(batch.RequirePresent("k/big"))

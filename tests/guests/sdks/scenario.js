@@ -48,6 +48,7 @@ export const { handler, incomingHandler } = app({
     assert(empty?.text() === '' && gone === null && Number(at?.expiresAt) === Number(YEAR_2100));
     assert(keys(call.scan('k/', { pageSize: 1 })) === 'k/atk/bigk/emptyk/ü');
     assert(keys(call.scan('k/at', { to: 'k/empty', reverse: true, limit: 1 })) === 'k/big');
+    assert([...call.scan('k/big', { keysOnly: true })][0].value.length === 0);
 
     const failing = call.batch().requirePresent('k/big').requireAbsent('k/empty');
     assert(!failing.set('seen/discarded', 'batch').commit().committed);

@@ -47,6 +47,7 @@ fn verify() -> Result {
     assert_eq!(get_many(["k/empty", "k/gone", "k/at"])?, [get("k/empty")?, None, get("k/at")?]);
     assert_eq!(keys(scan("k/").page_size(1))?, "k/atk/bigk/emptyk/ü");
     assert_eq!(keys(scan_range("k/at", "k/empty").reverse().take(1))?, "k/big");
+    assert!(scan("k/big").keys_only().next().unwrap()?.value.is_empty());
 
     let mut batch = Batch::new()?;
     batch.require_present("k/big")?;

@@ -36,6 +36,7 @@ export function verify(): void {
   assert(many[0]!.text() == "" && many[1] === null && many[2]!.expiresAt == YEAR_2100);
   assert(keys(wv.scan("k/", { pageSize: 1 })) == "k/atk/bigk/emptyk/ü");
   assert(keys(wv.scanRange("k/at", "k/empty", { reverse: true, limit: 1 })) == "k/big");
+  assert(keys(wv.scan("k/big", { keysOnly: true })) == "k/big");
 
   let batch = wv.batch();
   batch.requirePresent("k/big");

@@ -6,12 +6,14 @@ public final class Scan {
     private final String to;
     private final int limit;
     private final boolean reverse;
+    private final boolean keysOnly;
 
-    private Scan(String from, String to, int limit, boolean reverse) {
+    private Scan(String from, String to, int limit, boolean reverse, boolean keysOnly) {
         this.from = from;
         this.to = to;
         this.limit = limit;
         this.reverse = reverse;
+        this.keysOnly = keysOnly;
     }
 
     /**
@@ -20,7 +22,7 @@ public final class Scan {
      * @param prefix the prefix
      */
     public static Scan prefix(String prefix) {
-        return new Scan(prefix, "", 0, false);
+        return new Scan(prefix, "", 0, false, false);
     }
 
     /**
@@ -33,7 +35,7 @@ public final class Scan {
         if (to.isEmpty()) {
             throw new IllegalArgumentException("A range needs an end. Otherwise use Scan.prefix.");
         }
-        return new Scan(from, to, 0, false);
+        return new Scan(from, to, 0, false, false);
     }
 
     /**
@@ -45,12 +47,17 @@ public final class Scan {
         if (entries < 1) {
             throw new IllegalArgumentException("The limit is " + entries + "; it must be at least 1.");
         }
-        return new Scan(from, to, entries, reverse);
+        return new Scan(from, to, entries, reverse, keysOnly);
     }
 
     /** Returns the scan in descending order. */
     public Scan reverse() {
-        return new Scan(from, to, limit, true);
+        return new Scan(from, to, limit, true, keysOnly);
+    }
+
+    /** Returns a scan that loads no values. Its entries have empty values. */
+    public Scan keysOnly() {
+        return new Scan(from, to, limit, reverse, true);
     }
 
     int limit() {
@@ -64,6 +71,7 @@ public final class Scan {
             .text(3, to)
             .number(4, entries)
             .flag(5, reverse)
-            .bytes(6, after);
+            .bytes(6, after)
+            .flag(30, keysOnly);
     }
 }

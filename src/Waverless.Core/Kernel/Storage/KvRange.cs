@@ -17,6 +17,9 @@ public readonly record struct KvRange(KvKey From, KvKey To, int Limit)
     /// </summary>
     public bool Reverse { get; init; }
 
+    /// <summary>Whether the reader needs no values. An engine may still return them.</summary>
+    internal bool IsKeysOnly { get; init; }
+
     /// <summary>Returns the part of the range that follows a page.</summary>
     /// <param name="next">The <see cref="KvPage.Next"/> value of the page.</param>
     public KvRange ContinueAt(KvKey next) =>

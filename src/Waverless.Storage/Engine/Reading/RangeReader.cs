@@ -46,7 +46,7 @@ internal static class RangeReader
                 continue;
             }
 
-            var value = StoredValue.Bytes(stored);
+            var value = range.IsKeysOnly ? default : StoredValue.Bytes(stored);
             bytes += key.Length + value.Length;
             if (entries.Count == limit || (entries.Count > 0 && bytes > limits.PageBytesMax))
             {

@@ -191,8 +191,16 @@ internal readonly struct InvocationReads(InvocationRun run)
         var entries = page
             .Entries.Where(entry => permissions.MayRead(scan.Qualify(entry.Key)))
             .ToList();
-        return transaction?.Writes.Merge(entries, range, page.Next)
-            ?? new KvPage(entries, page.Next);
+        page =
+            transaction?.Writes.Merge(entries, range, page.Next) ?? new KvPage(entries, page.Next);
+
+        // Without its descriptor, no runtime loads a blob.
+        return range.IsKeysOnly
+            ? page with
+            {
+                Entries = [.. page.Entries.Select(entry => entry with { Value = default })],
+            }
+            : page;
     }
 
     public async ValueTask<IReadOnlyList<KvEntry?>> GetManyAsync(

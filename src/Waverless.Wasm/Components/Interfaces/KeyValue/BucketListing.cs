@@ -106,7 +106,7 @@ internal sealed class BucketListing : IGuestState
                 }
 
                 guest.ThrowIfInterrupted();
-                var rest = range with { From = start, Limit = KeysPerPage };
+                var rest = range with { From = start, Limit = KeysPerPage, IsKeysOnly = true };
                 var page = PartitionedScan.Read(guest, rest);
                 keys.AddRange(
                     page.Entries.Where(entry => Utf8.IsValid(entry.Key.Span))
