@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Data.Common;
-using System.Runtime.CompilerServices;
 using Waverless.Invocations;
 
 namespace Waverless.Kv;
@@ -45,9 +44,14 @@ public interface IKvStore
     /// <param name="range">Range to read.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
-    [OverloadResolutionPriority(1)]
-    ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct = default) =>
+    ValueTask<KvPage> ScanAsync(in KvRange range, CancellationToken ct) =>
         ScanAsync(range, DecoratedStore.WholeAppOf(this), ct);
+
+    // The overloads without a partition have no optional parameters, and some take an argument with `in`.
+    // Otherwise, calls that compile with 1.3.0 would be ambiguous in C# 12, which ignores priorities.
+
+    /// <inheritdoc cref="ScanAsync(in KvRange, CancellationToken)"/>
+    ValueTask<KvPage> ScanAsync(in KvRange range) => ScanAsync(in range, CancellationToken.None);
 
     /// <summary>
     /// Reads one page of a range in one partition, in key order. All entries of the page come from the
@@ -74,7 +78,6 @@ public interface IKvStore
     /// store was restored from a backup after the token was created. Other errors: the store is
     /// closed or failed.
     /// </exception>
-    [OverloadResolutionPriority(2)] // Keeps the meaning of ScanAsync(new() { ... }, ct).
     ValueTask<KvScanPage> ScanAsync(KvScan scan, CancellationToken ct = default);
 
     /// <summary>
@@ -140,9 +143,11 @@ public interface IKvStore
     /// <summary>Returns the revision of the latest commit of an app that has one partition.</summary>
     /// <exception cref="InvalidOperationException">The app has several partitions.</exception>
     /// <inheritdoc cref="GetRevisionAsync(int, CancellationToken)"/>
-    [OverloadResolutionPriority(1)]
-    ValueTask<Revision> GetRevisionAsync(CancellationToken ct = default) =>
+    ValueTask<Revision> GetRevisionAsync(CancellationToken ct) =>
         GetRevisionAsync(DecoratedStore.WholeAppOf(this), ct);
+
+    /// <inheritdoc cref="GetRevisionAsync(CancellationToken)"/>
+    ValueTask<Revision> GetRevisionAsync() => GetRevisionAsync(CancellationToken.None);
 
     /// <summary>
     /// Returns the revision of the latest commit. Later reads, scans and queries contain all changes up
@@ -158,11 +163,19 @@ public interface IKvStore
     /// <summary>Returns every change after a revision, in an app that has one partition.</summary>
     /// <exception cref="InvalidOperationException">The app has several partitions.</exception>
     /// <inheritdoc cref="WatchAsync(Revision, int, CancellationToken)"/>
-    [OverloadResolutionPriority(1)]
-    IAsyncEnumerable<KvChange> WatchAsync(
-        Revision after = default,
-        CancellationToken ct = default
-    ) => WatchAsync(after, DecoratedStore.WholeAppOf(this), ct);
+    IAsyncEnumerable<KvChange> WatchAsync(Revision after, CancellationToken ct) =>
+        WatchAsync(after, DecoratedStore.WholeAppOf(this), ct);
+
+    /// <inheritdoc cref="WatchAsync(Revision, CancellationToken)"/>
+    IAsyncEnumerable<KvChange> WatchAsync(Revision after) =>
+        WatchAsync(after, CancellationToken.None);
+
+    /// <inheritdoc cref="WatchAsync(Revision, CancellationToken)"/>
+    IAsyncEnumerable<KvChange> WatchAsync(in CancellationToken ct) =>
+        WatchAsync(after: default, ct);
+
+    /// <inheritdoc cref="WatchAsync(Revision, CancellationToken)"/>
+    IAsyncEnumerable<KvChange> WatchAsync() => WatchAsync(after: default, CancellationToken.None);
 
     /// <summary>
     /// Returns every change after a revision in order and without gaps, until the watch is

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
@@ -51,16 +50,19 @@ public static class KvStoreBulkExtensions
 
     /// <summary>Deletes the keys of a range in all partitions, in several commits.</summary>
     /// <inheritdoc cref="DeleteRangeAsync(IKvStore, KvRange, int, CancellationToken)"/>
-    [OverloadResolutionPriority(1)]
     public static ValueTask<long> DeleteRangeAsync(
         this IKvStore store,
         KvRange range,
-        CancellationToken ct = default
+        CancellationToken ct
     )
     {
         ArgumentNullException.ThrowIfNull(store);
         return store.DeleteRangeAsync(range, DecoratedStore.WholeAppOf(store), ct);
     }
+
+    /// <inheritdoc cref="DeleteRangeAsync(IKvStore, KvRange, CancellationToken)"/>
+    public static ValueTask<long> DeleteRangeAsync(this IKvStore store, KvRange range) =>
+        store.DeleteRangeAsync(range, CancellationToken.None);
 
     /// <summary>
     /// Deletes all keys of a range, in several commits. Each deleted key triggers functions as usual. The
