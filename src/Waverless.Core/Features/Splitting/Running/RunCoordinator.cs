@@ -117,7 +117,15 @@ internal sealed class RunCoordinator(InvocationHost host, CancellationToken ct)
     {
         var prefix = SplitKeys.Slot(message.Run, message.Slot!.Value);
         var partition = host.Layouts.Stored.IdOf(Encoding.UTF8.GetBytes(prefix + '-'));
-        var page = await host.ScanAsync(partition, KvRange.Prefix(prefix), isDetached: false, ct);
+        var page = await host.ScanAsync(
+            partition,
+            KvRange.Prefix(prefix) with
+            {
+                IsKeysOnly = true,
+            },
+            isDetached: false,
+            ct
+        );
         foreach (var entry in page.Entries)
         {
             _batch.Delete(entry.Key);
