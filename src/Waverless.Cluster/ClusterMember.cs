@@ -13,6 +13,7 @@ using Waverless.Cluster.Moves;
 using Waverless.Cluster.Peers;
 using Waverless.Cluster.Placement;
 using Waverless.Cluster.Routing;
+using Waverless.Cluster.Spreading;
 using Waverless.Cluster.Updates;
 using Waverless.Cluster.Views;
 using Waverless.Concurrency;
@@ -325,11 +326,21 @@ internal sealed class ClusterMember : IClusterMember
             _connection.Parts.RequestSettings
         ).Serve(_requests);
         new ExchangeRequests(_services.Invoker, _services.Catalog).Serve(_requests);
+        var spreader = new BacklogSpreader(
+            _services,
+            _connection.Picker,
+            _connection.Placer,
+            Peers
+        );
+        _services.Queues.OnBacklog = spreader.Watch;
+        var room = new EventRoom(_services, spreader);
+        room.Serve(_requests);
         new EventRequests(
             _services.Execution.Runner,
             _services.Execution.Ids,
             _services.Execution.Jobs,
             _services.Limiter,
+            room,
             _services.Catalog,
             _services.Parts,
             _services.Stopping

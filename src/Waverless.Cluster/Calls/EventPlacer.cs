@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Cluster.Messages;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Peers;
+using Waverless.Cluster.Spreading;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Invocations;
@@ -13,7 +14,8 @@ namespace Waverless.Cluster.Calls;
 /// <remarks>
 /// <para>
 /// An event normally runs on the owner of its partition. It can run remotely if the owner is busy
-/// or is excluded by the function's affinity.
+/// or is excluded by the function's affinity. <see cref="BacklogSpreader"/> hands out the
+/// events that cannot start on the owner.
 /// </para>
 /// <para>
 /// In a remote run, the function's commit also marks the event as complete, if the event is still
@@ -40,10 +42,10 @@ internal sealed class EventPlacer(
         DeployedFunction function,
         PartitionId home,
         EventRecord record,
-        bool isSaturated
+        FunctionQueue queue
     )
     {
-        var isBusy = IsBusy(function, isSaturated);
+        var isBusy = IsBusy(function, queue);
         if (function.Affinity.IsUnrestricted && !isBusy)
         {
             return CallPlace.Local;
@@ -60,10 +62,24 @@ internal sealed class EventPlacer(
         }
 
         var mayRunHere = choice.Cluster.IndexOf(picker.Self) >= 0;
-        return mayRunHere && !isBusy
-            ? CallPlace.Local
-            : Pick(function, home, record, choice.Cluster);
+        if (mayRunHere && !isBusy)
+        {
+            return CallPlace.Local;
+        }
+
+        var allowed = choice.Cluster;
+        if (mayRunHere && picker.IsAdaptive(function))
+        {
+            // An exchange of events between two nodes with backlogs would only move data.
+            var self = picker.Self;
+            allowed = new(0, allowed.Nodes.RemoveAll(node => node.Queued > 0 && node.Id != self));
+        }
+
+        return Pick(function, home, record, allowed);
     }
+
+    public bool CanSpread(DeployedFunction function) =>
+        CanMove(function) && function.Manifest.Batch is null && CountNodes(function) > 1;
 
     public int CountNodes(DeployedFunction function) =>
         picker.Allowed(function) is { HasNodes: true } choice ? choice.Cluster.Nodes.Length : 0;
@@ -81,12 +97,19 @@ internal sealed class EventPlacer(
         string storedName,
         PendingEvent pending,
         PartitionId home,
+        EventHandout? handout,
         CancellationToken ct
     )
     {
         var lost = new HashSet<NodeId>();
         var request = EventCodec.Encode(home, storedName, pending);
         request.Generation = function.App.CurrentGeneration;
+        if (handout is not null)
+        {
+            request.Handout = new() { IsSaturated = handout.IsSaturated };
+            handout.Room = 0;
+        }
+
         while (place.Node is { } node)
         {
             pending.MayHaveDuplicate = true;
@@ -94,12 +117,17 @@ internal sealed class EventPlacer(
             var response = await RequestAsync(node, function.Manifest.Limits.Timeout, request, ct);
             if (response.Reply is { } reply)
             {
+                handout?.Room = reply.Room;
                 EventValues.RecordUsage(function, reply);
                 return EventCodec.Decode(reply);
             }
 
             lost.Add(node);
-            if (lost.Count == CallLimits.EventNodesMax || ct.IsCancellationRequested)
+            if (
+                handout is not null
+                || lost.Count == CallLimits.EventNodesMax
+                || ct.IsCancellationRequested
+            )
             {
                 place = CallPlace.Nowhere("no node has run the event.");
                 break;
@@ -217,7 +245,8 @@ internal sealed class EventPlacer(
             : CallPlace.Nowhere(choice.Reason ?? "no other node may run the event.");
     }
 
-    private CallPlace Pick(
+    /// <summary>Asks the scheduler for the node of an event.</summary>
+    public CallPlace Pick(
         DeployedFunction function,
         PartitionId home,
         EventRecord record,
@@ -229,13 +258,27 @@ internal sealed class EventPlacer(
         return node == picker.Self ? CallPlace.Local : CallPlace.On(node);
     }
 
-    private static bool IsBusy(DeployedFunction function, bool isSaturated) =>
+    private static bool CanMove(DeployedFunction function) =>
         function is { HasExternalTransaction: false, Manifest.IsWorkflow: false }
         // Only this node can count the start against a rate.
-        && function.Manifest.LimitedBy.IsEmpty
-        && (
-            isSaturated
-            || function.Gate.Active >= CallLimits.BusyThreshold
-            || function.Gate.Waiting > 0
-        );
+        && function.Manifest.LimitedBy.IsEmpty;
+
+    private bool IsBusy(DeployedFunction function, FunctionQueue queue)
+    {
+        var hasManyRuns =
+            function.Gate.Active >= CallLimits.BusyThreshold || function.Gate.Waiting > 0;
+        if (!(hasManyRuns || queue.IsSaturated) || !CanMove(function))
+        {
+            return false;
+        }
+
+        if (!picker.IsAdaptive(function))
+        {
+            return true;
+        }
+
+        return hasManyRuns
+            && !queue.KeepsStartedEvents
+            && (SpreadRule.MeasuredMs(function) is not { } ms || SpreadRule.IsWorth(function, ms));
+    }
 }

@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Cluster.Messages;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Peers;
+using Waverless.Cluster.Spreading;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Flow;
@@ -23,6 +24,7 @@ internal sealed class EventRequests(
     InvocationIds ids,
     JobRuns jobs,
     Limiter limiter,
+    EventRoom room,
     AppCatalog catalog,
     NodeParts parts,
     CancellationToken stopping
@@ -70,12 +72,23 @@ internal sealed class EventRequests(
 
         try
         {
-            return HasLayout(function.App, wire.LayoutEpoch)
-                ? PeerCodec.Reply(await RunAsync(from, function, wire, pending, patience, ct))
-                : PeerCodec.Refuse(
+            if (!HasLayout(function.App, wire.LayoutEpoch))
+            {
+                return PeerCodec.Refuse(
                     Refusal.Types.Code.NotReady,
                     $"This node has not read the current layout of app '{wire.App}'."
                 );
+            }
+
+            return PeerCodec.Reply(
+                wire.Handout is { } handout
+                    ? await room.OccupyAsync(
+                        function,
+                        handout,
+                        () => RunAsync(from, function, wire, pending, patience, ct)
+                    )
+                    : await RunAsync(from, function, wire, pending, patience, ct)
+            );
         }
         finally
         {

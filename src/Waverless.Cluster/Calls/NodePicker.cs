@@ -120,6 +120,9 @@ internal sealed class NodePicker(
     public bool HasCustomScheduler(DeployedFunction function) =>
         SchedulerOf(function).GetType().Assembly != typeof(IScheduler).Assembly;
 
+    /// <summary>Returns whether the function uses the scheduler <c>adaptive</c>.</summary>
+    public bool IsAdaptive(DeployedFunction function) => SchedulerOf(function) is AdaptiveScheduler;
+
     private IScheduler SchedulerOf(DeployedFunction function) =>
         function.App.Manifest.Scheduler is { } name && schedulers is { } known
             ? known.Find(name)

@@ -100,6 +100,9 @@ internal static class ClusterMessages
     /// </summary>
     public const ushort EventOutcome = 41;
 
+    /// <summary>Asks how many waiting events of the sender the receiver accepts.</summary>
+    public const ushort EventRoom = 47;
+
     /// <summary>Asks the receiver to warm an app that a call chain will reach.</summary>
     public const ushort Warm = 48;
 

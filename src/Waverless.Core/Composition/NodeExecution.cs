@@ -130,7 +130,13 @@ internal sealed class NodeExecution
         );
         var runner = new EventRunner(Runner, Ids, settlement, undeployed, events.Parts);
         var sets = new SetTracker(events.Parts, settlement, parts.Settings.Kv, node.BootId);
-        Dispatcher = new LaneDispatcher(events.Parts, runner, sets, parts.Threads);
+        Dispatcher = new LaneDispatcher(
+            events.Parts,
+            runner,
+            sets,
+            parts.Threads,
+            node.Connection?.Placer
+        );
     }
 
     public FunctionFinder Finder { get; }

@@ -47,6 +47,8 @@ internal sealed class NodeServices(
 
     public Backlog Backlog => node.Backlog;
 
+    public FunctionQueues Queues => events.Functions;
+
     public CascadeRegistry Cascades => node.Cascades;
 
     public BackgroundTasks Tasks => node.Tasks;

@@ -355,7 +355,9 @@ public sealed class EventPlacementTests
     public void A_busy_owner_sends_events_to_the_nodes_that_the_scheduler_picks()
     {
         var sim = new ClusterSim(nodes: 4) { Scheduler = new RandomScheduler(new(3)) };
-        var app = Orders(sim, _ => sim.Loop.DelayAsync(0.5));
+
+        // All runs change one counter, so their total time must stay well below the timeout.
+        var app = Orders(sim, _ => sim.Loop.DelayAsync(0.1));
         app.Limits = app.Limits with { Concurrency = 4 };
         sim.Run(async () =>
         {

@@ -21,11 +21,13 @@ internal sealed class EventRunner(
     /// <param name="first">The event, or the first event of the batch.</param>
     /// <param name="events">The batch. Null if the event runs alone.</param>
     /// <param name="waiter">Keeps all work on the calling guest thread. Null on the scheduler.</param>
+    /// <param name="handout">The node that must run the event. Null if no node was assigned.</param>
     public async ValueTask RunAsync(
         FunctionLane lane,
         PendingEvent first,
         List<PendingEvent>? events,
-        ThreadWaiter? waiter
+        ThreadWaiter? waiter,
+        EventHandout? handout = null
     )
     {
         if (
@@ -41,13 +43,10 @@ internal sealed class EventRunner(
             return;
         }
 
-        var work = new EventWork(
-            function,
-            lane,
-            first,
-            events is null ? null : new(events),
-            waiter
-        );
+        var work = new EventWork(function, lane, first, events is null ? null : new(events), waiter)
+        {
+            Handout = handout,
+        };
         parts.GuardErased(lane.Address.App, first);
         var stages = work.Stages;
         Debug.Assert(stages.Length <= 32, "'passed' has one bit for each stage.");
@@ -106,7 +105,7 @@ internal sealed class EventRunner(
         }
         else
         {
-            await RunAsync(lane, first, events: null, waiter);
+            await RunAsync(lane, first, events: null, waiter, handout);
         }
     }
 

@@ -12,8 +12,11 @@ internal interface IEventPlacer
         DeployedFunction function,
         PartitionId home,
         EventRecord record,
-        bool isSaturated
+        FunctionQueue queue
     );
+
+    /// <summary>Returns whether other nodes can take events that wait on this node.</summary>
+    bool CanSpread(DeployedFunction function);
 
     /// <summary>Returns the number of nodes that may run a function.</summary>
     int CountNodes(DeployedFunction function);
@@ -31,6 +34,7 @@ internal interface IEventPlacer
     /// </param>
     /// <param name="pending">The event. This method sets its <c>MayHaveDuplicate</c> property.</param>
     /// <param name="home">Partition of the event.</param>
+    /// <param name="handout">Null unless <paramref name="place"/> is the only node to try.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <returns>Outcome of the event. Null if the event must run on this node.</returns>
     ValueTask<FunctionOutcome?> RunAsync(
@@ -39,6 +43,7 @@ internal interface IEventPlacer
         string storedName,
         PendingEvent pending,
         PartitionId home,
+        EventHandout? handout,
         CancellationToken ct
     );
 }

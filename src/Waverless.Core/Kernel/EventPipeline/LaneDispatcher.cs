@@ -11,7 +11,8 @@ internal sealed class LaneDispatcher(
     EventParts parts,
     EventRunner runner,
     SetTracker sets,
-    IGuestThreads threads
+    IGuestThreads threads,
+    IEventPlacer? placer = null
 )
 {
     /// <summary>Number of events that a drain runs before it yields its thread to other work.</summary>
@@ -62,8 +63,7 @@ internal sealed class LaneDispatcher(
     /// <summary>Runs one slice of a drain on the current guest thread.</summary>
     public void RunGuestSlice(FunctionQueue queue)
     {
-        // More computing events would only slow each other down until they time out.
-        var isHeld = threads.IsCrowded && queue.Running >= threads.Slots && !parts.Tasks.IsStopping;
+        var isHeld = IsCrowded(queue) && !parts.Tasks.IsStopping;
         bool hasMore;
         try
         {
@@ -85,6 +85,37 @@ internal sealed class LaneDispatcher(
         {
             Start(queue);
         }
+    }
+
+    /// <summary>Runs an event of <see cref="FunctionQueue.TryHandOut"/>, without a guest thread.</summary>
+    public async Task HandOutAsync(EventRun run)
+    {
+        var start = parts.Tasks.Timestamp;
+        try
+        {
+            await (run.Event.LacksPayload ? LoadAndRunAsync(run, null) : RunAsync(run, null));
+        }
+        finally
+        {
+            run.Lane.Queue.EndHandout(run, parts.Tasks.Elapsed(start));
+        }
+    }
+
+    /// <summary>Returns whether another event of a guest would only wait for a processor.</summary>
+    private bool IsCrowded(FunctionQueue queue)
+    {
+        // More computing events would only slow each other down until they time out.
+        if (threads.IsCrowded && queue.LocalRunning >= threads.Slots)
+        {
+            return true;
+        }
+
+        // An event that has started can no longer go to an idle node.
+        return placer is not null
+            && queue.LocalRunning > threads.Slots
+            && Find(queue) is { } function
+            && function.Statistics.Computing > threads.Slots
+            && placer.CanSpread(function);
     }
 
     private void StartLater(FunctionQueue queue) =>
@@ -225,7 +256,7 @@ internal sealed class LaneDispatcher(
     private ValueTask RunNowAsync(in EventRun run, ThreadWaiter? waiter) =>
         run.Lane.Function == KeySet.Lane
             ? sets.RunAsync(run.Lane, run.Batch ?? [run.Event])
-            : runner.RunAsync(run.Lane, run.Event, run.Batch, waiter);
+            : runner.RunAsync(run.Lane, run.Event, run.Batch, waiter, run.Handout);
 
     private async ValueTask LoadAndRunAsync(EventRun run, ThreadWaiter? waiter)
     {

@@ -135,6 +135,7 @@ internal sealed class InvocationListeners(
         {
             // The function runs again after a commit conflict. Statistics and history count only the
             // last run.
+            end.Function.Statistics.RecordConflict();
             return;
         }
 

@@ -60,6 +60,9 @@ internal sealed class ClusterSim : IFaultTarget
 
     public IScheduler Scheduler { get; set; } = new LocalityScheduler();
 
+    /// <summary>Whether each node has one processor, for which computing functions wait.</summary>
+    public bool HasProcessors { get; init; }
+
     public List<TestApp> Apps { get; } = [];
 
     /// <summary>Null if the nodes have no tenants.</summary>

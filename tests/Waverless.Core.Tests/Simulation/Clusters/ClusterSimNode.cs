@@ -62,6 +62,7 @@ internal sealed class ClusterSimNode
                     : [_runtime, _functions.Runtime(time, sim.Level, contexts)],
                 Contexts = contexts,
                 Threads = new SimThreads(Scheduler),
+                WatchThreads = sim.HasProcessors ? _ => Processor : null,
                 Time = time,
                 Scheduler = Scheduler,
                 Random = new Random(sim.Loop.Random.Next()),
@@ -96,6 +97,9 @@ internal sealed class ClusterSimNode
     public NodeViews? Views { get; set; }
 
     public ScriptedRuntime Runtime => _runtime;
+
+    /// <inheritdoc cref="ClusterSim.HasProcessors"/>
+    public SimProcessor Processor => field ??= new(_sim.Loop);
 
     public uint Id { get; }
 

@@ -49,9 +49,10 @@ internal sealed class RemoteStage(
     public override ValueTask<EarlyEnd?> EnterAsync(EventWork work)
     {
         var home = work.Lane.Partition.Id;
-        var isSaturated = work.Lane.Queue.IsSaturated;
-        var place = placer!.PlaceOf(work.Function, home, work.Event.Record, isSaturated);
-        return place.IsLocal ? default : RunAsync(placer, place, work);
+        var place = work.Handout is { } handout
+            ? CallPlace.On(handout.Node)
+            : placer!.PlaceOf(work.Function, home, work.Event.Record, work.Lane.Queue);
+        return place.IsLocal ? default : RunAsync(placer!, place, work);
     }
 
     private async ValueTask<EarlyEnd?> RunAsync(IEventPlacer nodes, CallPlace place, EventWork work)
@@ -74,7 +75,15 @@ internal sealed class RemoteStage(
         lane.Queue.BeginRemoteRun(nodes.CountNodes(function));
         try
         {
-            var outcome = await nodes.RunAsync(place, function, lane.Function, pending, home, ends);
+            var outcome = await nodes.RunAsync(
+                place,
+                function,
+                lane.Function,
+                pending,
+                home,
+                work.Handout,
+                ends
+            );
             return outcome is null ? null : new(outcome);
         }
         finally

@@ -43,6 +43,9 @@ internal readonly record struct EventWork(
     ThreadWaiter? Waiter
 )
 {
+    /// <inheritdoc cref="EventRun.Handout"/>
+    public EventHandout? Handout { get; init; }
+
     /// <summary>Whether the work is one unfinished event, without an owner or a named limit.</summary>
     public bool IsPlain =>
         Batch is null && Event is { MayHaveOwner: false, IsConsumed: false, Permit: null };

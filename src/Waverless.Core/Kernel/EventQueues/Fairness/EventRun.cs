@@ -1,3 +1,4 @@
+using Waverless.Cluster;
 using Waverless.Flow;
 
 namespace Waverless.Events;
@@ -18,4 +19,17 @@ internal readonly record struct EventRun(
     LimitPermit? Permit,
     double Weight,
     double Charge
-);
+)
+{
+    /// <summary>Null if a drain has taken the event.</summary>
+    public EventHandout? Handout { get; init; }
+}
+
+/// <summary>The assignment of a waiting event to a node that has room for it.</summary>
+/// <param name="Node">The node.</param>
+/// <param name="IsSaturated">Whether the event waited for a concurrency slot, not for a processor.</param>
+internal sealed record EventHandout(NodeId Node, bool IsSaturated)
+{
+    /// <summary>Number of further events that the node accepts after the run. Null if it was not asked.</summary>
+    public int? Room { get; set; }
+}

@@ -30,6 +30,7 @@ internal sealed class FunctionQueue : ILimitWaiter
     private readonly HashSet<FunctionLane> _unflushed = [];
     private int _lastLane;
     private bool _hadRoomForKeys = true;
+    private bool _isBacklogWatched;
 
     public FunctionQueue(FunctionAddress address, Action<FunctionQueue> start, EventParts parts)
     {
@@ -50,6 +51,24 @@ internal sealed class FunctionQueue : ILimitWaiter
     public DrainGroup ScheduledDrains { get; }
 
     public int Running => _policy.Running;
+
+    /// <inheritdoc cref="StartPolicy.LocalRunning"/>
+    public int LocalRunning => _policy.LocalRunning;
+
+    /// <summary>Whether the function's concurrency limit lets another event start.</summary>
+    public bool HasSlot => _policy.HasSlot(reserved: 0);
+
+    /// <summary>Number of runs that drains have ended.</summary>
+    public long Drained { get; private set; }
+
+    /// <summary>Whether the cluster places the waiting events, so that drains run theirs on this node.</summary>
+    public bool KeepsStartedEvents { get; set; }
+
+    /// <summary>
+    /// Called under the lock when several events are ready, and again only after
+    /// <see cref="TryEndBacklog"/>. Null on a single node.
+    /// </summary>
+    public Action<FunctionQueue>? OnBacklog { get; init; }
 
     public long Count => _schedule.Count;
 
@@ -312,6 +331,7 @@ internal sealed class FunctionQueue : ILimitWaiter
         {
             _policy.Running--;
             lane.State.End(run.Event, run.Permit);
+            Drained++;
             _free.Count++;
             _schedule.End(run.Account, run.Charge, elapsed, run.Weight);
             isEmpty = lane.State.Events.AvailableCount == 0;
@@ -326,6 +346,75 @@ internal sealed class FunctionQueue : ILimitWaiter
             lane.Completions.OnLaneEmpty();
         }
         else if (_lanes.Count > 1)
+        {
+            lane.Completions.FlushSoon();
+        }
+    }
+
+    /// <summary>Returns the event that starts next when a slot is free. Null if no event can start.</summary>
+    public (PartitionId Home, PendingEvent Event, long Ready)? Peek()
+    {
+        using var locked = _lock.EnterScope();
+        return FindShare() is { } share
+            ? (_lanes[share.Lane].Partition.Id, share.First, _schedule.ReadyCount)
+            : null;
+    }
+
+    /// <summary>Returns false if an event still waits for a slot or a processor.</summary>
+    public bool TryEndBacklog()
+    {
+        using var locked = _lock.EnterScope();
+        _isBacklogWatched = FindShare() is not null;
+        return !_isBacklogWatched;
+    }
+
+    /// <summary>Takes the result of <see cref="Peek"/> for another node, unless it has changed.</summary>
+    public bool TryHandOut(PendingEvent expected, out EventRun run)
+    {
+        bool read;
+        lock (_lock)
+        {
+            if (
+                FindShare() is not { } share
+                || share.First != expected
+                || _policy.HasLimits
+                || _lanes[share.Lane].State.Batch.IsEnabled
+            )
+            {
+                run = default;
+                return false;
+            }
+
+            run = Begin(share, permit: null);
+            read = run.Lane.State.TryBeginReads();
+        }
+
+        if (read)
+        {
+            run.Lane.Reader.Start();
+        }
+
+        return true;
+    }
+
+    /// <summary>Ends a run of <see cref="TryHandOut"/>, and starts a drain for its successors.</summary>
+    public void EndHandout(in EventRun run, TimeSpan elapsed)
+    {
+        var lane = run.Lane;
+        bool isEmpty;
+        using (Change(lane))
+        {
+            _policy.Running--;
+            lane.State.End(run.Event, run.Permit);
+            _schedule.End(run.Account, run.Charge, elapsed, run.Weight);
+            isEmpty = lane.State.Events.AvailableCount == 0;
+        }
+
+        if (isEmpty)
+        {
+            lane.Completions.OnLaneEmpty();
+        }
+        else
         {
             lane.Completions.FlushSoon();
         }
@@ -390,6 +479,17 @@ internal sealed class FunctionQueue : ILimitWaiter
     private bool NeedsDrain()
     {
         _free.EndPolling();
+        if (
+            OnBacklog is not null
+            && !_isBacklogWatched
+            && _schedule is { ReadyCount: > 1, First: not null }
+            && _policy.IsOpen
+        )
+        {
+            _isBacklogWatched = true;
+            OnBacklog(this);
+        }
+
         var free = _free.Count - _granted.Count;
         if (free > Running / 4 || free >= _schedule.ReadyCount || FindNext(free) is null)
         {
@@ -406,13 +506,7 @@ internal sealed class FunctionQueue : ILimitWaiter
         {
             if (_policy.TryAcquire(share, this, out var permit))
             {
-                var lane = _lanes[share.Lane];
-                var weight = _policy.WeightOf(share.Account.Key);
-                var pending = lane.State.Take(share, permit, out var batch);
-                var charge = _schedule.Begin(share, weight);
-                run = new(lane, share.Account, pending, batch, permit, weight, charge);
-                _policy.Running++;
-                lane.State.Running++;
+                run = Begin(share, permit);
                 return true;
             }
         }
@@ -421,20 +515,35 @@ internal sealed class FunctionQueue : ILimitWaiter
         return false;
     }
 
-    /// <summary>Returns the next share if a slot is free. Sets aside the shares that cannot start.</summary>
-    private LaneShare? FindNext(int reserved)
+    private EventRun Begin(LaneShare share, LimitPermit? permit)
+    {
+        var lane = _lanes[share.Lane];
+        var weight = _policy.WeightOf(share.Account.Key);
+        var pending = lane.State.Take(share, permit, out var batch);
+        var charge = _schedule.Begin(share, weight);
+        _policy.Running++;
+        lane.State.Running++;
+        return new(lane, share.Account, pending, batch, permit, weight, charge);
+    }
+
+    /// <summary>Returns the next share if a slot is free.</summary>
+    private LaneShare? FindNext(int reserved) =>
+        FindShare() is { } share && _policy.HasSlot(reserved) ? share : null;
+
+    /// <summary>Returns the next share. Sets aside the shares that cannot start.</summary>
+    private LaneShare? FindShare()
     {
         _policy.Refresh();
         if (_schedule.Urgent.Count > 0 && _policy.FindUrgent(IsOpen) is { } urgent)
         {
-            return _policy.HasSlot(reserved) ? urgent : null;
+            return urgent;
         }
 
         while (_policy.IsOpen && _schedule.First is { } share)
         {
             if (_policy.Admits(share.Account) && _lanes[share.Lane].State.KeepsEligible(share))
             {
-                return _policy.HasSlot(reserved) ? share : null;
+                return share;
             }
         }
 

@@ -23,6 +23,11 @@ internal sealed class FunctionQueues(EventParts parts)
 
     public ParkedEvents Parked { get; } = new(parts.Bounds.ParkedMax);
 
+    /// <inheritdoc cref="FunctionQueue.OnBacklog"/>
+    public Action<FunctionQueue>? OnBacklog { get; set; }
+
+    public FunctionQueue? Find(FunctionAddress function) => _queues.GetValueOrDefault(function);
+
     /// <summary>Allows events to start.</summary>
     /// <remarks>Commits need the queues, and functions need commits, so the queues exist first.</remarks>
     public void Begin(Action<FunctionQueue> startDrain)
@@ -44,7 +49,10 @@ internal sealed class FunctionQueues(EventParts parts)
         {
             if (!_queues.TryGetValue(address, out var queue))
             {
-                queue = new FunctionQueue(address, ready => _startDrain!(ready), parts);
+                queue = new FunctionQueue(address, ready => _startDrain!(ready), parts)
+                {
+                    OnBacklog = OnBacklog,
+                };
                 _inOrder.Add(_queues[address] = queue);
             }
 

@@ -30,6 +30,9 @@ internal sealed class StartPolicy(FunctionAddress address, FairSchedule schedule
     /// <summary>Number of running invocations.</summary>
     public int Running { get; set; }
 
+    /// <summary>Number of running invocations that no other node executes.</summary>
+    public int LocalRunning => Running - _remoteRuns;
+
     /// <summary>Number of events that count toward the soft limit of the app's backlog.</summary>
     public long SharedCount => Math.Max(0, schedule.SharedCount - _pausedBacklog);
 
@@ -37,7 +40,7 @@ internal sealed class StartPolicy(FunctionAddress address, FairSchedule schedule
 
     /// <summary>Whether several events wait only because all slots of this node are taken.</summary>
     public bool IsSaturated =>
-        !HasLimits && Running - _remoteRuns >= _concurrency && schedule.ReadyCount > 1;
+        !HasLimits && LocalRunning >= _concurrency && schedule.ReadyCount > 1;
 
     /// <summary>Whether no pause or limit holds back the whole function.</summary>
     public bool IsOpen => _wait is null && !IsHeld;

@@ -55,6 +55,8 @@ internal sealed class LaneBatch(
         }
     }
 
+    public bool IsEnabled => Batch is not null;
+
     private FunctionBatch? Batch
     {
         get

@@ -35,6 +35,14 @@ internal struct HostTraffic
         }
     }
 
+    /// <summary>Records the chunks of a blob.</summary>
+    public void RecordChunks(int count, long read, long written)
+    {
+        RoundTrips += count;
+        BytesRead += read;
+        BytesWritten += written;
+    }
+
     public void RecordWrite(Commit commit)
     {
         RoundTrips++;

@@ -33,6 +33,7 @@ internal sealed class InvocationBlobs(InvocationRun run, BlobStore blobs)
                 while (_readers is [.., { IsDisposed: true } last])
                 {
                     run.Hold(-MemoryOf(last));
+                    RecordTraffic(last.BytesLoaded, written: 0);
                     _readers.RemoveAt(_readers.Count - 1);
                 }
 
@@ -83,6 +84,13 @@ internal sealed class InvocationBlobs(InvocationRun run, BlobStore blobs)
         return writer;
     }
 
+    /// <summary>Adds the open blobs to the traffic of the run, which has ended.</summary>
+    public void RecordTraffic()
+    {
+        _readers.ForEach(reader => RecordTraffic(reader.BytesLoaded, written: 0));
+        _writers.ForEach(writer => RecordTraffic(read: 0, writer.Length));
+    }
+
     /// <summary>
     /// Closes all readers and releases all writers. Blobs that were not committed can then be
     /// deleted.
@@ -108,6 +116,9 @@ internal sealed class InvocationBlobs(InvocationRun run, BlobStore blobs)
         return await blobs.OpenReadAsync(run.Call.Home, key, read, value.WrittenMemory, ct)
             ?? throw transaction.MarkConflicted();
     }
+
+    private void RecordTraffic(long read, long written) =>
+        run.Traffic.RecordChunks(1 + (int)((read + written) / BlobStore.ChunkBytes), read, written);
 
     // A reader holds one chunk of a blob, or all of a plain value.
     private long MemoryOf(KvBlobReader reader) =>

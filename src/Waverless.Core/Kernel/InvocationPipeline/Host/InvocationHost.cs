@@ -17,6 +17,7 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
     private StoreUse? _stores;
     private bool _hasWaited;
     private bool _isForwarded;
+    private FunctionStatistics? _computing;
 
     public InvocationRun Run => run;
 
@@ -294,6 +295,7 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
         if (!call.IsCompleted)
         {
             _hasWaited = true;
+            EndComputing();
             run.Call.Request?.QuickCaller?.StartMonitoring();
         }
 
@@ -303,6 +305,12 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
     public void Yield()
     {
         run.Call.Request?.QuickCaller?.StartMonitoring();
+        if (_computing is null && !run.HasEnded)
+        {
+            _computing = run.Function.Statistics;
+            _computing.CountComputing(1);
+        }
+
         run.Waiter.Yield();
     }
 
@@ -344,6 +352,7 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
 
     private ValueTask<FunctionOutcome> SettleAsync(InvocationResult result)
     {
+        EndComputing();
         if (run.Call.Permit is { } permit && result.Status != InvocationStatus.Unavailable)
         {
             // A runtime does not have to report the start.
@@ -405,6 +414,7 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
     /// </summary>
     public void End(in FunctionOutcome outcome)
     {
+        run.Find<InvocationBlobs>()?.RecordTraffic();
         var now = run.Time.GetTimestamp();
         var ticks = now - run.Call.StartTimestamp;
         var end = new InvocationEnd
@@ -434,8 +444,15 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
     /// <summary>Releases what the run holds, without reporting its end.</summary>
     public void Close()
     {
+        EndComputing();
         run.Find<InvocationBlobs>()?.Close();
         run.Dispose();
+    }
+
+    private void EndComputing()
+    {
+        _computing?.CountComputing(-1);
+        _computing = null;
     }
 
     private async ValueTask<InvocationResult> CallConfirmedAsync(

@@ -31,6 +31,8 @@ internal sealed class FunctionStatistics(TimeProvider time)
     private int _slow;
     private int _long;
     private int _penalty;
+    private int _computing;
+    private int _conflicts;
 
     /// <summary>
     /// Whether more than 99% of the observed runs took less than 1 ms, including waits.
@@ -45,6 +47,16 @@ internal sealed class FunctionStatistics(TimeProvider time)
 
     /// <summary>Whether most of the observed runs took 50 ms or more.</summary>
     public bool IsLong => _runs >= LongSamplesMin && _long * 2 > _runs;
+
+    /// <summary>Number of guest runs that have used up a slice, and have not waited since.</summary>
+    public int Computing => Volatile.Read(ref _computing);
+
+    public void CountComputing(int change) => Interlocked.Add(ref _computing, change);
+
+    /// <summary>Whether more than a quarter of the observed runs had a commit conflict.</summary>
+    public bool IsContended => _conflicts * 4L > _runs;
+
+    public void RecordConflict() => _conflicts++;
 
     public void RecordRun(long ticks)
     {
@@ -67,6 +79,7 @@ internal sealed class FunctionStatistics(TimeProvider time)
             _runs /= 2;
             _slow /= 2;
             _long /= 2;
+            _conflicts /= 2;
         }
     }
 

@@ -31,6 +31,7 @@ public sealed class KvBlobReader : IDisposable
         (_snapshot, _key, Number, _chunk) = (snapshot, key, number, value);
         _descriptor = BlobDescriptor.Decode(value.Span);
         Length = _descriptor?.Length ?? value.Length;
+        BytesLoaded = value.Length;
         (ContentType, FileName) = headers;
     }
 
@@ -41,6 +42,9 @@ public sealed class KvBlobReader : IDisposable
     public ulong Number { get; }
 
     internal bool IsDisposed => _isDisposed;
+
+    /// <summary>Number of bytes that were read from the store.</summary>
+    internal long BytesLoaded { get; private set; }
 
     /// <summary>
     /// Content type that was stored with the blob, for example <c>image/png</c>. Null if there is
@@ -171,6 +175,7 @@ public sealed class KvBlobReader : IDisposable
             );
         }
 
+        BytesLoaded += read.Length;
         (_chunk, _chunkNumber) = (into.WrittenMemory, number);
     }
 }
