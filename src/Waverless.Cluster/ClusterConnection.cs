@@ -77,7 +77,8 @@ internal sealed class ClusterConnection : IClusterConnection
             ? TimeSpan.Zero
             : cluster.Deadlines.TakeoverTimeout;
         var client = new OwnerClient(Peers, Owners, time) { TakeoverTimeout = takeoverMax };
-        var remote = _remote = new RemotePartitions(client);
+        Cache = new ValueCache(parts.Settings.CachedBytesMax, time, parts.Meters);
+        var remote = _remote = new RemotePartitions(client, Cache);
         var deadlocks = new ClusterDeadlocks(Peers, () => View, cluster.Self, bootId, Stopping);
         Locks = new RemoteLocks(client, bootId, deadlocks);
         Cascades = new CascadeUpdates(Peers, bootId, tasks.Start, time);
@@ -161,6 +162,9 @@ internal sealed class ClusterConnection : IClusterConnection
 
     /// <summary>Engine that reads and writes the partitions of the whole cluster.</summary>
     public RoutedEngine Engine { get; }
+
+    /// <summary>Values that this node has read from other nodes.</summary>
+    public ValueCache Cache { get; }
 
     /// <summary>Picks the node for an invocation.</summary>
     public NodePicker Picker { get; }
@@ -338,6 +342,7 @@ internal sealed class ClusterConnection : IClusterConnection
     /// </summary>
     private void Report(NodeLoad load)
     {
+        Cache.RemoveIdle();
         var self = Members.Local;
         var isLeaving = self.Profile.IsLeaving || self.State != MemberState.Alive;
         var members = Members.Current;

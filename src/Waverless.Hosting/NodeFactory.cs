@@ -118,6 +118,7 @@ internal static class NodeFactory
                     BufferedBytesMax =
                         options.BufferedBytesMax
                         ?? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8,
+                    CachedBytesMax = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16,
                     AttemptsMax = options.AttemptsMax,
                     MaxRetryDelay = MaxRetryDelay,
                     Deferred = new()

@@ -138,12 +138,16 @@ internal sealed class PartitionRequests(
                     };
                 }
 
+                var isCached = CachedValue.IsCurrent(request, read, into.WrittenSpan);
                 return new GetReply
                 {
                     Found = read.Found,
                     Number = read.Number,
                     DeadlineMs = read.DeadlineMs,
-                    Value = UnsafeByteOperations.UnsafeWrap(into.WrittenMemory),
+                    IsCached = isCached,
+                    Value = UnsafeByteOperations.UnsafeWrap(
+                        isCached ? default : into.WrittenMemory
+                    ),
                 };
             }
         );

@@ -9,7 +9,7 @@ using Waverless.Kv;
 namespace Waverless.Cluster.Routing;
 
 /// <summary>Reads and writes partitions that other nodes own.</summary>
-internal sealed class RemotePartitions(OwnerClient client)
+internal sealed class RemotePartitions(OwnerClient client, ValueCache cache)
 {
     private static readonly TimeSpan WatchRetryDelay = TimeSpan.FromMilliseconds(200);
 
@@ -24,6 +24,7 @@ internal sealed class RemotePartitions(OwnerClient client)
     )
     {
         var bytes = UnsafeByteOperations.UnsafeWrap(key.Utf8);
+        using var cached = await cache.BeginReadAsync(p, how.Area, key, ct);
         var response = await client.RequestAsync(
             p,
             ClusterMessages.Get,
@@ -34,6 +35,8 @@ internal sealed class RemotePartitions(OwnerClient client)
                 Area = (uint)how.Area,
                 AtLeast = how.AtLeast,
                 Snapshot = snapshot,
+                CachedNumber = cached.Value?.Number ?? 0,
+                CachedDigest = cached.Value?.Digest ?? ByteString.Empty,
             },
             GetReply.Parser,
             ct,
@@ -45,13 +48,14 @@ internal sealed class RemotePartitions(OwnerClient client)
         }
 
         var reply = ReplyOrThrow(response);
+        var value = cache.Resolve(cached, reply);
         if (!reply.Found)
         {
             return KvRead.Absent;
         }
 
-        into.Write(reply.Value.Span);
-        return new KvRead(true, reply.Number, reply.Value.Length, reply.DeadlineMs);
+        into.Write(value.Span);
+        return new KvRead(true, reply.Number, value.Length, reply.DeadlineMs);
     }
 
     /// <summary>Reads a page of keys. Returns null if this node owns the partition now.</summary>

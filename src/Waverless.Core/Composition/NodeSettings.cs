@@ -35,6 +35,9 @@ internal sealed record NodeSettings
     /// <summary>Maximum size of the streamed payloads in memory. See <c>PayloadBudget</c>.</summary>
     public long BufferedBytesMax { get; init; } = long.MaxValue;
 
+    /// <summary>Maximum size of the values of other nodes that this node keeps in memory.</summary>
+    public long CachedBytesMax { get; init; } = 64 << 20;
+
     public DeferredBounds Deferred { get; init; } = new();
 
     public EventBounds Events { get; init; } = new();
