@@ -326,6 +326,7 @@ internal sealed class ClusterMember : IClusterMember
             _connection.Parts.RequestSettings
         ).Serve(_requests);
         new ExchangeRequests(_services.Invoker, _services.Catalog).Serve(_requests);
+        _connection.Picker.Locate = (app, key) => _services.Commits.Locate(app, key).Partition;
         var spreader = new BacklogSpreader(
             _services,
             _connection.Picker,

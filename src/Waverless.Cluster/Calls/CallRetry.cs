@@ -25,7 +25,7 @@ internal sealed class CallRetry(NodePicker picker, DeployedFunction function, Ca
         }
 
         // Only the partition's owner can run this call. Try the owner again, because it may recover.
-        if (!function.IsStateless || route.HasReceipt)
+        if ((!function.IsStateless || route.HasReceipt) && !picker.PlacesKeys(function))
         {
             return again;
         }

@@ -10,8 +10,8 @@ namespace Waverless.Cluster.Calls;
 /// <summary>Selects the node for each call and forwards the call if necessary.</summary>
 /// <remarks>
 /// A function that uses keys, messages or timers runs on its partition's owner if its affinity
-/// allows. The scheduler places all other functions. A failed call is resent only if it is known
-/// not to have started or is safe to run twice.
+/// allows, unless the scheduler asks to place it. The scheduler places all other functions. A failed call
+/// is resent only if it is known not to have started or is safe to run twice.
 /// </remarks>
 internal sealed class CallRouter(
     NodePicker picker,
@@ -57,6 +57,15 @@ internal sealed class CallRouter(
         var home = AttemptFactory.HomeOf(function, route.PartitionKey);
         var leader = picker.Owners.OwnerOf(home);
         var isBound = !function.IsStateless || route.HasReceipt;
+        if (
+            route.Hops <= CallLimits.HopsMax
+            && picker.PlacesKeys(function)
+            && picker.Allowed(function) is { HasNodes: true } workers
+        )
+        {
+            return Choose(function, route, workers.Cluster, isBound: true);
+        }
+
         if (isBound && function.Affinity.IsUnrestricted)
         {
             // Nodes that disagree about the owner could forward a call forever. After too many hops,

@@ -45,8 +45,8 @@ internal sealed class EventPlacer(
         FunctionQueue queue
     )
     {
-        var isBusy = IsBusy(function, queue);
-        if (function.Affinity.IsUnrestricted && !isBusy)
+        var isScheduled = IsBusy(function, queue) || picker.PlacesKeys(function);
+        if (function.Affinity.IsUnrestricted && !isScheduled)
         {
             return CallPlace.Local;
         }
@@ -62,7 +62,7 @@ internal sealed class EventPlacer(
         }
 
         var mayRunHere = choice.Cluster.IndexOf(picker.Self) >= 0;
-        if (mayRunHere && !isBusy)
+        if (mayRunHere && !isScheduled)
         {
             return CallPlace.Local;
         }
@@ -79,7 +79,9 @@ internal sealed class EventPlacer(
     }
 
     public bool CanSpread(DeployedFunction function) =>
-        CanMove(function) && function.Manifest.Batch is null && CountNodes(function) > 1;
+        NodePicker.CanLeaveOwner(function)
+        && function.Manifest.Batch is null
+        && CountNodes(function) > 1;
 
     public int CountNodes(DeployedFunction function) =>
         picker.Allowed(function) is { HasNodes: true } choice ? choice.Cluster.Nodes.Length : 0;
@@ -254,20 +256,23 @@ internal sealed class EventPlacer(
     )
     {
         var bytes = record.Body.Length + (record.Kind.IsKeyChange() ? record.Key.Length : 0);
-        var node = picker.Pick(function, record.Kind.ToTrigger(), home, null, allowed, bytes);
+        var node = picker.Pick(
+            function,
+            record.Kind.ToTrigger(),
+            home,
+            null,
+            allowed,
+            bytes,
+            record
+        );
         return node == picker.Self ? CallPlace.Local : CallPlace.On(node);
     }
-
-    private static bool CanMove(DeployedFunction function) =>
-        function is { HasExternalTransaction: false, Manifest.IsWorkflow: false }
-        // Only this node can count the start against a rate.
-        && function.Manifest.LimitedBy.IsEmpty;
 
     private bool IsBusy(DeployedFunction function, FunctionQueue queue)
     {
         var hasManyRuns =
             function.Gate.Active >= CallLimits.BusyThreshold || function.Gate.Waiting > 0;
-        if (!(hasManyRuns || queue.IsSaturated) || !CanMove(function))
+        if (!(hasManyRuns || queue.IsSaturated) || !NodePicker.CanLeaveOwner(function))
         {
             return false;
         }

@@ -1,7 +1,9 @@
+using System.Text;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Cluster.Placement;
 using Waverless.Cluster.Updates;
+using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Scheduling;
@@ -34,6 +36,9 @@ internal sealed class NodePicker(
 
     /// <summary>The apps of all nodes. Null unless the cluster shares a database.</summary>
     public ClusterApps? Apps { get; init; }
+
+    /// <summary>Returns the partition of a key that a function of an app uses.</summary>
+    public Func<string, KvKey, PartitionId> Locate { get; set; } = static (app, _) => new(app, 0);
 
     public bool IsMaster { get; init; } = true;
 
@@ -68,15 +73,18 @@ internal sealed class NodePicker(
     /// </param>
     /// <param name="allowed">The nodes to choose from.</param>
     /// <param name="payloadBytes">Size of the input. Null if it is unknown.</param>
+    /// <param name="record">The event. Null for a call.</param>
     public NodeId Pick(
         DeployedFunction function,
         TriggerKind trigger,
         PartitionId home,
         string? key,
         ClusterSnapshot allowed,
-        long? payloadBytes = null
+        long? payloadBytes = null,
+        EventRecord? record = null
     )
     {
+        var placesKeys = PlacesKeys(function);
         var request = new SchedulingRequest(
             function.Address,
             trigger,
@@ -91,7 +99,13 @@ internal sealed class NodePicker(
             IsPayloadSizeUnknown = payloadBytes is null,
             CallerWaitMs = OwnWaitMs(),
         };
-        var picked = SchedulerOf(function).Pick(request, allowed);
+        if (placesKeys)
+        {
+            request = request with { Inputs = InputsOf(function, record) };
+        }
+
+        var picked =
+            SchedulerOf(function).Pick(request, allowed) ?? (placesKeys ? request.Leader : null);
 
         // Some schedulers always select the partition's owner or the caller's node. If the function
         // is not allowed to run there, select one of the allowed nodes by hash.
@@ -122,6 +136,49 @@ internal sealed class NodePicker(
 
     /// <summary>Returns whether the function uses the scheduler <c>adaptive</c>.</summary>
     public bool IsAdaptive(DeployedFunction function) => SchedulerOf(function) is AdaptiveScheduler;
+
+    /// <summary>Returns whether the scheduler places a function that would run on its data's owner.</summary>
+    public bool PlacesKeys(DeployedFunction function) =>
+        SchedulerOf(function).PlacesFunctionsWithKeys
+        && function is { IsStateless: false, Manifest.Batch: null }
+        && CanLeaveOwner(function);
+
+    /// <summary>Returns whether a function may run on another node although its affinity allows the owner.</summary>
+    public static bool CanLeaveOwner(DeployedFunction function) =>
+        function is { HasExternalTransaction: false, Manifest.IsWorkflow: false }
+        // Only the owner can count the start of an event against a rate.
+        && function.Manifest.LimitedBy.IsEmpty;
+
+    private List<SchedulingInput> InputsOf(DeployedFunction function, EventRecord? record)
+    {
+        var inputs = new List<SchedulingInput>();
+        if (record is not null && record.Kind.IsKeyChange())
+        {
+            Add(new KvKey(record.LocalKey), new KvKey(record.Key));
+        }
+
+        // The stored keys of an app with tenants depend on the invocation, and are in its partition.
+        foreach (var grant in function.App.Manifest.HasTenants ? [] : function.Manifest.Kvs)
+        {
+            if (grant.Pattern.IsLiteral && grant.Operations.HasFlag(KeyOperations.Get))
+            {
+                var prefix = grant.Pattern.App is { } app ? Encoding.UTF8.GetBytes($"@{app}/") : [];
+                var key = new KvKey((byte[])[.. prefix, .. grant.Pattern.LiteralPrefix]);
+                Add(key, key);
+            }
+        }
+
+        return inputs;
+
+        void Add(KvKey key, KvKey stored)
+        {
+            if (!inputs.Exists(input => input.Key.Equals(key)))
+            {
+                var partition = Locate(function.Address.App, stored);
+                inputs.Add(new(key, partition, owners.OwnerOf(partition)));
+            }
+        }
+    }
 
     private IScheduler SchedulerOf(DeployedFunction function) =>
         function.App.Manifest.Scheduler is { } name && schedulers is { } known

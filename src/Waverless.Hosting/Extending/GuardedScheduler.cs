@@ -11,6 +11,8 @@ internal sealed class GuardedScheduler(IScheduler inner, GuardParts parts) : ISc
 
     public string Name { get; } = HostExtensions.CheckName(inner.Name, inner);
 
+    public bool PlacesFunctionsWithKeys { get; } = inner.PlacesFunctionsWithKeys;
+
     public NodeId? Pick(in SchedulingRequest request, ClusterSnapshot cluster)
     {
         try

@@ -11,8 +11,8 @@ namespace Waverless.Scheduling;
 /// <para>
 /// Each node has its own instance. The node that receives a call places the call, and the owner of a
 /// partition places its events. A function that uses data runs on the data's owner, without the
-/// scheduler, unless affinity excludes the owner or the owner is too busy for an event. A single node never
-/// calls a scheduler.
+/// scheduler, unless affinity excludes the owner, the owner is too busy for an event, or
+/// <see cref="PlacesFunctionsWithKeys"/> is true. A single node never calls a scheduler.
 /// </para>
 /// </remarks>
 public interface IScheduler
@@ -22,6 +22,17 @@ public interface IScheduler
     /// registered schedulers with the same name.
     /// </summary>
     string Name { get; }
+
+    /// <summary>
+    /// Whether the scheduler also places the calls and events of functions that use keys, messages or
+    /// timers. Default: false. The value must not change.
+    /// </summary>
+    /// <remarks>
+    /// <see cref="SchedulingRequest.Inputs"/> then has the places of the function's keys, and a result of
+    /// null selects the owner of the partition if affinity allows it. Workflows, and functions with batches,
+    /// SQL or named limits, still run on the owner.
+    /// </remarks>
+    bool PlacesFunctionsWithKeys => false;
 
     /// <summary>Selects a node.</summary>
     /// <remarks>

@@ -51,8 +51,25 @@ public readonly record struct SchedulingRequest(
     public float? CallerWaitMs { get; init; }
 
     /// <summary>
+    /// The inputs that are known before the function runs: first the key that has triggered an event, and
+    /// then each key without placeholders that the function may read. Empty unless
+    /// <see cref="IScheduler.PlacesFunctionsWithKeys"/> is true.
+    /// </summary>
+    public IReadOnlyList<SchedulingInput> Inputs
+    {
+        get => field ?? [];
+        init;
+    }
+
+    /// <summary>
     /// The hash by which a node is selected: <see cref="Key"/>, or the hash of the function's
     /// address.
     /// </summary>
     internal ulong Hash => Key ?? FrozenHash.Of(Function.App, Function.Function);
 }
+
+/// <summary>A key that an invocation may read, and the place of its value.</summary>
+/// <param name="Key">The key as the function names it. The key need not exist.</param>
+/// <param name="Partition">The partition of the key.</param>
+/// <param name="Owner">The node that owns the partition, as far as this node knows.</param>
+public readonly record struct SchedulingInput(KvKey Key, PartitionId Partition, NodeId Owner);
