@@ -57,6 +57,8 @@ internal static class HistoryCommand
             ("tenant", entry.Tenant),
             ("version", entry.Version),
             ("node", entry.Node),
+            ("placement", entry.Placement),
+            ("fetched", entry.FetchedBytes is { } bytes ? Units.Bytes(bytes) : null),
             ("trigger", entry.Trigger),
             ("cause", UserData.Of(ApiJson.Write(entry.Cause))),
             ("attempt", entry.Attempt),

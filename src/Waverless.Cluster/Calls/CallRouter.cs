@@ -91,6 +91,47 @@ internal sealed class CallRouter(
         return Choose(function, route, allowed, isBound);
     }
 
+    public PlacementReason Explain(DeployedFunction function, Invocation call)
+    {
+        var wasForwarded = call.Request is { Hops: > 0 } || call.RemoteCaller is not null;
+        if (call.Replay is not null)
+        {
+            return PlacementReason.Receiver;
+        }
+
+        if (picker.PlacesKeys(function))
+        {
+            return PlacementReason.Scheduler;
+        }
+
+        if (function.IsStateless && call.Request?.ReceiptKey is null)
+        {
+            return wasForwarded ? PlacementReason.Scheduler : PlacementReason.Receiver;
+        }
+
+        var owner = picker.Owners.OwnerOf(call.Home);
+        if (call.Event is not null || owner == picker.Self)
+        {
+            return PlacementReason.Owner;
+        }
+
+        if (
+            !function.Affinity.IsUnrestricted
+            && picker.Allowed(function) is { HasNodes: true } choice
+            && choice.Cluster.IndexOf(owner) < 0
+        )
+        {
+            return PlacementReason.Affinity;
+        }
+
+        if (!wasForwarded)
+        {
+            return PlacementReason.Receiver;
+        }
+
+        return call.Exchange is null ? PlacementReason.Failover : PlacementReason.Scheduler;
+    }
+
     public async ValueTask<ForwardedCall> ForwardAsync(
         CallPlace place,
         DeployedFunction function,

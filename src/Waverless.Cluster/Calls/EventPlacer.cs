@@ -115,7 +115,14 @@ internal sealed class EventPlacer(
         while (place.Node is { } node)
         {
             pending.MayHaveDuplicate = true;
-            request.Value = await values.ReadAsync(function, home, pending, ct);
+            request.Placement = (uint)(
+                lost.Count > 0 ? PlacementReason.Failover : ReasonOf(function)
+            );
+
+            // A handout can wait for a processor, and would then fetch its value a second time.
+            request.Value = handout is null
+                ? await values.ReadAsync(function, home, pending, ct)
+                : null;
             var response = await RequestAsync(node, function.Manifest.Limits.Timeout, request, ct);
             if (response.Reply is { } reply)
             {
@@ -266,6 +273,16 @@ internal sealed class EventPlacer(
             record
         );
         return node == picker.Self ? CallPlace.Local : CallPlace.On(node);
+    }
+
+    private PlacementReason ReasonOf(DeployedFunction function)
+    {
+        if (picker.PlacesKeys(function))
+        {
+            return PlacementReason.Scheduler;
+        }
+
+        return MustRunRemotely(function) ? PlacementReason.Affinity : PlacementReason.Backlog;
     }
 
     private bool IsBusy(DeployedFunction function, FunctionQueue queue)

@@ -348,7 +348,13 @@ internal sealed class EventRequests(
             pending.State,
             pending.Position,
             value
-        );
+        )
+        {
+            Placement =
+                wire.Placement <= (uint)PlacementReason.Failover
+                    ? (PlacementReason)wire.Placement
+                    : default,
+        };
         var call = new FunctionCall(invocation, null, null, ct, Claim: claim);
         var outcome = await StartAsync(function, call);
         return outcome.Result.IsCompleted && batch?.FailureAt(0) is { } failure

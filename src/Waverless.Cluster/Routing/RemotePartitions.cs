@@ -49,6 +49,7 @@ internal sealed class RemotePartitions(OwnerClient client, ValueCache cache)
 
         var reply = ReplyOrThrow(response);
         var value = cache.Resolve(cached, reply);
+        RecordFetched(how, reply.Value.Length);
         if (!reply.Found)
         {
             return KvRead.Absent;
@@ -92,6 +93,7 @@ internal sealed class RemotePartitions(OwnerClient client, ValueCache cache)
         }
 
         var reply = ReplyOrThrow(response);
+        RecordFetched(how, reply.Entries.Sum(entry => entry.Key.Length + entry.Value.Length));
         var entries = reply.Entries.Select(entry => new KvEntry(
             new KvKey(entry.Key.Memory),
             entry.Value.Memory,
@@ -134,6 +136,7 @@ internal sealed class RemotePartitions(OwnerClient client, ValueCache cache)
         return new RemoteSnapshot(this, p, reply.Snapshot, reply.Number)
         {
             Incarnation = reply.Incarnation,
+            Meter = how.Meter,
         };
     }
 
@@ -342,6 +345,14 @@ internal sealed class RemotePartitions(OwnerClient client, ValueCache cache)
         }
     }
 
+    private static void RecordFetched(in ReadOptions how, int bytes)
+    {
+        if (bytes > 0)
+        {
+            how.Meter?.AddFetched(bytes);
+        }
+    }
+
     private static Target Stamp(Target target, long generation)
     {
         target.Generation = generation;
@@ -382,17 +393,27 @@ internal sealed class RemoteSnapshot(
 
     public required uint Incarnation { get; init; }
 
+    /// <inheritdoc cref="ReadOptions.Meter"/>
+    public IFetchMeter? Meter { get; init; }
+
     public async ValueTask<KvRead> GetAsync(
         KvKey key,
         KeyArea area,
         IBufferWriter<byte> into,
         CancellationToken ct
     ) =>
-        await remote.GetAsync(partition, key, new ReadOptions(0, area), into, ct, id)
-        ?? throw Moved();
+        await remote.GetAsync(
+            partition,
+            key,
+            new ReadOptions(0, area) { Meter = Meter },
+            into,
+            ct,
+            id
+        ) ?? throw Moved();
 
     public async ValueTask<KvPage> ScanAsync(KvRange range, KeyArea area, CancellationToken ct) =>
-        await remote.ScanAsync(partition, range, new ReadOptions(0, area), ct, id) ?? throw Moved();
+        await remote.ScanAsync(partition, range, new ReadOptions(0, area) { Meter = Meter }, ct, id)
+        ?? throw Moved();
 
     public void Dispose()
     {

@@ -279,6 +279,7 @@ internal sealed class NodeExecution
             Recorder = recorder,
             History = history,
             ShardMeter = node.Connection?.ShardMeter,
+            Router = node.Connection?.Router,
         };
     }
 }

@@ -24,6 +24,15 @@ internal abstract record InvocationFields
     public Timestamp Started { get; init; }
     public double DurationMs { get; init; }
     public bool ColdStart { get; init; }
+
+    /// <summary>
+    /// Why the invocation ran on its node: owner, receiver, affinity, scheduler, backlog or failover. Missing
+    /// on a single node.
+    /// </summary>
+    public string? Placement { get; init; }
+
+    /// <summary>Bytes that other nodes sent for its reads, to within 0.4 %. Missing on a single node.</summary>
+    public long? FetchedBytes { get; init; }
     public string Outcome { get; init; } = "";
     public string? Error { get; init; }
     public string? Trace { get; init; }

@@ -148,6 +148,8 @@ internal static class HistoryCodec
             StartedMicros = head.StartedMicros,
             DurationMicros = head.DurationMicros,
             IsCold = head.IsCold,
+            Placement = head.Placement,
+            FetchedBytes = head.FetchedBytes,
             IsRedacted = head.IsRedacted,
             IsMasked = head.IsMasked,
             LacksCaller = head.LacksCaller,

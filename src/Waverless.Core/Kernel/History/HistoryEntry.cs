@@ -38,6 +38,12 @@ internal sealed record HistoryEntry
     /// <summary>Whether the invocation had to wait for a cold start.</summary>
     public bool IsCold { get; init; }
 
+    /// <summary>Why the invocation ran on its node.</summary>
+    public PlacementReason Placement { get; init; }
+
+    /// <summary>Bytes that other nodes have sent for its reads. Stored with 9 significant bits.</summary>
+    public long FetchedBytes { get; init; }
+
     /// <summary>Status with which the invocation ended.</summary>
     public InvocationStatus Outcome { get; init; }
 

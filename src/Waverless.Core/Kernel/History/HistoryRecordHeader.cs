@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Numerics;
 using Waverless.Binary;
 using Waverless.Events;
 using Waverless.Invocations;
@@ -11,8 +12,12 @@ namespace Waverless.History;
 /// without decoding the rest. Little-endian layout with sizes in bytes: version (1), trigger (1),
 /// outcome (1), flags (1), attempt (4), start time (8) and duration (8) in microseconds, node (4),
 /// boot time (8), number (8), trace id (16), parent span (8), span (8), trace flags (1), partition
-/// (1), zeros (2).
+/// (1), placement (2).
 /// </summary>
+/// <remarks>
+/// The placement has the reason in its 3 low bits, and the fetched bytes as a floating-point number in the
+/// others. Earlier releases write zeros there and ignore them, but would reject a longer record.
+/// </remarks>
 internal readonly ref struct HistoryRecordHeader(ReadOnlySpan<byte> record)
 {
     public const byte Version = 1;
@@ -35,6 +40,10 @@ internal readonly ref struct HistoryRecordHeader(ReadOnlySpan<byte> record)
 
     /// <summary>Flag of a record with a <see cref="HistoryEntry.Context"/>.</summary>
     public const byte WithContext = 128;
+
+    private const int ReasonBits = 3;
+    private const int MantissaBits = 8;
+    private const int SizeCodeMax = ushort.MaxValue >> ReasonBits;
 
     private readonly ReadOnlySpan<byte> _record = record;
 
@@ -99,6 +108,24 @@ internal readonly ref struct HistoryRecordHeader(ReadOnlySpan<byte> record)
 
     public ulong Span => (ulong)ReadInt64(68);
 
+    public PlacementReason Placement => (PlacementReason)(_record[78] & ((1 << ReasonBits) - 1));
+
+    public long FetchedBytes
+    {
+        get
+        {
+            var code = BinaryPrimitives.ReadUInt16LittleEndian(_record[78..]) >> ReasonBits;
+            var shift = Math.Max(0, (code >> MantissaBits) - 1);
+            return (long)(code - (shift << MantissaBits)) << shift;
+        }
+    }
+
+    private static int EncodeSize(long bytes)
+    {
+        var shift = Math.Max(0, BitOperations.Log2((ulong)bytes) - MantissaBits);
+        return (int)Math.Min(SizeCodeMax, (shift << MantissaBits) + (bytes >> shift));
+    }
+
     private long ReadInt64(int at) => BinaryPrimitives.ReadInt64LittleEndian(_record[at..]);
 
     public static void Write(HistoryWriter to, HistoryEntry entry)
@@ -128,6 +155,7 @@ internal readonly ref struct HistoryRecordHeader(ReadOnlySpan<byte> record)
         to.WriteFixed((long)entry.Trace.TraceLow);
         to.WriteFixed((long)entry.Trace.Span);
         to.WriteFixed((long)entry.Span);
-        to.WriteFixed(entry.Trace.Flags | (entry.Partition << 8));
+        var placement = (int)entry.Placement | (EncodeSize(entry.FetchedBytes) << ReasonBits);
+        to.WriteFixed(entry.Trace.Flags | (entry.Partition << 8) | (placement << 16));
     }
 }

@@ -60,7 +60,7 @@ internal sealed class HistoryRecorder(
     }
 
     /// <summary>Stores an invocation that has ended, if it is selected for the history.</summary>
-    public void Ended(in InvocationEnd end)
+    public void Ended(in InvocationEnd end, ICallRouter? router)
     {
         var function = end.Function;
         var failure = end.Call.Batch?.FirstFailure;
@@ -77,7 +77,7 @@ internal sealed class HistoryRecorder(
             return;
         }
 
-        var entry = EntryOf(end, failure);
+        var entry = EntryOf(end, failure, end.PlacementBy(router));
         foreach (var index in function.Plan.Of<IHistoryIndex>())
         {
             index.OnRecorded(entry, function, end.Call);
@@ -103,7 +103,11 @@ internal sealed class HistoryRecorder(
         }
     }
 
-    private HistoryEntry EntryOf(in InvocationEnd end, InvocationResult? failure)
+    private HistoryEntry EntryOf(
+        in InvocationEnd end,
+        InvocationResult? failure,
+        PlacementReason placement
+    )
     {
         var (function, call, result) = (end.Function, end.Call, end.Result);
         var micros = (long)end.Micros;
@@ -176,6 +180,8 @@ internal sealed class HistoryRecorder(
             StartedMicros = nowMicros - micros,
             DurationMicros = micros,
             IsCold = end.IsCold,
+            Placement = placement,
+            FetchedBytes = end.FetchedBytes,
             Outcome = ended.Status,
             Error = isFull ? ended.Error : null,
             StackTrace = isFull ? ended.StackTrace : null,

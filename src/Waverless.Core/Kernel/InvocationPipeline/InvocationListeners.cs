@@ -38,6 +38,9 @@ internal sealed class InvocationListeners(
     /// <summary>Measures the load of shards. Null unless shards move by load.</summary>
     public ShardMeter? ShardMeter { get; init; }
 
+    /// <summary>Explains where calls run. Null on a single node.</summary>
+    public ICallRouter? Router { get; init; }
+
     private ILogger Logger => field ??= loggers.CreateLogger("Waverless.Invocations");
 
     /// <summary>Converts ticks of the node's clock to microseconds.</summary>
@@ -127,6 +130,15 @@ internal sealed class InvocationListeners(
 
         if (end.Activity is { } activity)
         {
+            if (Router is not null && activity.IsAllDataRequested)
+            {
+                activity.SetTag(
+                    "waverless.placement",
+                    PlacementReasons.NameOf(end.PlacementBy(Router))
+                );
+                activity.SetTag("waverless.fetched.bytes", end.FetchedBytes);
+            }
+
             // End the span after the metrics, because their exemplars refer to the current span.
             InvocationSpans.End(activity, end.Result.Status);
         }
@@ -140,7 +152,7 @@ internal sealed class InvocationListeners(
         }
 
         Runs.Ended(end);
-        Recorder?.Ended(end);
+        Recorder?.Ended(end, Router);
 
         // Work with checkpoints takes several runs, and reports its own outcome.
         if (!end.IsHandled && !end.Call.IsDryRun && !end.Call.Function.Traits.HasCheckpoints)

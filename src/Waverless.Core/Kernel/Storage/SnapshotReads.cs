@@ -16,11 +16,13 @@ internal static class SnapshotReads
     /// </param>
     /// <param name="ct">Cancels the operation.</param>
     /// <param name="onRead">Called with the length of each value. Can throw to stop the reads.</param>
+    /// <param name="meter">Counts the bytes from other nodes. Null if they are not counted.</param>
     public static async ValueTask<KvEntry?[]> ReadAsync(
         IStorageEngine engine,
         IReadOnlyList<(KvKey Key, PartitionId Partition, KvKey Local)> places,
         CancellationToken ct,
-        Action<int>? onRead = null
+        Action<int>? onRead = null,
+        IFetchMeter? meter = null
     )
     {
         var entries = new KvEntry?[places.Count];
@@ -29,7 +31,11 @@ internal static class SnapshotReads
         {
             for (var isRepeated = false; ; isRepeated = true)
             {
-                using var snapshot = await engine.SnapshotAsync(group.Key, default, ct);
+                using var snapshot = await engine.SnapshotAsync(
+                    group.Key,
+                    new() { Meter = meter },
+                    ct
+                );
                 try
                 {
                     foreach (var index in group)

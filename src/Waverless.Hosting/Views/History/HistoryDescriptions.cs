@@ -27,6 +27,10 @@ internal static class HistoryDescriptions
             Started = TimeOf(entry.StartedMicros),
             DurationMs = entry.DurationMicros / 1e3,
             ColdStart = entry.IsCold,
+            Placement = PlacementReasons.NameOf(entry.Placement),
+            FetchedBytes = entry is { Placement: PlacementReason.Unknown, FetchedBytes: 0 }
+                ? null
+                : entry.FetchedBytes,
             Outcome = HistoryNames.Of(entry.Outcome),
             Error = entry.Error,
             Trace = entry.Trace.IsPresent ? TraceText.Of(entry.Trace) : null,

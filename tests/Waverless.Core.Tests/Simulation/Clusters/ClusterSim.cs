@@ -63,6 +63,9 @@ internal sealed class ClusterSim : IFaultTarget
     /// <summary>Whether each node has one processor, for which computing functions wait.</summary>
     public bool HasProcessors { get; init; }
 
+    /// <summary>Creates the history of a node. Null if the nodes have none.</summary>
+    public Func<History.IHistoryStore>? CreateHistory { get; init; }
+
     public List<TestApp> Apps { get; } = [];
 
     /// <summary>Null if the nodes have no tenants.</summary>

@@ -62,6 +62,7 @@ internal sealed class ClusterSimNode
                     : [_runtime, _functions.Runtime(time, sim.Level, contexts)],
                 Contexts = contexts,
                 Threads = new SimThreads(Scheduler),
+                History = sim.CreateHistory?.Invoke(),
                 WatchThreads = sim.HasProcessors ? _ => Processor : null,
                 Time = time,
                 Scheduler = Scheduler,

@@ -25,6 +25,8 @@ internal sealed class CarriedValue(KvKey key, KvRead read, ReadOnlyMemory<byte> 
 
     private int _isConsumed;
 
+    public int Length => value.Length;
+
     /// <summary>Whether the function has read the value.</summary>
     public bool WasRead { get; private set; }
 

@@ -1,3 +1,4 @@
+using Waverless.Invocations;
 using Waverless.Kv;
 
 namespace Waverless.Events;
@@ -24,4 +25,7 @@ internal sealed record EventClaim(
 
     /// <summary>Adds the completion of the event to a commit.</summary>
     public void Complete(Commit commit) => commit.Complete(Function.Span, State, Position);
+
+    /// <summary>Why the owner has sent the event to this node.</summary>
+    public PlacementReason Placement { get; init; }
 }

@@ -10,6 +10,9 @@ internal interface ICallRouter
     /// <param name="route">Other properties of the call.</param>
     CallPlace PlaceOf(DeployedFunction function, in CallRoute route);
 
+    /// <summary>Returns why a call, or an event of this node's partitions, runs on this node.</summary>
+    PlacementReason Explain(DeployedFunction function, Invocation call);
+
     /// <summary>
     /// Runs a call on another node. If an attempt fails and the call can be repeated safely, tries
     /// further nodes.

@@ -50,6 +50,12 @@ internal readonly ref struct InvocationEnd
     /// <summary>Amount of data that the invocation exchanged with partitions.</summary>
     public HostTraffic Traffic { get; init; }
 
+    /// <summary>Bytes of keys and values that other nodes have sent for the run.</summary>
+    public long FetchedBytes { get; init; }
+
+    /// <summary>Why another node has sent the event. Null for all other work.</summary>
+    public PlacementReason? SentFor { get; init; }
+
     /// <summary>The keys that the run has read or written.</summary>
     public UsedKeys Keys { get; init; }
 
@@ -66,4 +72,8 @@ internal readonly ref struct InvocationEnd
 
     /// <summary>Bytes of a streamed payload. Null if the function has not buffered a stream.</summary>
     public StrongBox<Payload>? Buffered { get; init; }
+
+    /// <summary>Returns why the invocation ran on this node. The router is null on a single node.</summary>
+    public PlacementReason PlacementBy(ICallRouter? router) =>
+        SentFor ?? router?.Explain(Function, Call) ?? PlacementReason.Unknown;
 }

@@ -26,7 +26,7 @@ internal sealed class InvocationBlobs(InvocationRun run, BlobStore blobs)
             var reader =
                 run.IsAtomic && partition == run.Call.Home && run.Call.Owns(local.Span)
                     ? await OpenOwnBlobAsync(local, ct)
-                    : await blobs.OpenReadAsync(partition, local, ct);
+                    : await blobs.OpenReadAsync(partition, local, ct, run);
             if (reader is not null)
             {
                 run.Permissions.OwnKey.RecordRead(key.Span, reader.Number);
@@ -113,7 +113,7 @@ internal sealed class InvocationBlobs(InvocationRun run, BlobStore blobs)
 
         // The chunks of a blob are read from the durable state.
         await transaction.ConfirmAsync();
-        return await blobs.OpenReadAsync(run.Call.Home, key, read, value.WrittenMemory, ct)
+        return await blobs.OpenReadAsync(run.Call.Home, key, read, value.WrittenMemory, ct, run)
             ?? throw transaction.MarkConflicted();
     }
 

@@ -431,6 +431,8 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
             HasWaited = _hasWaited,
             Activity = run.Activity,
             Traffic = run.Traffic,
+            FetchedBytes = run.FetchedBytes,
+            SentFor = run.Attempt.Claim?.Placement,
             Keys = run.UsedKeys,
             Stores = _stores?.Apps ?? default,
             Trace = run.Context.Trace,

@@ -237,7 +237,7 @@ internal readonly struct InvocationReads(InvocationRun run)
         var began = commits.Metrics.Begin();
         try
         {
-            var entries = await SnapshotReads.ReadAsync(commits.Engine, places, ct, onRead);
+            var entries = await SnapshotReads.ReadAsync(commits.Engine, places, ct, onRead, run);
             run.ThrowIfDeleted();
             var found = new KvPage([.. entries.OfType<KvEntry>()], null);
             commits.Metrics.RecordScan(app, began, found);
@@ -303,7 +303,7 @@ internal readonly struct InvocationReads(InvocationRun run)
 
     /// <summary>Options for reads outside of a transaction.</summary>
     private ReadOptions ReadOptionsFor(PartitionId partition) =>
-        new() { IncludesUnconfirmed = run.IsEarly && partition == run.Call.Home };
+        new() { IncludesUnconfirmed = run.IsEarly && partition == run.Call.Home, Meter = run };
 
     private (PartitionId Partition, KvKey Key) Locate(KvKey key) =>
         DerivedKeys.IsPerPartition(key.Span)

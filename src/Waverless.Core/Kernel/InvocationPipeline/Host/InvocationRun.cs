@@ -16,7 +16,7 @@ namespace Waverless.Invocations;
 /// The state of one run of a function: its transaction, locks, trace and log. Each run has a new object,
 /// so no state can carry over to another caller.
 /// </summary>
-internal sealed class InvocationRun : IDisposable
+internal sealed class InvocationRun : IFetchMeter, IDisposable
 {
     private readonly DeployedFunction _function;
     private readonly FunctionCall _call;
@@ -215,6 +215,9 @@ internal sealed class InvocationRun : IDisposable
     }
 
     public ref HostTraffic Traffic => ref _traffic;
+
+    /// <summary>Bytes of keys and values that other nodes have sent for the run.</summary>
+    public long FetchedBytes => (_rare?.FetchedBytes ?? 0) + (Carried?.Length ?? 0);
 
     /// <summary>The log of the run. Thread-safe.</summary>
     public InvocationLog Log =>
@@ -426,6 +429,8 @@ internal sealed class InvocationRun : IDisposable
             throw CommitFailures.ToException(failure);
         }
     }
+
+    public void AddFetched(long bytes) => Interlocked.Add(ref Rare.FetchedBytes, bytes);
 
     public void ExpectLogs() => _function.Sampler.ExpectLogs();
 

@@ -8,6 +8,7 @@ namespace Waverless.Invocations;
 /// <summary>The state that most runs do not need. A run creates it on first use.</summary>
 internal sealed class RareState
 {
+    public long FetchedBytes;
     private object[] _attached = [];
     private InvocationLog? _log;
     private HeldLocks? _locks;

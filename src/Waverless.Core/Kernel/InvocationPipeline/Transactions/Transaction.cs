@@ -94,6 +94,7 @@ internal sealed class Transaction(InvocationRun run) : IDisposable
                 ?? 0
         )
         {
+            Meter = run,
             IncludesUnconfirmed = run.Attempt.RunsEarly,
         };
 

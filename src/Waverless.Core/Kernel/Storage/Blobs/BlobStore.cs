@@ -52,10 +52,11 @@ internal sealed class BlobStore(
     public async ValueTask<KvBlobReader?> OpenReadAsync(
         PartitionId partition,
         KvKey key,
-        CancellationToken ct
+        CancellationToken ct,
+        IFetchMeter? meter = null
     )
     {
-        var snapshot = await engine.SnapshotAsync(partition, default, ct);
+        var snapshot = await engine.SnapshotAsync(partition, new() { Meter = meter }, ct);
         try
         {
             var into = new ArrayBufferWriter<byte>();
@@ -88,16 +89,22 @@ internal sealed class BlobStore(
     /// </param>
     /// <param name="value">The value.</param>
     /// <param name="ct">Cancels the operation.</param>
+    /// <param name="meter">Counts the bytes from other nodes. Null if they are not counted.</param>
     public async ValueTask<KvBlobReader?> OpenReadAsync(
         PartitionId partition,
         KvKey key,
         KvRead read,
         ReadOnlyMemory<byte> value,
-        CancellationToken ct
+        CancellationToken ct,
+        IFetchMeter? meter = null
     )
     {
         var stored = OwnRevision.Stored(read.Number);
-        var snapshot = await engine.SnapshotAsync(partition, new ReadOptions(stored), ct);
+        var snapshot = await engine.SnapshotAsync(
+            partition,
+            new ReadOptions(stored) { Meter = meter },
+            ct
+        );
         try
         {
             var owned = new KvKey(key.Span.ToArray());

@@ -24,4 +24,13 @@ public readonly record struct ReadOptions(ulong AtLeast = 0, KeyArea Area = KeyA
 
     /// <summary>The reader's <see cref="Apps.AppGeneration"/>. Set only in a cluster.</summary>
     internal long Generation { get; init; }
+
+    /// <summary>Null if no invocation counts the bytes that other nodes send for the read.</summary>
+    internal IFetchMeter? Meter { get; init; }
+}
+
+/// <summary>Counts the bytes that a reader receives from other nodes. Thread-safe.</summary>
+internal interface IFetchMeter
+{
+    void AddFetched(long bytes);
 }

@@ -506,6 +506,10 @@ export interface Invocation {
   started: string;
   durationMs: number;
   coldStart: boolean;
+  /** Why the invocation ran on its node: owner, receiver, affinity, scheduler, backlog or failover. Missing on a single node. */
+  placement?: string;
+  /** Bytes that other nodes sent for its reads, to within 0.4 %. Missing on a single node. */
+  fetchedBytes?: number;
   outcome: string;
   error?: string;
   trace?: string;
@@ -544,6 +548,10 @@ export interface InvocationDetail {
   started: string;
   durationMs: number;
   coldStart: boolean;
+  /** Why the invocation ran on its node: owner, receiver, affinity, scheduler, backlog or failover. Missing on a single node. */
+  placement?: string;
+  /** Bytes that other nodes sent for its reads, to within 0.4 %. Missing on a single node. */
+  fetchedBytes?: number;
   outcome: string;
   error?: string;
   trace?: string;
@@ -608,6 +616,10 @@ export interface Span {
   started: string;
   durationMs: number;
   coldStart: boolean;
+  /** Why the invocation ran on its node: owner, receiver, affinity, scheduler, backlog or failover. Missing on a single node. */
+  placement?: string;
+  /** Bytes that other nodes sent for its reads, to within 0.4 %. Missing on a single node. */
+  fetchedBytes?: number;
   outcome: string;
   error?: string;
   trace?: string;

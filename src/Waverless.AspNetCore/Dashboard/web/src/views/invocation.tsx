@@ -1,7 +1,7 @@
 import { get, part } from '../api/client';
 import { can } from '../api/session';
 import type { InvocationDetail, Payload } from '../api/types';
-import { clock, duration, exact, shortHash } from '../format';
+import { bytes, clock, duration, exact, shortHash } from '../format';
 import { useLoad } from '../load';
 import { functionHref, href } from '../router';
 import { Needs } from '../shell/rights';
@@ -11,6 +11,15 @@ import { Outcome } from '../ui/outcome';
 import { StackTrace } from '../ui/stack';
 import { causeText } from './invocationtable';
 import { RunAgain } from './runagain';
+
+const placements: Record<string, string> = {
+  owner: 'The node owns the partition',
+  receiver: 'The node received the call',
+  affinity: 'Affinity excludes the owner',
+  scheduler: 'The scheduler selected the node',
+  backlog: 'The owner was busy',
+  failover: 'Another node could not run the function',
+};
 
 export function InvocationPage({ id }: { id: string }) {
   const { data, error, reload } = useLoad(
@@ -37,6 +46,8 @@ export function InvocationPage({ id }: { id: string }) {
           ['Started by', `${data.trigger} ${causeText(data.cause)}`],
           ['Attempt', data.attempt],
           ['Node', data.node],
+          ['Placement', data.placement && (placements[data.placement] ?? data.placement)],
+          ['Fetched from other nodes', data.fetchedBytes !== undefined && bytes(data.fetchedBytes)],
           ['Version', data.version && <Code>{shortHash(data.version)}</Code>],
           [
             'Trace',
