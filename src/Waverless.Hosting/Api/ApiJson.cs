@@ -150,6 +150,7 @@ internal static class ApiJsonWarmup
 [JsonSerializable(typeof(LeaveResult))]
 [JsonSerializable(typeof(LimitList))]
 [JsonSerializable(typeof(LockList))]
+[JsonSerializable(typeof(PartitionList))]
 [JsonSerializable(typeof(LogLineList))]
 [JsonSerializable(typeof(LogsReport))]
 [JsonSerializable(typeof(MemberEvent))]

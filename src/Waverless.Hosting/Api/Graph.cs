@@ -30,11 +30,16 @@ internal sealed record GraphMessageInfo(string From, string To);
 
 /// <summary>The load of the functions and edges that were active in the last minute.</summary>
 /// <param name="Warmed">The last start in advance of each app on each node, newest first.</param>
+/// <param name="Calls">The calls between functions that the nodes have observed, including idle ones.</param>
 internal sealed record GraphLive(
     FunctionLoadInfo[] Functions,
     EdgeLoadInfo[] Edges,
-    WarmedInfo[]? Warmed = null
+    WarmedInfo[]? Warmed = null,
+    CallLoadInfo[]? Calls = null
 ) : MergedResponse;
+
+/// <summary>How often a function calls another function.</summary>
+internal sealed record CallLoadInfo(string From, string To, double RatePerSecond);
 
 /// <summary>A start of an app before a predicted call.</summary>
 /// <param name="Function">The expected function. Missing if any function of the app may be called.</param>
@@ -69,7 +74,8 @@ internal sealed record EdgeLoadInfo(
 internal sealed record GraphReport(
     FunctionLoadReport[] Functions,
     EdgeLoadInfo[] Edges,
-    WarmedInfo[]? Warmed = null
+    WarmedInfo[]? Warmed = null,
+    CallLoadInfo[]? Calls = null
 );
 
 internal sealed record FunctionLoadReport(string Function, MinuteInfo Runs);

@@ -19,6 +19,28 @@ internal sealed record PartitionSizeInfo(
     ulong Revision
 );
 
+internal sealed record PartitionList(PartitionLoadInfo[] Partitions, string? Next)
+    : MergedResponse,
+        IPage;
+
+/// <summary>The size of a partition, and its load in the last minute on all nodes.</summary>
+/// <param name="Id">Text by which lists are sorted.</param>
+/// <param name="Node">The owner. Missing if it did not respond.</param>
+/// <param name="Bytes">Approximate size in the owner's store. Missing if the store does not report it.</param>
+/// <param name="Waiting">Number of waiting events in the owner's memory.</param>
+/// <param name="RatePerSecond">Invocations that have ended.</param>
+/// <param name="Running">Mean number of invocations that were running.</param>
+internal sealed record PartitionLoadInfo(
+    string Id,
+    string App,
+    int Partition,
+    uint? Node,
+    long? Bytes,
+    long Waiting,
+    double RatePerSecond,
+    double Running
+);
+
 internal sealed record SizeInfo(long Count, long Bytes, bool Exact);
 
 internal sealed record IntegrityInfo(

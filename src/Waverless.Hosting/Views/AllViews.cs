@@ -49,6 +49,7 @@ internal static class AllViews
             new KeyChangesView(node.KeyHistory),
             new PastValueView(node.KeyHistory),
             new LocksView(node),
+            new PartitionsView(node),
             new TimersView(node),
             new QueuesView(node, time),
             new WaitingView(node),

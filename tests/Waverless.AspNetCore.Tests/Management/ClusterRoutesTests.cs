@@ -62,6 +62,19 @@ public sealed class ClusterRoutesTests(SharedNodes nodes) : IClassFixture<Shared
                 .Select(partition => partition.GetProperty("app").GetString());
             Assert.Equal(["one", "three", "two"], apps.Order(StringComparer.Ordinal));
             views.Add(response.GetRawText());
+
+            var loads = (await GetAsync(client, "/partitions"))
+                .GetProperty("partitions")
+                .EnumerateArray();
+            Assert.Equal(
+                nodes
+                    .SelectMany(
+                        node => node.GetProperty("partitions").EnumerateArray(),
+                        (node, one) => $"{one.GetProperty("app")} {node.GetProperty("node")}"
+                    )
+                    .Order(StringComparer.Ordinal),
+                loads.Select(one => $"{one.GetProperty("app")} {one.GetProperty("node")}")
+            );
         }
 
         Assert.Single(views.Distinct(StringComparer.Ordinal));

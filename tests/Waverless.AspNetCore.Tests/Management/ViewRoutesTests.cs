@@ -147,6 +147,56 @@ public sealed class ViewRoutesTests(SharedNodes nodes) : IClassFixture<SharedNod
     }
 
     [Fact]
+    public async Task The_live_graph_shows_the_calls_between_functions()
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.AddFunction(
+                    "shop/buy",
+                    async (FunctionContext call) =>
+                        (await call.CallAsync("shop/price")).Status.ToString(),
+                    f => f.Post()
+                )
+                .AddFunction("shop/price", () => "7")
+        );
+        await CallAsync(node, "shop/buy", 1);
+
+        var call = Assert.Single(
+            (await GetAsync(node.Client, "graph/live")).GetProperty("calls").EnumerateArray()
+        );
+        Assert.Equal("shop/buy", call.GetProperty("from").GetString());
+        Assert.Equal("shop/price", call.GetProperty("to").GetString());
+    }
+
+    [Fact]
+    public async Task Partitions_show_their_owner_size_and_load()
+    {
+        await using var node = await WebNode.StartAsync(w =>
+            w.AddFunction(
+                    "shop/buy",
+                    (FunctionContext call) => call.SetTextAsync("order_1", new string('x', 50_000)),
+                    f => f.Post().Writes("order_{}")
+                )
+                .AddFunction("idle/ping", () => "pong")
+        );
+        await CallAsync(node, "shop/buy", 3);
+
+        var all = (await GetAsync(node.Client, "partitions"))
+            .GetProperty("partitions")
+            .EnumerateArray()
+            .ToList();
+        Assert.Equal(["idle", "shop"], all.Select(one => one.GetProperty("app").GetString()));
+        Assert.Equal(0, all[0].GetProperty("ratePerSecond").GetDouble());
+        Assert.True(all[1].GetProperty("ratePerSecond").GetDouble() > 0);
+        Assert.InRange(all[1].GetProperty("bytes").GetInt64(), 50_000, 1_000_000);
+        Assert.Equal(1, all[1].GetProperty("node").GetInt32());
+        Assert.Single(
+            (await GetAsync(node.Client, "partitions?app=shop"))
+                .GetProperty("partitions")
+                .EnumerateArray()
+        );
+    }
+
+    [Fact]
     public async Task The_time_series_has_no_gaps()
     {
         await using var node = await StartAsync();

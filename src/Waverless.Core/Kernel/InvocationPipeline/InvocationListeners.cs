@@ -121,6 +121,12 @@ internal sealed class InvocationListeners(
             end.Function.Statistics.RecordBlocked();
         }
 
+        if (!end.Function.IsStateless)
+        {
+            var app = end.Function.App;
+            app.Loads.Record(end.Call.Home.Number, app.Partitions.Count, end.At, end.Ticks);
+        }
+
         warming.Statistics.RecordRun(end);
         end.Function.Relations?.OnEnded(end.Micros);
         if (!end.IsConflict)

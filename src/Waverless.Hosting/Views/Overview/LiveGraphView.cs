@@ -45,7 +45,14 @@ internal sealed class LiveGraphView(Node node, TimeProvider time)
                 LoadOf(catalog, edge.From, edge.To, waiting.GetValueOrDefault(edge.To))
             );
         var warmed = Array.ConvertAll(node.Warming.Keeper.Reports(), Describe);
-        return new(new GraphReport([.. functions], [.. edges.OfType<EdgeLoadInfo>()], warmed));
+        return new(
+            new GraphReport(
+                [.. functions],
+                [.. edges.OfType<EdgeLoadInfo>()],
+                warmed,
+                CallsOf(catalog)
+            )
+        );
     }
 
     protected override GraphLive Merge(Reports<GraphReport> reports, ViewQuery query)
@@ -69,7 +76,39 @@ internal sealed class LiveGraphView(Node node, TimeProvider time)
         var warmed = reports
             .SelectMany(report => report.Warmed ?? [])
             .OrderByDescending(one => one.Time.Text, StringComparer.Ordinal);
-        return new([.. functions], [.. edges], [.. warmed]);
+        var calls = reports
+            .SelectMany(report => report.Calls ?? [])
+            .GroupBy(call => (call.From, call.To), call => call.RatePerSecond)
+            .Select(same => new CallLoadInfo(same.Key.From, same.Key.To, same.Sum()))
+            .OrderBy(call => $"{call.From} {call.To}", StringComparer.Ordinal);
+        return new([.. functions], [.. edges], [.. warmed], [.. calls]);
+    }
+
+    /// <summary>Returns the calls that runs on this node have made. No manifest has to declare them.</summary>
+    private CallLoadInfo[] CallsOf(CatalogSnapshot catalog)
+    {
+        var functions = catalog.Apps.Values.SelectMany(app => app.Functions.Values);
+        var calls = (
+            from function in functions
+            from edge in function.Profile?.Edges.ToArray() ?? []
+            where edge.IsCall
+            select (From: function.Address, edge.Target)
+        ).ToList();
+        if (calls.Count == 0)
+        {
+            return [];
+        }
+
+        var targets = functions.ToLookup(
+            one => FunctionStatisticsTable.HashOf(one.Address),
+            one => one.Address
+        );
+        return
+        [
+            .. from call in calls
+            from to in targets[call.Target]
+            select new CallLoadInfo($"{call.From}", $"{to}", RateOf(catalog, call.From, to)),
+        ];
     }
 
     private WarmedInfo Describe(WarmReport report) =>
@@ -94,19 +133,24 @@ internal sealed class LiveGraphView(Node node, TimeProvider time)
         PendingBacklog waiting
     )
     {
-        var perRun =
-            catalog.TryFind(from.App, from.Function, out var function)
-            && function.Profile is { } profile
-            && profile[Measure.Run].All.Total is > 0 and var runs
-                ? TriggerCount(profile, to) / runs
-                : 0;
-        var rate = Math.Round(node.Runs.Window([from]).RatePerSecond * perRun, 3);
+        var rate = RateOf(catalog, from, to);
         var failures = node.Runs.Window([to]).Sum.Failures;
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
         var lag = waiting.OldestMs == 0 ? 0 : Math.Max(0, now - waiting.OldestMs);
         return rate == 0 && failures == 0 && waiting.Events == 0
             ? null
             : new(from.ToString(), to.ToString(), rate, failures, waiting.Events, lag);
+    }
+
+    private double RateOf(CatalogSnapshot catalog, FunctionAddress from, FunctionAddress to)
+    {
+        var perRun =
+            catalog.TryFind(from.App, from.Function, out var function)
+            && function.Profile is { } profile
+            && profile[Measure.Run].All.Total is > 0 and var runs
+                ? TriggerCount(profile, to) / runs
+                : 0;
+        return Math.Round(node.Runs.Window([from]).RatePerSecond * perRun, 3);
     }
 
     private static float TriggerCount(FunctionProfile profile, FunctionAddress to)

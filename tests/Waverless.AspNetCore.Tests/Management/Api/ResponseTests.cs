@@ -107,6 +107,7 @@ public sealed class ResponseTests
             "counts/jobs",
             "counts/workflows",
             "locks",
+            "partitions",
             $"invocations/{entry.GetProperty("id").GetString()}",
             $"traces/{entry.GetProperty("trace").GetString()}",
             "kv",

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Waverless.Concurrency;
+using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Scheduling.Warming;
 
@@ -83,6 +84,9 @@ internal sealed class DeployedApp
 
     /// <summary>Tracks the app's warm instances on this node.</summary>
     public AppWarmth Warmth { get; } = new();
+
+    /// <summary>The recent invocations of this version by partition.</summary>
+    public PartitionLoads Loads => field ??= new(Time);
 
     public TimeProvider Time { get; }
 

@@ -234,11 +234,7 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
         run.ThrowIfDryRun("calls another function");
         var hash = FrozenHash.Of(function.App, function.Function);
         run.Function.Relations?.RecordCall(hash, function, partitionKey, run.Call.PartitionKey);
-        run.Function.Profile?.RecordTrigger(
-            hash,
-            FrozenHash.Of(function.App),
-            run.MicrosSinceBegin
-        );
+        run.Function.Profile?.RecordCall(hash, FrozenHash.Of(function.App), run.MicrosSinceBegin);
         run.Carried?.Drop();
         return run.IsEarly
             ? CallConfirmedAsync(function, payload, receiptKey, partitionKey, ct)

@@ -385,6 +385,8 @@ export interface GraphLive {
   edges: EdgeLoad[];
   /** The last start in advance of each app on each node, newest first. */
   warmed?: Warmed[];
+  /** The calls between functions that the nodes have observed, including idle ones. */
+  calls?: CallLoad[];
   /** Nodes whose data is missing, because they did not respond. */
   silent?: number[];
 }
@@ -428,6 +430,9 @@ export interface Warmed {
   outcome: string;
 }
 
+/** How often a function calls another function. */
+export interface CallLoad { from: string; to: string; ratePerSecond: number }
+
 export interface TimerList {
   timers: Timer[];
   /** Value of the parameter `after` for the next page. Absent on the last page. */
@@ -460,6 +465,32 @@ export interface Firing { invocation: string; started: string; outcome: string }
 
 /** The revision of a successful commit. */
 export interface WriteResult { revision: number }
+
+export interface PartitionList {
+  partitions: PartitionLoad[];
+  /** Value of the parameter `after` for the next page. Absent on the last page. */
+  next?: string;
+  /** Nodes whose data is missing, because they did not respond. */
+  silent?: number[];
+}
+
+/** The size of a partition, and its load in the last minute on all nodes. */
+export interface PartitionLoad {
+  /** Text by which lists are sorted. */
+  id: string;
+  app: string;
+  partition: number;
+  /** The owner. Missing if it did not respond. */
+  node?: number;
+  /** Approximate size in the owner's store. Missing if the store does not report it. */
+  bytes?: number;
+  /** Number of waiting events in the owner's memory. */
+  waiting: number;
+  /** Invocations that have ended. */
+  ratePerSecond: number;
+  /** Mean number of invocations that were running. */
+  running: number;
+}
 
 export interface LockList {
   locks: Lock[];

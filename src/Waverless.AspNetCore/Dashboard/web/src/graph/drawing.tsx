@@ -119,7 +119,7 @@ function Link({
   const busy = flow.ratePerSecond > 0 && replay === null;
   const state = `${busy ? 'busy' : ''} ${flow.failures > 0 && replay === null ? 'failing' : ''} ${isShown ? 'now' : isPassed ? 'passed' : ''}`;
   // The rate of a key pattern is shown below the pattern, not on its lines.
-  const tells = link.kind === 'message' && busy;
+  const tells = link.kind !== 'key' && busy;
   return (
     <g class={`link ${link.kind} ${state}`}>
       <path

@@ -111,7 +111,7 @@ function place(group: Group): PlacedGroup {
     graph.setNode(node.id, sizeOf(node));
   }
   for (const link of group.links) {
-    const tells = link.kind === 'message' ? { ...messageText, labelpos: 'c' } : {};
+    const tells = link.kind !== 'key' ? { ...messageText, labelpos: 'c' } : {};
     graph.setEdge(link.from, link.to, tells, link.id);
   }
   layout(graph);

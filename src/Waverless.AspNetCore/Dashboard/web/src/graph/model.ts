@@ -1,4 +1,4 @@
-import type { Graph, GraphLive } from '../api/types';
+import type { CallLoad, Graph, GraphLive } from '../api/types';
 
 /** The words in front of the details of a trigger, by its kind. */
 const labels: Record<string, string | undefined> = { timer: 'timer', source: 'from' };
@@ -24,7 +24,7 @@ export interface GraphLink {
    * several writers.
    */
   pairs: [from: string, to: string][];
-  kind: 'key' | 'message';
+  kind: 'key' | 'message' | 'call';
 }
 
 export interface Group {
@@ -36,7 +36,7 @@ export interface Group {
 const appOf = (address: string): string => address.slice(0, address.indexOf('/'));
 
 /** Builds the graph with key patterns as nodes. Apps that are connected are in the same group. */
-export function groupsOf(graph: Graph): Group[] {
+export function groupsOf(graph: Graph, calls: CallLoad[] = []): Group[] {
   const nodes = new Map<string, GraphNode>();
   const links = new Map<string, GraphLink>();
   const cyclic = new Set(graph.cycles.flat());
@@ -105,6 +105,13 @@ export function groupsOf(graph: Graph): Group[] {
     }
   }
 
+  for (const { from, to } of calls) {
+    if (nodes.has(from) && nodes.has(to)) {
+      link(from, to, 'call', [from, to]);
+      joined.join(appOf(from), appOf(to));
+    }
+  }
+
   const groups = new Map<string, Group>();
   for (const node of nodes.values()) {
     const root = joined.rootOf(node.app);
@@ -151,6 +158,10 @@ export interface Flow {
 /** Returns the current load of a link: the sum over all pairs of functions that it connects. */
 export function flowOf(link: GraphLink, live: GraphLive | null): Flow {
   const flow: Flow = { ratePerSecond: 0, failures: 0, lagMs: 0, backlog: 0 };
+  if (link.kind === 'call') {
+    const call = live?.calls?.find(({ from, to }) => from === link.from && to === link.to);
+    return { ...flow, ratePerSecond: call?.ratePerSecond ?? 0 };
+  }
   for (const edge of live?.edges ?? []) {
     if (link.pairs.some(([from, to]) => edge.from === from && edge.to === to)) {
       flow.ratePerSecond += edge.ratePerSecond ?? 0;

@@ -37,9 +37,13 @@ export default function GraphView() {
   const width = useWidth(canvas, innerWidth) - marginPx;
   const [wish, setWish] = useState<number | null>(null);
   const [shown, setShown] = useState<Shown | null>(null);
+  // The layout changes only when a function calls another one for the first time.
+  const calls = live.data?.calls;
+  const callNames = calls?.map(({ from, to }) => `${from} ${to}`).join() ?? '';
   const { drawing, left } = useMemo(() => {
     const groups = groupsOf(
       graph.data ?? { functions: [], starts: [], edges: [], messages: [], cycles: [] },
+      calls,
     );
     const wanted = groups.filter((group) => group.apps.some((name) => name.includes(app)));
     wanted.sort((a, b) => b.links.length - a.links.length);
@@ -47,7 +51,7 @@ export default function GraphView() {
       drawing: draw(wanted.slice(0, groupsMax), width),
       left: wanted.length - groupsMax,
     };
-  }, [graph.data, app, width]);
+  }, [graph.data, callNames, app, width]);
   const fitting = Math.min(1, Math.max(fittingMin, width / drawing.width));
   const zoom = wish ?? fitting;
   const turn = (by: number) => setWish(Math.min(zoomMax, Math.max(zoomMin, zoom * by)));
@@ -75,8 +79,8 @@ export default function GraphView() {
             <Missing error={graph.error} retry={graph.reload} />
           ) : drawing.groups.length === 0 ? (
             <Empty title={app ? `No app name contains '${app}'` : 'No function is deployed'}>
-              The graph shows functions and the keys and messages through which they start each
-              other.
+              The graph shows functions and the keys, messages and calls through which they start
+              each other.
             </Empty>
           ) : (
             <GraphDrawing drawing={drawing} live={live.data} zoom={zoom} replay={shown} />
@@ -119,8 +123,9 @@ function PickTrace({ app }: { app: string }) {
 interface Connection {
   from: string;
   to: string;
-  /** Pattern of the written keys. Null if the connection is a message. */
+  /** Pattern of the written keys. Null if the connection is a message or a call. */
   change: string | null;
+  isCall?: boolean;
 }
 
 /** Values for connections without activity, which `graph/live` omits. */
@@ -128,21 +133,27 @@ const idle = { ratePerSecond: 0, failures: 0, lagMs: 0, backlog: 0 };
 
 /** Shows the graph as a table, which is searchable and accessible to screen readers. */
 function Connections({ graph, live, app }: { graph: Graph; live: GraphLive | null; app: string }) {
-  const liveOf = ({ from, to }: Connection) => ({
+  const liveOf = ({ from, to, isCall }: Connection) => ({
     ...idle,
-    ...live?.edges.find((now) => now.from === from && now.to === to),
+    ...(isCall ? live?.calls : live?.edges)?.find((now) => now.from === from && now.to === to),
   });
   const rows: Connection[] = [
     ...graph.edges,
     ...graph.messages.map((message) => ({ ...message, change: null })),
+    ...(live?.calls ?? []).map(({ from, to }) => ({ from, to, change: null, isCall: true })),
   ].filter(({ from, to }) => from.includes(app) || to.includes(app));
   rows.sort((a, b) => a.from.localeCompare(b.from));
   const columns: Column<Connection>[] = [
     { head: 'Function', cell: ({ from }) => <a href={functionHref(from)}>{from}</a> },
     {
-      head: 'Writes',
+      head: 'Through',
       minor: true,
-      cell: ({ change }) => (change === null ? 'a message' : <Code>{change}</Code>),
+      cell: ({ change, isCall }) => {
+        if (change !== null) {
+          return <Code>{change}</Code>;
+        }
+        return isCall ? 'a call' : 'a message';
+      },
     },
     { head: 'Starts', cell: ({ to }) => <a href={functionHref(to)}>{to}</a> },
     {
@@ -178,7 +189,7 @@ function Connections({ graph, live, app }: { graph: Graph; live: GraphLive | nul
         caption="Functions that start other functions"
         columns={columns}
         rows={rows}
-        rowKey={(row) => `${row.from}|${row.change}|${row.to}`}
+        rowKey={(row) => `${row.from}|${row.isCall ?? row.change}|${row.to}`}
       />
     </Panel>
   );

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { get } from '../api/client';
-import type { Placement } from '../api/types';
-import { count, several } from '../format';
+import type { PartitionList, PartitionLoad, Placement } from '../api/types';
+import { bytes, count, none, rate, several } from '../format';
 import { useLoad } from '../load';
 import { href } from '../router';
 import { Badge, Empty, Missing, Panel } from '../ui/basics';
@@ -13,15 +13,16 @@ interface Placed {
   partition: number;
   shard: number;
   node: number;
+  load?: PartitionLoad;
 }
 
-const nameOf = ({ app, partition }: Placed): string =>
+const nameOf = ({ app, partition }: Pick<Placed, 'app' | 'partition'>): string =>
   partition > 0 ? `${app}#${partition}` : app;
 
 const columns: Column<Placed>[] = [
   {
     head: 'Partition',
-    width: '50%',
+    width: '30%',
     cell: (placed) => (
       <a href={href(['data', placed.app], { partition: String(placed.partition) })}>
         {nameOf(placed)}
@@ -31,6 +32,28 @@ const columns: Column<Placed>[] = [
   {
     head: 'Owner',
     cell: ({ node }) => <a href={href(['cluster', String(node)])}>Node {node}</a>,
+  },
+  { head: 'Size', width: '90px', numeric: true, cell: ({ load }) => bytes(load?.bytes) },
+  {
+    head: 'Rate',
+    width: '80px',
+    numeric: true,
+    minor: true,
+    cell: ({ load }) => (load ? `${rate(load.ratePerSecond)}/s` : none),
+  },
+  {
+    head: 'Running',
+    width: '80px',
+    numeric: true,
+    minor: true,
+    cell: ({ load }) => rate(load?.running),
+  },
+  {
+    head: 'Waiting',
+    width: '80px',
+    numeric: true,
+    minor: true,
+    cell: ({ load }) => count(load?.waiting),
   },
   { head: 'Shard', width: '80px', numeric: true, minor: true, cell: ({ shard }) => shard },
 ];
@@ -43,6 +66,12 @@ export function PlacementPanel({ only }: { only: string | undefined }) {
     [],
     5,
   );
+  const app = text.split('#')[0]!;
+  const loads = useLoad(
+    (signal) => get<PartitionList>('partitions', { text: app, limit: 1000 }, signal),
+    [app],
+    5,
+  );
   if (data === null) {
     return <Missing error={error} retry={reload} />;
   }
@@ -50,7 +79,10 @@ export function PlacementPanel({ only }: { only: string | undefined }) {
   const all = nodes
     .flatMap(({ node, partitions }) => partitions.map((partition) => ({ ...partition, node })))
     .sort((a, b) => a.app.localeCompare(b.app) || a.partition - b.partition);
-  const rows = all.filter((placed) => nameOf(placed).includes(text));
+  const byName = new Map(loads.data?.partitions.map((load) => [nameOf(load), load]));
+  const rows = all
+    .filter((placed) => nameOf(placed).includes(text))
+    .map((placed) => ({ ...placed, load: byName.get(nameOf(placed)) }));
   return (
     <Panel
       title="Partitions"

@@ -11,6 +11,9 @@ internal sealed class Edge(ulong target, ulong app)
 
     public ulong App => app;
 
+    /// <summary>Whether a run on this node has called the target, and has waited for its result.</summary>
+    public bool IsCall { get; set; }
+
     /// <summary>
     /// Microseconds from the start of the function until it triggers the target function. Contains
     /// one value for each time that the target was triggered.

@@ -60,6 +60,16 @@ internal sealed class FunctionProfile(ulong hash, ulong app)
     public void RecordTrigger(ulong target, ulong targetApp, long afterMicros) =>
         GetOrAddEdge(target, targetApp)?.Delay.Record(afterMicros);
 
+    /// <summary>Records that this function has called another one.</summary>
+    public void RecordCall(ulong target, ulong targetApp, long afterMicros)
+    {
+        if (GetOrAddEdge(target, targetApp) is { } edge)
+        {
+            edge.IsCall = true;
+            edge.Delay.Record(afterMicros);
+        }
+    }
+
     /// <summary>
     /// Gets or creates the statistics for the edge from this function to <paramref name="target"/>.
     /// An edge means that one function triggers another. Returns null if the function already has
