@@ -143,7 +143,7 @@ internal sealed class NodePicker(
         && function is { IsStateless: false, Manifest.Batch: null }
         && CanLeaveOwner(function);
 
-    /// <summary>Returns whether a function may run on another node although its affinity allows the owner.</summary>
+    /// <summary>Returns whether a function may leave an owner that its affinity allows.</summary>
     public static bool CanLeaveOwner(DeployedFunction function) =>
         function is { HasExternalTransaction: false, Manifest.IsWorkflow: false }
         // Only the owner can count the start of an event against a rate.

@@ -26,6 +26,7 @@ internal sealed class SpreadBacklog(
     public static readonly TimeSpan LongRunDelay = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Time after a refusal until a node that has reported no load is asked.</summary>
+    /// <remarks>Doubles with each further refusal, because the reports are then out of date.</remarks>
     public static readonly TimeSpan IdleProbeDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The same for other nodes, whose reported events may be paused.</summary>
@@ -43,6 +44,7 @@ internal sealed class SpreadBacklog(
     private int _probesMax = 1;
     private int _lastAsked = (int)(picker.Self.Value % int.MaxValue);
     private long? _refusedAt;
+    private TimeSpan _idleDelay = IdleProbeDelay;
 
     /// <summary>Measures and spreads the backlog. Returns whether its events wait for processors.</summary>
     public bool Check()
@@ -181,7 +183,7 @@ internal sealed class SpreadBacklog(
     {
         var sinceRefusal = _refusedAt is { } at ? node.Tasks.Elapsed(at) : TimeSpan.MaxValue;
         if (
-            sinceRefusal < IdleProbeDelay
+            sinceRefusal < _idleDelay
             || queue.Peek() is not var (_, _, ready)
             || picker.Allowed(function) is not { HasNodes: true, Cluster.Nodes: var allowed }
         )
@@ -195,6 +197,11 @@ internal sealed class SpreadBacklog(
             )
             .ToList();
         var idle = others.FindAll(one => one.Queued == 0 && one.Active < one.Slots);
+        if (idle.Count == 0)
+        {
+            _idleDelay = IdleProbeDelay;
+        }
+
         var candidates = idle.Count > 0 || sinceRefusal < BusyProbeDelay ? idle : others;
         var count = Math.Min(Math.Min(_probesMax, candidates.Count), ready);
         for (var index = 0; index < count; index++)
@@ -228,7 +235,18 @@ internal sealed class SpreadBacklog(
             // A node of an earlier release refuses the request, and gets no events.
             var reply = response.Reply ?? new();
             worker.Slots = reply.Slots;
-            _probesMax += reply.Room > 0 ? 1 : 0;
+            if (reply.Room > 0)
+            {
+                _probesMax++;
+                _idleDelay = IdleProbeDelay;
+            }
+            else if (_refusedAt is not null)
+            {
+                _idleDelay = TimeSpan.FromTicks(
+                    Math.Min(2 * _idleDelay.Ticks, BusyProbeDelay.Ticks)
+                );
+            }
+
             SetRoom(worker, reply.Room);
         }
     }

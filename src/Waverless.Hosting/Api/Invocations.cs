@@ -31,7 +31,9 @@ internal abstract record InvocationFields
     /// </summary>
     public string? Placement { get; init; }
 
-    /// <summary>Bytes that other nodes sent for its reads, to within 0.4 %. Missing on a single node.</summary>
+    /// <summary>
+    /// Bytes that other nodes sent for its reads, to within 0.4 %. Missing on a single node.
+    /// </summary>
     public long? FetchedBytes { get; init; }
     public string Outcome { get; init; } = "";
     public string? Error { get; init; }

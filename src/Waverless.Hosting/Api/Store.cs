@@ -26,7 +26,9 @@ internal sealed record PartitionList(PartitionLoadInfo[] Partitions, string? Nex
 /// <summary>The size of a partition, and its load in the last minute on all nodes.</summary>
 /// <param name="Id">Text by which lists are sorted.</param>
 /// <param name="Node">The owner. Missing if it did not respond.</param>
-/// <param name="Bytes">Approximate size in the owner's store. Missing if the store does not report it.</param>
+/// <param name="Bytes">
+/// Approximate size in the owner's store. Missing if the store does not report it.
+/// </param>
 /// <param name="Waiting">Number of waiting events in the owner's memory.</param>
 /// <param name="RatePerSecond">Invocations that have ended.</param>
 /// <param name="Running">Mean number of invocations that were running.</param>

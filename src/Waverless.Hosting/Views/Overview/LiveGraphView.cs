@@ -84,7 +84,7 @@ internal sealed class LiveGraphView(Node node, TimeProvider time)
         return new([.. functions], [.. edges], [.. warmed], [.. calls]);
     }
 
-    /// <summary>Returns the calls that runs on this node have made. No manifest has to declare them.</summary>
+    /// <summary>Returns the calls that runs on this node have made. </summary>
     private CallLoadInfo[] CallsOf(CatalogSnapshot catalog)
     {
         var functions = catalog.Apps.Values.SelectMany(app => app.Functions.Values);

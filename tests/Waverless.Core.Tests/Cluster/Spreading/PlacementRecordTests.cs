@@ -1,3 +1,4 @@
+using Waverless.Diagnostics;
 using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Scheduling;
@@ -86,6 +87,31 @@ public sealed class PlacementRecordTests
                     .Order()
             );
         });
+    }
+
+    [Fact]
+    public void The_span_of_a_run_has_the_reason_for_its_node_and_the_bytes_that_were_fetched()
+    {
+        var sim = new ClusterSim(nodes: 2);
+        var other = 3 - sim.OwnerOf("shop");
+        sim.App("shop")
+            .Function("far", f => f.Reads("model"), call => call.GetAsync("model"))
+            .On("far", new() { NodeIds = [(int)other] });
+        using var spans = new Spans();
+        sim.Run(async () =>
+        {
+            await sim.ConvergedAsync();
+            var node = sim.Nodes[other];
+            await node.SetAsync("shop", "model", "12345");
+            await node.On(async () =>
+                await node.Node.Invoker.InvokeAsync(
+                    new InvocationRequest("shop/far") { Trace = spans.Root }
+                )
+            );
+        });
+
+        Assert.Equal("affinity", spans["shop/far"].GetTagItem("waverless.placement"));
+        Assert.Equal(5L, spans["shop/far"].GetTagItem("waverless.fetched.bytes"));
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Waverless.Cluster.Messages;
 using Waverless.Kv;
 using Waverless.Scheduling;
 using Waverless.Simulation;
@@ -5,7 +6,7 @@ using Waverless.Simulation.Clusters;
 
 namespace Waverless.Cluster.Spreading;
 
-/// <summary>Each node has one processor, so the number of events on a node is the time that they take.</summary>
+/// <summary>Each node has one processor, so its number of events is the time that they take.</summary>
 public sealed class SpreadingTests
 {
     [Theory]
@@ -95,6 +96,22 @@ public sealed class SpreadingTests
             Assert.InRange(moved, 0, surplus + 3);
             Assert.InRange(CountsOf(sim).Max(), 50, 54);
         });
+    }
+
+    [FullRunFact]
+    public void The_requests_for_room_do_not_grow_faster_than_the_cluster()
+    {
+        static double MessagesPerEvent(int nodes)
+        {
+            var sim = Cluster(nodes, call => SimProcessor.ComputeAsync(call, 0.3), partitions: 256);
+            var messages = 0;
+            sim.Network.Sent = packet =>
+                messages += packet.Kind == ClusterMessages.EventRoom ? 1 : 0;
+            sim.Run(() => MapAsync(sim, 10 * nodes));
+            return messages / (10.0 * nodes);
+        }
+
+        Assert.InRange(MessagesPerEvent(100) / MessagesPerEvent(10), 0, 1.2);
     }
 
     [Fact]

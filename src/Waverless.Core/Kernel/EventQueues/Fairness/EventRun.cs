@@ -30,6 +30,6 @@ internal readonly record struct EventRun(
 /// <param name="IsSaturated">Whether the event waited for a concurrency slot, not for a processor.</param>
 internal sealed record EventHandout(NodeId Node, bool IsSaturated)
 {
-    /// <summary>Number of further events that the node accepts after the run. Null if it was not asked.</summary>
+    /// <summary>Number of further events that the node accepts. Null if the event was not sent.</summary>
     public int? Room { get; set; }
 }

@@ -61,7 +61,7 @@ internal sealed class FunctionQueue : ILimitWaiter
     /// <summary>Number of runs that drains have ended.</summary>
     public long Drained { get; private set; }
 
-    /// <summary>Whether the cluster places the waiting events, so that drains run theirs on this node.</summary>
+    /// <summary>Whether the cluster places the waiting events, so that drains keep theirs.</summary>
     public bool KeepsStartedEvents { get; set; }
 
     /// <summary>

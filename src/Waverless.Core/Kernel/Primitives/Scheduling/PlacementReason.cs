@@ -27,7 +27,7 @@ internal enum PlacementReason : byte
 
 internal static class PlacementReasons
 {
-    /// <summary>Returns the name in the management API and in traces. Null if the reason is unknown.</summary>
+    /// <summary>Returns the name in the management API and in traces. Null if it is unknown.</summary>
     public static string? NameOf(PlacementReason reason) =>
         reason switch
         {
