@@ -2,6 +2,7 @@ using Harness.Nodes;
 using Scorecard;
 using Scorecard.Children;
 using Scorecard.Rows;
+using Scorecard.Rows.Graph;
 using Waverless.Storage;
 using Waverless.Transport;
 
@@ -103,6 +104,9 @@ IRow[] rows =
     new PostgresHandoverRow(),
     new PartitionsRow(),
     new ThreeHostsRow(),
+    new MapReduceRow("index_c", "C"),
+    new MapReduceRow("index", "C#"),
+    new ClusterChainRow(),
     new SharedRateRow(),
     new GuestReadRow(),
     new GuestCallRow(),
