@@ -47,7 +47,7 @@ internal sealed class Compiled
 
     private static readonly CSharpParseOptions Parsing = new(LanguageVersion.Latest);
 
-    private static readonly ImmutableArray<MetadataReference> References = FindReferences();
+    public static readonly ImmutableArray<MetadataReference> References = FindReferences();
 
     private Compiled(GeneratorDriverRunResult result, Compilation output)
     {
