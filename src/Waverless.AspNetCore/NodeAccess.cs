@@ -19,6 +19,7 @@ using Waverless.Kv;
 using Waverless.Maintenance;
 using Waverless.Nodes;
 using Waverless.Runtime.Middleware;
+using Waverless.Splitting;
 using Waverless.Tenancy;
 using Waverless.Timers;
 using Waverless.Workflows;
@@ -66,6 +67,8 @@ internal sealed class NodeAccess(IServiceProvider services)
 
     /// <summary>The jobs of all nodes, for the management API.</summary>
     public JobResponses JobResponses => services.GetRequiredService<JobResponses>();
+
+    public NodeSplitRuns Splits => services.GetRequiredService<Node>().Splits;
 
     public FlowControl Flow => services.GetRequiredService<FlowControl>();
 

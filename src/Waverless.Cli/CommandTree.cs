@@ -47,6 +47,7 @@ internal static class CommandTree
             TraceCommand.Create().WithTenant(),
             ReplayCommand.Create().WithTenant(),
             JobsCommand.Create().WithTenant(),
+            RunsCommand.Create(),
             WorkflowsCommand.Create().WithTenant(),
             SearchCommand.Create().WithTenant(),
             BulkCommand.Create().WithTenant(),

@@ -30,8 +30,27 @@ internal static class EndpointDescription
 
     private static readonly MethodInfo _withoutResult = new Action(static () => { }).Method;
 
+    /// <summary>The responses of a function that splits. They have no schema of the host's JSON.</summary>
+    public static IEnumerable<(int Status, string Description)> UploadResponses =>
+        [
+            (
+                StatusCodes.Status200OK,
+                "With wait=cascade, the run has ended, in any state. The body is the run as JSON."
+            ),
+            (StatusCodes.Status202Accepted, "The input is stored. The body is the run as JSON."),
+            (StatusCodes.Status400BadRequest, "The name of the run or the input is not valid."),
+            (StatusCodes.Status409Conflict, "A run with this name has not ended."),
+            (StatusCodes.Status413PayloadTooLarge, "The input or one of its records is too large."),
+        ];
+
     public static void Add(IEndpointConventionBuilder endpoint, OwnRoute route)
     {
+        if (route.Splits)
+        {
+            AddUpload(endpoint, route);
+            return;
+        }
+
         var returned = ReturnTypes.ValueOf(route.Declared.Method);
         var isUntyped =
             returned == typeof(FunctionResponse) || returned == typeof(InvocationResult);
@@ -50,6 +69,32 @@ internal static class EndpointDescription
         if (method is not null && typeof(IEndpointMetadataProvider).IsAssignableFrom(returned))
         {
             endpoint.Add(builder => AddTypedResults(builder, method, returned));
+        }
+    }
+
+    /// <summary>Describes the upload. The method's parameters and result belong to one part.</summary>
+    private static void AddUpload(IEndpointConventionBuilder endpoint, OwnRoute route)
+    {
+        EndpointParameter[] parameters =
+        [
+            .. from name in RouteNamesOf(route)
+            select new EndpointParameter(
+                RequestPart.Route,
+                name,
+                typeof(string),
+                IsOptional: false
+            ),
+            new(RequestPart.Query, "run", typeof(string), IsOptional: true),
+            new(RequestPart.Query, "wait", typeof(string), IsOptional: true),
+            new(null, "body", typeof(Stream), IsOptional: false),
+        ];
+        endpoint.WithMetadata(_withoutResult, new TagsAttribute(route.Function.App));
+        endpoint.WithMetadata(Array.ConvertAll(parameters, one => Describe(route, one)));
+        foreach (var (status, description) in UploadResponses)
+        {
+            endpoint.WithMetadata(
+                new ProducesResponseTypeMetadata(status, typeof(void)) { Description = description }
+            );
         }
     }
 

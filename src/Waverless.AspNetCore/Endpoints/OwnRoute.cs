@@ -35,6 +35,9 @@ internal sealed class OwnRoute(
     /// <summary>Whether a named limit can refuse requests.</summary>
     public bool IsLimited { get; init; }
 
+    /// <summary>Whether a request starts a run, whose parts the function receives.</summary>
+    public bool Splits { get; init; }
+
     /// <summary>
     /// Whether binding is strict. False for a function that reads the request only through its context.
     /// </summary>

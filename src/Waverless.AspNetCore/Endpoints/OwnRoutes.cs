@@ -36,6 +36,7 @@ internal static class OwnRoutes
             )
             {
                 Behaviors = services.GetRequiredService<Behaviors>(),
+                Splits = function.Manifest.Split is not null,
                 IsLimited = !(
                     sources
                         .Settings.FirstOrDefault(app => app.Name == function.Address.App)

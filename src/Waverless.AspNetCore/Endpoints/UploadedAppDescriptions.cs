@@ -75,7 +75,16 @@ internal sealed class UploadedAppDescriptions(IServiceProvider services)
             );
         foreach (var (function, description) in descriptions)
         {
-            if (!function.LimitedBy.IsEmpty)
+            if (function.Split is not null)
+            {
+                foreach (var (status, text) in EndpointDescription.UploadResponses)
+                {
+                    description.SupportedResponseTypes.Add(
+                        new() { StatusCode = status, Description = text }
+                    );
+                }
+            }
+            else if (!function.LimitedBy.IsEmpty)
             {
                 description.SupportedResponseTypes.Add(new() { StatusCode = 200 });
                 description.SupportedResponseTypes.Add(

@@ -51,6 +51,7 @@ internal static class ManagementRoutes
         );
         new DeadLetterRoutes(node).Map(routes, guard);
         new JobRoutes(node).Map(routes, guard);
+        new SplitRunRoutes(node).Map(routes, guard);
         new WorkflowRoutes(node).Map(routes, guard);
         new Search.SearchRoutes(routes.ServiceProvider).Map(routes, guard);
         new ReplayRoutes(node, time).Map(routes, guard);

@@ -26,12 +26,15 @@ internal sealed record EventGraph(
 
     private string[] Workflows { get; init; } = [];
 
+    private string[] Splits { get; init; } = [];
+
     /// <summary>
     /// Returns the address of a function, followed by its load figures if there are any.
     /// </summary>
     public string Label(string function) =>
         function
         + (Workflows.Contains(function) ? " (workflow)" : "")
+        + (Splits.Contains(function) ? " (splits)" : "")
         + (Load.TryGetValue(function, out var load) ? $"  {load}" : "");
 
     public static EventGraph Read(GraphInfo graph, string? app)
@@ -41,6 +44,7 @@ internal sealed record EventGraph(
         var edges = graph
             .Edges.Select(edge => (edge.From, edge.To, $"{edge.Kind} {edge.Change}"))
             .Concat(graph.Messages.Select(edge => (edge.From, edge.To, "message")))
+            .Concat((graph.Gathers ?? []).Select(edge => (edge.From, edge.To, "gather")))
             .Where(edge => IsWanted(edge.From) || IsWanted(edge.To))
             .ToList();
         var functions = graph
@@ -61,6 +65,7 @@ internal sealed record EventGraph(
         )
         {
             Workflows = graph.Workflows ?? [],
+            Splits = graph.Splits ?? [],
         };
     }
 

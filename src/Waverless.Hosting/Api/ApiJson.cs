@@ -175,6 +175,8 @@ internal static class ApiJsonWarmup
 [JsonSerializable(typeof(SeriesInfo))]
 [JsonSerializable(typeof(SeriesReport))]
 [JsonSerializable(typeof(SessionInfo))]
+[JsonSerializable(typeof(SplitRunInfo))]
+[JsonSerializable(typeof(SplitRunList))]
 [JsonSerializable(typeof(StoreInfo))]
 [JsonSerializable(typeof(TimerList))]
 [JsonSerializable(typeof(TraceInfo))]

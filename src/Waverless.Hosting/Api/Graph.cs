@@ -4,6 +4,8 @@ namespace Waverless.Hosting.Api;
 /// <remarks>Describes the JSON of the public method <c>FunctionGraph.ToJson</c>.</remarks>
 /// <param name="Sinks">The functions that send their messages to other systems.</param>
 /// <param name="Workflows">The functions that are workflows.</param>
+/// <param name="Splits">The functions that split their input, and therefore have runs.</param>
+/// <param name="Gathers">The functions whose responses are gathered, each with the one that gathers.</param>
 internal sealed record GraphInfo(
     string[] Functions,
     GraphStartInfo[] Starts,
@@ -11,7 +13,9 @@ internal sealed record GraphInfo(
     GraphMessageInfo[] Messages,
     string[][] Cycles,
     GraphSinkInfo[]? Sinks = null,
-    string[]? Workflows = null
+    string[]? Workflows = null,
+    string[]? Splits = null,
+    GraphMessageInfo[]? Gathers = null
 );
 
 internal sealed record GraphSinkInfo(string Function, string To);

@@ -46,7 +46,7 @@ internal sealed record JobDetail(
     public WaitInfo? WaitsFor { get; init; }
 }
 
-/// <param name="Cancelled">False if the job had already ended.</param>
+/// <param name="Cancelled">False if the job or run had already ended.</param>
 internal sealed record CancelResult(bool Cancelled);
 
 /// <summary>The numbers of jobs or workflows.</summary>

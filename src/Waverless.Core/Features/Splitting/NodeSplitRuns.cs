@@ -50,13 +50,23 @@ internal sealed class NodeSplitRuns(
         return (await store.ReadAsync(name, ct)).Run?.ToRun();
     }
 
+    public IAsyncEnumerable<SplitRun> ListAsync(string function, CancellationToken ct = default) =>
+        ListAsync(function, after: null, ct);
+
+    /// <summary>Returns the runs whose names follow a name, or all runs if the name is null.</summary>
     public async IAsyncEnumerable<SplitRun> ListAsync(
         string function,
-        [EnumeratorCancellation] CancellationToken ct = default
+        string? after,
+        [EnumeratorCancellation] CancellationToken ct
     )
     {
         var store = await OpenAsync(function, ct);
         KvKey? from = null;
+        if (after is not null)
+        {
+            from = KvKey.FromString(SplitKeys.Record(store.Function.Name, after) + '\0');
+        }
+
         do
         {
             var page = await store.ScanAsync(from, ct);

@@ -6,6 +6,7 @@ using Waverless.Hosting.Api;
 using Waverless.Nodes;
 using Waverless.Scheduling.Characters;
 using Waverless.Scheduling.Warming;
+using Waverless.Splitting;
 
 namespace Waverless.Hosting.Views;
 
@@ -133,7 +134,7 @@ internal sealed class LiveGraphView(Node node, TimeProvider time)
         PendingBacklog waiting
     )
     {
-        var rate = RateOf(catalog, from, to);
+        var rate = EventRateOf(catalog, from, to);
         var failures = node.Runs.Window([to]).Sum.Failures;
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
         var lag = waiting.OldestMs == 0 ? 0 : Math.Max(0, now - waiting.OldestMs);
@@ -141,6 +142,19 @@ internal sealed class LiveGraphView(Node node, TimeProvider time)
             ? null
             : new(from.ToString(), to.ToString(), rate, failures, waiting.Events, lag);
     }
+
+    /// <summary>Returns the rate of an edge. Built-in functions start those that split or gather.</summary>
+    private double EventRateOf(CatalogSnapshot catalog, FunctionAddress from, FunctionAddress to) =>
+        catalog.Apps.GetValueOrDefault(to.App)?.Manifest.Find(to.Function) switch
+        {
+            { Gather: not null } => Math.Round(node.Runs.Window([to]).RatePerSecond, 3),
+            { Split.Key: not null } => RateOf(
+                catalog,
+                from,
+                new(to.App, SplitKeys.SplitterOf(to.Function))
+            ),
+            _ => RateOf(catalog, from, to),
+        };
 
     private double RateOf(CatalogSnapshot catalog, FunctionAddress from, FunctionAddress to)
     {
@@ -203,6 +217,7 @@ internal sealed class LiveGraphView(Node node, TimeProvider time)
                     .. graph
                         .Edges.Select(edge => (edge.From, edge.To))
                         .Concat(graph.Messages.Select(message => (message.From, message.To)))
+                        .Concat(graph.Gathers)
                         .Distinct(),
                 ];
                 _version = catalog.Version;

@@ -5,6 +5,7 @@ using Waverless.AspNetCore.Hosts;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
+using Waverless.Splitting;
 
 namespace Waverless.AspNetCore.Management.Api;
 
@@ -43,6 +44,7 @@ public sealed class ResponseTests
             var entry = ran.GetProperty("invocations")[0];
             await LookAsync(node.Client, entry, letter);
             await JobsAsync(node);
+            await RunsAsync(node.Client);
             await WorkflowsAsync(node.Client);
             await SearchAsync(node.Client);
             await ChangeAsync(node.Client, entry.GetProperty("id").GetString()!, letter);
@@ -139,6 +141,15 @@ public sealed class ResponseTests
         Assert.Equal("x", job.GetProperty("result").GetString());
         var cancelled = await CallAsync(node.Client, "DELETE", $"{Root}jobs/{id}");
         Assert.False(cancelled.GetProperty("cancelled").GetBoolean());
+    }
+
+    private async Task RunsAsync(HttpClient client)
+    {
+        using var input = new StringContent("one\n");
+        using var response = await client.PostAsync("/words/map?run=a&wait=cascade", input);
+        await GetAsync(client, "runs/words/map");
+        await GetAsync(client, "runs/words/map/a");
+        await CallAsync(client, "DELETE", Root + "runs/words/map/a");
     }
 
     private async Task WorkflowsAsync(HttpClient client)
@@ -265,6 +276,12 @@ public sealed class ResponseTests
                             ? throw new InvalidOperationException("bad")
                             : "",
                     f => f.OnSet("order_{}").Reads("order_{}").Retry(attempts: 1)
+                )
+                .AddFunction("words/map", (string part) => part, f => f.Post().SplitsInput())
+                .AddFunction(
+                    "words/reduce",
+                    (string share) => share,
+                    f => f.GathersFrom("map", shares: 1, output: "all_{run}_{share}")
                 )
                 .AddLimit("mail", limit => limit.Concurrency(8))
                 .AddFunction("shop/later", (string text) => text, f => f.OnMessage())

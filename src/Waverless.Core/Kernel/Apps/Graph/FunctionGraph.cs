@@ -49,11 +49,25 @@ public sealed class FunctionGraph
     /// </summary>
     public ImmutableArray<ImmutableArray<FunctionAddress>> Cycles { get; }
 
+    /// <summary>The functions that split their input.</summary>
+    internal ImmutableArray<FunctionAddress> Splits { get; private init; }
+
+    /// <summary>The functions whose responses are gathered, each with the function that gathers.</summary>
+    internal ImmutableArray<(FunctionAddress From, FunctionAddress To)> Gathers
+    {
+        get;
+        private init;
+    }
+
     /// <summary>Builds the graph of the given apps.</summary>
     public static FunctionGraph Build(IEnumerable<AppManifest> apps)
     {
         ArgumentNullException.ThrowIfNull(apps);
-        var all = apps.OrderBy(app => app.Name, StringComparer.Ordinal).ToList();
+
+        // The graph shows what the apps declare, without the built-in functions and their keys.
+        var all = apps.Select(app => app.Unexpanded ?? app)
+            .OrderBy(app => app.Name, StringComparer.Ordinal)
+            .ToList();
         var functions = all.SelectMany(app => app.Functions.Select(f => Address(app, f)))
             .OrderBy(address => address.ToString(), StringComparer.Ordinal)
             .ToImmutableArray();
@@ -64,9 +78,7 @@ public sealed class FunctionGraph
             .OrderBy(edge => edge.From.ToString(), StringComparer.Ordinal)
             .ThenBy(edge => edge.To.ToString(), StringComparer.Ordinal)
             .ToImmutableArray();
-        var starts = all.SelectMany(app =>
-                app.Functions.SelectMany(f => GraphStart.Of(Address(app, f), f))
-            )
+        var starts = all.SelectMany(app => app.Functions.SelectMany(f => StartsOf(app, f)))
             .OrderBy(start => start.Function.ToString(), StringComparer.Ordinal)
             .ToImmutableArray();
         var messages = all.SelectMany(app =>
@@ -78,11 +90,23 @@ public sealed class FunctionGraph
             .OrderBy(message => message.From.ToString(), StringComparer.Ordinal)
             .ThenBy(message => message.To.ToString(), StringComparer.Ordinal)
             .ToImmutableArray();
+        var gathers = all.SelectMany(GathersOf).ToImmutableArray();
         var next = edges
             .Select(edge => (edge.From, edge.To))
-            .Concat(messages.Select(message => (message.From, message.To)));
+            .Concat(messages.Select(message => (message.From, message.To)))
+            .Concat(gathers);
         var cycles = GraphCycles.Find(functions, next);
-        return new FunctionGraph(functions, starts, edges, messages, cycles);
+        return new FunctionGraph(functions, starts, edges, messages, cycles)
+        {
+            Splits =
+            [
+                .. from app in all
+                from function in app.Functions
+                where function.Split is not null
+                select Address(app, function),
+            ],
+            Gathers = gathers,
+        };
     }
 
     /// <summary>
@@ -117,14 +141,38 @@ public sealed class FunctionGraph
     private static FunctionAddress Address(AppManifest app, FunctionManifest function) =>
         new(app.Name, function.Name);
 
+    private static IEnumerable<(FunctionAddress From, FunctionAddress To)> GathersOf(
+        AppManifest app
+    ) =>
+        from function in app.Functions
+        let source = function.Gather is { } gather ? app.Find(gather.From) : null
+        where source is not null
+        select (Address(app, source), Address(app, function));
+
+    // The only messages of a function that splits or gathers are the parts of its runs.
+    private static IEnumerable<GraphStart> StartsOf(AppManifest app, FunctionManifest function) =>
+        GraphStart
+            .Of(Address(app, function), function)
+            .Where(start => !(function.IsStage && start.Kind == GraphStartKind.Message));
+
+    private static ImmutableArray<KeyPatternGrant> GrantsOf(FunctionManifest function) =>
+        function.Gather?.Output is { } output
+            ? function.Kvs.Add(new(output, KeyOperations.Set))
+            : function.Kvs;
+
+    private static ImmutableArray<KeyTrigger> TriggersOf(FunctionManifest function) =>
+        function.Split?.Key is { } key
+            ? function.Triggers.Add(new(KeyTriggerKind.Set, key))
+            : function.Triggers;
+
     private static IEnumerable<Writer> Writers(AppManifest app) =>
         from function in app.Functions
-        from grant in function.Kvs
+        from grant in GrantsOf(function)
         select new Writer(grant.Pattern.App ?? app.Name, Address(app, function), grant);
 
     private static IEnumerable<Reader> Readers(AppManifest app) =>
         from function in app.Functions
-        from trigger in function.Triggers
+        from trigger in TriggersOf(function)
         select new Reader(trigger.Pattern.App ?? app.Name, Address(app, function), trigger);
 
     private static GraphEdge? Edge(Writer from, Reader to) =>

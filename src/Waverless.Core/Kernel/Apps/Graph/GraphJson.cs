@@ -31,16 +31,8 @@ internal static class GraphJson
         }
 
         json.WriteEndArray();
-        json.WriteStartArray("messages");
-        foreach (var message in graph.Messages)
-        {
-            json.WriteStartObject();
-            json.WriteString("from", message.From.ToString());
-            json.WriteString("to", message.To.ToString());
-            json.WriteEndObject();
-        }
-
-        json.WriteEndArray();
+        json.WritePropertyName("messages");
+        WritePairs(json, graph.Messages.Select(message => (message.From, message.To)));
         json.WriteStartArray("cycles");
         foreach (var cycle in graph.Cycles)
         {
@@ -52,6 +44,14 @@ internal static class GraphJson
         {
             json.WritePropertyName("workflows");
             WriteNames(json, workflows);
+        }
+
+        if (!graph.Splits.IsEmpty)
+        {
+            json.WritePropertyName("splits");
+            WriteNames(json, graph.Splits);
+            json.WritePropertyName("gathers");
+            WritePairs(json, graph.Gathers);
         }
 
         if (sinks.Count > 0)
@@ -93,6 +93,23 @@ internal static class GraphJson
         json.WriteString("trigger", edge.Trigger.Text);
         json.WriteString("kind", NameOf(GraphStart.KindOf(edge.Kind)));
         json.WriteEndObject();
+    }
+
+    private static void WritePairs(
+        Utf8JsonWriter json,
+        IEnumerable<(FunctionAddress From, FunctionAddress To)> pairs
+    )
+    {
+        json.WriteStartArray();
+        foreach (var (from, to) in pairs)
+        {
+            json.WriteStartObject();
+            json.WriteString("from", from.ToString());
+            json.WriteString("to", to.ToString());
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
     }
 
     private static void WriteNames(Utf8JsonWriter json, ImmutableArray<FunctionAddress> functions)

@@ -37,6 +37,11 @@ public sealed record GraphStart(FunctionAddress Function, GraphStartKind Kind, s
             yield return new(address, KindOf(trigger.Kind), trigger.Pattern.Text);
         }
 
+        if (function.Split?.Key is { } input)
+        {
+            yield return new(address, GraphStartKind.Set, input.Text);
+        }
+
         if (function.Messages)
         {
             yield return new(address, GraphStartKind.Message, null);

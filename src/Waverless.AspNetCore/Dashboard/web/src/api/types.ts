@@ -369,6 +369,10 @@ export interface Graph {
   sinks?: GraphSink[];
   /** The functions that are workflows. */
   workflows?: string[];
+  /** The functions that split their input, and therefore have runs. */
+  splits?: string[];
+  /** The functions whose responses are gathered, each with the one that gathers. */
+  gathers?: GraphMessage[];
 }
 
 export interface GraphStart { function: string; kind: string; on?: string }
@@ -887,7 +891,38 @@ export interface Wait {
   until?: string;
 }
 
-export interface CancelResult { /** False if the job had already ended. */ cancelled: boolean }
+export interface CancelResult { /** False if the job or run had already ended. */ cancelled: boolean }
+
+export interface SplitRunList {
+  runs: SplitRun[];
+  /** Value of the parameter `after` for the next page. Absent on the last page. */
+  next?: string;
+}
+
+/** The processing of one input by a function that splits, and by those that gather. */
+export interface SplitRun {
+  name: string;
+  state: 'receiving' | 'running' | 'ending' | 'succeeded' | 'failed' | 'cancelled';
+  stages: SplitStage[];
+  /** 0 until the whole input has arrived. */
+  inputBytes: number;
+  startedAt: string;
+  endedAt?: string;
+  error?: string;
+  failedFunction?: string;
+  /** Number of the part or share that has failed, starting at 0. */
+  failedPart?: number;
+  /** The keys with the results of a run that has succeeded. Lists omit them. */
+  outputs?: string[];
+}
+
+/** The progress of one function in a run. */
+export interface SplitStage {
+  function: string;
+  done: number;
+  /** Number of parts or shares. Missing while the input is arriving. */
+  total?: number;
+}
 
 export interface WorkflowList {
   workflows: Workflow[];

@@ -11,6 +11,7 @@ import {
   type PlacedNode,
 } from './layout';
 import { flowOf, type Flow } from './model';
+import { progressOf, type Runs } from './runs';
 import { reasonOf, warmedFor } from './warmed';
 
 /**
@@ -29,11 +30,12 @@ export const pairOf = (from: string, to: string): string => `${from}→${to}`;
 interface Props {
   drawing: Drawing;
   live: GraphLive | null;
+  runs: Runs[];
   zoom: number;
   replay: Shown | null;
 }
 
-export function GraphDrawing({ drawing, live, zoom, replay }: Props) {
+export function GraphDrawing({ drawing, live, runs, zoom, replay }: Props) {
   return (
     <svg
       class={`graph ${replay ? 'replaying' : ''}`}
@@ -66,7 +68,7 @@ export function GraphDrawing({ drawing, live, zoom, replay }: Props) {
             node.kind === 'key' ? (
               <Key key={node.id} node={node} links={group.links} live={replay ? null : live} />
             ) : (
-              <Node key={node.id} node={node} live={live} replay={replay} />
+              <Node key={node.id} node={node} live={live} runs={runs} replay={replay} />
             ),
           )}
         </GroupFrame>
@@ -169,10 +171,12 @@ const shortened = (name: string): string =>
 function Node({
   node,
   live,
+  runs,
   replay,
 }: {
   node: PlacedNode;
   live: GraphLive | null;
+  runs: Runs[];
   replay: Shown | null;
 }) {
   const left = node.x - node.width / 2;
@@ -211,7 +215,7 @@ function Node({
         {shortened(node.text)}
       </text>
       <text class="note" x={left + 12} y={top + 35}>
-        {noteIn(node, replay ? (ran?.text ?? '') : rates || start)}
+        {noteIn(node, replay ? (ran?.text ?? '') : progressOf(runs, node.id) || rates || start)}
       </text>
     </a>
   );

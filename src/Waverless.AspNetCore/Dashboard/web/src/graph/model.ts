@@ -24,7 +24,7 @@ export interface GraphLink {
    * several writers.
    */
   pairs: [from: string, to: string][];
-  kind: 'key' | 'message' | 'call';
+  kind: 'key' | 'message' | 'call' | 'gather';
 }
 
 export interface Group {
@@ -105,6 +105,13 @@ export function groupsOf(graph: Graph, calls: CallLoad[] = []): Group[] {
     }
   }
 
+  for (const address of graph.splits ?? []) {
+    nodes.get(address)?.starts.push('split');
+  }
+  for (const { from, to } of graph.gathers ?? []) {
+    nodes.get(to)?.starts.push('gather');
+    link(from, to, 'gather', [from, to]);
+  }
   for (const { from, to } of calls) {
     if (nodes.has(from) && nodes.has(to)) {
       link(from, to, 'call', [from, to]);

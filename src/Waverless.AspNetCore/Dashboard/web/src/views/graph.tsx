@@ -7,6 +7,7 @@ import { GraphDrawing, type Shown } from '../graph/drawing';
 import { draw } from '../graph/layout';
 import { groupsOf } from '../graph/model';
 import { Replay } from '../graph/replay';
+import { readRuns, RunsPanel } from '../graph/runs';
 import { WarmedApps } from '../graph/warmed';
 import { useLoad } from '../load';
 import { filter, functionHref, query } from '../router';
@@ -19,6 +20,9 @@ import { useNewest } from './newest';
 import { cascadesOf } from './traces';
 
 const groupsMax = 40;
+
+/** Number of functions whose runs are loaded. */
+const splitsMax = 10;
 
 /** Sum of the left and the right margin of the canvas. */
 const marginPx = 32;
@@ -33,6 +37,12 @@ export default function GraphView() {
   const trace = query('trace');
   const graph = useLoad((signal) => get<Graph>('graph', {}, signal), [], 0, deployments.value);
   const live = useLoad((signal) => get<GraphLive>('graph/live', {}, signal), [], 1);
+  const splits = graph.data?.splits?.filter((one) => one.split('/')[0]!.includes(app)) ?? [];
+  const runs = useLoad(
+    (signal) => Promise.all(splits.slice(0, splitsMax).map((one) => readRuns(one, signal))),
+    [splits.join()],
+    1,
+  );
   const canvas = useRef<HTMLDivElement>(null);
   const width = useWidth(canvas, innerWidth) - marginPx;
   const [wish, setWish] = useState<number | null>(null);
@@ -83,7 +93,13 @@ export default function GraphView() {
               each other.
             </Empty>
           ) : (
-            <GraphDrawing drawing={drawing} live={live.data} zoom={zoom} replay={shown} />
+            <GraphDrawing
+              drawing={drawing}
+              live={live.data}
+              runs={runs.data ?? []}
+              zoom={zoom}
+              replay={shown}
+            />
           )}
         </div>
         {left > 0 && (
@@ -92,6 +108,15 @@ export default function GraphView() {
           </p>
         )}
       </Panel>
+      {runs.data?.map((one) => (
+        <RunsPanel key={one.function} of={one} reload={runs.reload} />
+      ))}
+      {splits.length > splitsMax && (
+        <p class="muted">
+          The runs of {count(splits.length - splitsMax)} more functions are not shown. Search for an
+          app to see its runs.
+        </p>
+      )}
       <WarmedApps live={live.data} app={app} />
       {graph.data && <Connections graph={graph.data} live={live.data} app={app} />}
     </>
@@ -123,9 +148,10 @@ function PickTrace({ app }: { app: string }) {
 interface Connection {
   from: string;
   to: string;
-  /** Pattern of the written keys. Null if the connection is a message or a call. */
+  /** Pattern of the written keys. Null if the connection uses no keys. */
   change: string | null;
   isCall?: boolean;
+  isGather?: boolean;
 }
 
 /** Values for connections without activity, which `graph/live` omits. */
@@ -140,6 +166,7 @@ function Connections({ graph, live, app }: { graph: Graph; live: GraphLive | nul
   const rows: Connection[] = [
     ...graph.edges,
     ...graph.messages.map((message) => ({ ...message, change: null })),
+    ...(graph.gathers ?? []).map((gather) => ({ ...gather, change: null, isGather: true })),
     ...(live?.calls ?? []).map(({ from, to }) => ({ from, to, change: null, isCall: true })),
   ].filter(({ from, to }) => from.includes(app) || to.includes(app));
   rows.sort((a, b) => a.from.localeCompare(b.from));
@@ -148,7 +175,10 @@ function Connections({ graph, live, app }: { graph: Graph; live: GraphLive | nul
     {
       head: 'Through',
       minor: true,
-      cell: ({ change, isCall }) => {
+      cell: ({ change, isCall, isGather }) => {
+        if (isGather) {
+          return 'its gathered responses';
+        }
         if (change !== null) {
           return <Code>{change}</Code>;
         }
