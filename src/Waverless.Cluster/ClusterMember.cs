@@ -398,6 +398,10 @@ internal sealed class ClusterMember : IClusterMember
             logger
         )
         {
+            Drains = new(store, depot, _services, _connection.Peers, _requests)
+            {
+                Members = PresentNodes,
+            },
             Removals = new ClusterRemovals(store, depot, _services, PresentNodes)
             {
                 Generations = generations,

@@ -46,6 +46,44 @@ public sealed class AppsTests : IDisposable
         );
     }
 
+    [Fact]
+    public async Task Drain_delays_the_deployment_of_an_upload_and_is_rejected_for_an_app_of_the_host()
+    {
+        await using var node = await TestNode.StartAsync(
+            waverless => waverless.AddFunction("own/ping", () => "pong", f => f.Rpc()),
+            TestNode.Settings(("DataFolder", _folder["data"]))
+        );
+        var apps = AppsOf(node);
+        Assert.Contains(
+            "only uploaded",
+            await RejectionAsync("own", "1s"),
+            StringComparison.Ordinal
+        );
+        Assert.Contains("'drain'", await RejectionAsync("acme", "301s"), StringComparison.Ordinal);
+
+        await apps.DeployAsync("acme", Source("drain: 1s\n"));
+        await node.Node.Triggers.PauseAsync();
+        await node.Store("acme").CommitAsync(new KvBatch().Enqueue("fn2", "now"u8));
+        Assert.Contains(
+            "events of 'fn2'",
+            await RejectionAsync("acme", "5m"),
+            StringComparison.Ordinal
+        );
+
+        await apps.RemoveAsync("acme", AppDataPolicy.Keep);
+        await apps.DeployAsync("acme", Source("drain: 5m\n"));
+        await node.Node.Triggers.ResumeAsync();
+        await apps.DeployAsync("acme", Source());
+
+        async Task<string> RejectionAsync(string app, string drain)
+        {
+            var failure = await Assert.ThrowsAnyAsync<Exception>(() =>
+                apps.DeployAsync(app, Source($"drain: {drain}\n"))
+            );
+            return failure.Message;
+        }
+    }
+
     [Theory]
     [InlineData("_waverless")]
     [InlineData("..")]
@@ -308,9 +346,12 @@ public sealed class AppsTests : IDisposable
 
     private static IApps AppsOf(TestNode node) => node.Services.GetRequiredService<IApps>();
 
-    private static AppSource Source() =>
+    private static AppSource Source(string settings = "") =>
         AppSource.FromFiles([
-            new("app.yaml", Encoding.UTF8.GetBytes("fns:\n  fn2:\n    rpc:\n    messages:\n")),
+            new(
+                "app.yaml",
+                Encoding.UTF8.GetBytes(settings + "fns:\n  fn2:\n    rpc:\n    messages:\n")
+            ),
             new("app.wasm", TestPackages.Hello("").Files["app.wasm"].ToArray()),
             new("files/a.txt", [1]),
         ]);

@@ -72,6 +72,14 @@ internal sealed class EventRequests(
 
         try
         {
+            if (function.App.Hold?.GateFor(isAdmitted: true) is not null)
+            {
+                return PeerCodec.Refuse(
+                    Refusal.Types.Code.NotReady,
+                    $"This node is replacing its version of app '{wire.App}'."
+                );
+            }
+
             if (!HasLayout(function.App, wire.LayoutEpoch))
             {
                 return PeerCodec.Refuse(

@@ -84,6 +84,28 @@ internal sealed class CatalogStore(IKvStore store)
             );
     }
 
+    /// <summary>
+    /// Changes the record of an app, and retries if another node changes the record at the same
+    /// time.
+    /// </summary>
+    public async Task<AppRecord> ChangeAsync(
+        string app,
+        Action<AppRecord> change,
+        CancellationToken ct
+    )
+    {
+        while (true)
+        {
+            var found = await FindAsync(app, ct);
+            var record = found?.Record ?? new AppRecord { App = app };
+            change(record);
+            if (await ReplaceAsync(record, found?.Number, ct))
+            {
+                return record;
+            }
+        }
+    }
+
     /// <summary>Writes acknowledgements with the same text in one commit.</summary>
     /// <exception cref="StorageException">The metadata cannot be reached.</exception>
     public async Task AckAsync(IEnumerable<string> keys, string text, CancellationToken ct)

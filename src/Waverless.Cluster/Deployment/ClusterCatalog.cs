@@ -59,6 +59,8 @@ internal sealed class ClusterCatalog(
 
     public required ClusterRemovals Removals { get; init; }
 
+    public required ClusterDrains Drains { get; init; }
+
     public IPackageDepot Depot => depot;
 
     /// <summary>
@@ -158,6 +160,7 @@ internal sealed class ClusterCatalog(
         }
 
         Removals.EndLost(records.Select(record => record.App).Concat(damaged));
+        Drains.EndLost(records.Select(record => record.App).Concat(damaged));
         var isBehind = damaged.Count > 0;
         foreach (var chunk in records.Chunk(CatalogPage.AppsMax))
         {
@@ -271,6 +274,7 @@ internal sealed class ClusterCatalog(
     {
         var app = record.App;
         _latest[app] = record.Deployment;
+        Drains.Follow(record);
         if (slow.Defer(record, _trials.GetValueOrDefault((app, record.Preparing))))
         {
             return true;
@@ -322,6 +326,8 @@ internal sealed class ClusterCatalog(
             );
         }
 
+        // The node may run another version now.
+        Drains.Follow(record);
         Removals.Follow(record);
         if (record.Preparing.Length > 0 && record.IsRemoving)
         {

@@ -95,7 +95,8 @@ internal sealed class ClusterDeployer(
         CancellationToken ct
     )
     {
-        var number = (await ChangeAsync(app, record => Begin(record, hash, upload), ct)).Deployment;
+        var begun = await Store.ChangeAsync(app, record => Begin(record, hash, upload), ct);
+        var number = begun.Deployment;
         Dictionary<NodeId, string> unready;
         do
         {
@@ -104,14 +105,21 @@ internal sealed class ClusterDeployer(
 
         if (unready.Values.Any(reason => reason.Length > 0))
         {
-            await ChangeAsync(app, record => Abandon(record, number), CancellationToken.None);
+            await Store.ChangeAsync(app, record => Abandon(record, number), CancellationToken.None);
             throw trial.Rejection is null
                 ? new DeployException(Describe(app, hash, unready))
                 : trial.Rejection;
         }
 
         var dropped = new List<string>();
-        var now = await ChangeAsync(app, record => Activate(record, hash, number, dropped), ct);
+        var drainMs = upload is null
+            ? catalog.Drains.TimeoutMsOf(begun, hash)
+            : (long)(upload.Manifest.Drain?.TotalMilliseconds ?? 0);
+        Action<AppRecord> activate = record => Activate(record, hash, drainMs, number, dropped);
+        var now =
+            begun.Active != hash && catalog.Drains.TimeoutMsOf(begun, begun.Active) > 0
+                ? await catalog.Drains.SwitchAsync(begun, activate, ct)
+                : await Store.ChangeAsync(app, activate, ct);
         if (now.ActiveDeployment != number)
         {
             throw upload?.Replaces is not null
@@ -222,28 +230,6 @@ internal sealed class ClusterDeployer(
         );
 
     /// <summary>
-    /// Changes the record of an app, and retries if another node changes the record at the same
-    /// time.
-    /// </summary>
-    private async Task<AppRecord> ChangeAsync(
-        string app,
-        Action<AppRecord> change,
-        CancellationToken ct
-    )
-    {
-        while (true)
-        {
-            var found = await Store.FindAsync(app, ct);
-            var record = found?.Record ?? new AppRecord { App = app };
-            change(record);
-            if (await Store.ReplaceAsync(record, found?.Number, ct))
-            {
-                return record;
-            }
-        }
-    }
-
-    /// <summary>
     /// Marks a version as being prepared and assigns a new deployment number. Does nothing if that
     /// version is already being prepared, so simultaneous deployments of a version share one number.
     /// </summary>
@@ -278,7 +264,13 @@ internal sealed class ClusterDeployer(
         }
     }
 
-    private void Activate(AppRecord record, string hash, ulong number, List<string> dropped)
+    private void Activate(
+        AppRecord record,
+        string hash,
+        long drainMs,
+        ulong number,
+        List<string> dropped
+    )
     {
         dropped.Clear();
         if (record.Deployment != number || record.ActiveDeployment == number)
@@ -295,7 +287,15 @@ internal sealed class ClusterDeployer(
         }
 
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
-        record.Versions.Insert(0, new AppVersionRecord { Hash = hash, DeployedMs = now });
+        record.Versions.Insert(
+            0,
+            new AppVersionRecord
+            {
+                Hash = hash,
+                DeployedMs = now,
+                DrainMs = drainMs,
+            }
+        );
         while (record.Versions.Count > DeployLimits.VersionsMax)
         {
             dropped.Add(record.Versions[^1].Hash);

@@ -168,6 +168,9 @@ internal static class ClusterMessages
     /// <summary>Asks whether the receiver stores events of an app.</summary>
     public const ushort HasEvents = 120;
 
+    /// <summary>Asks for the unfinished work of an app that a deployment drains.</summary>
+    public const ushort FindWork = 125;
+
     /// <summary>Asks for a new certificate for the sender.</summary>
     public const ushort RenewCertificate = 128;
 }

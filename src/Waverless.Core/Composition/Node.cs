@@ -85,11 +85,14 @@ internal sealed class Node : IAsyncDisposable
             Layouts = Layouts,
             Listeners = Execution.Listeners,
         };
+        var drains = new CascadeDrains(_node, _events.Queues, Remover);
+        Deployer.Drains = _node.Connection is null ? drains : null;
         Member = _node.Connection?.Join(
             new NodeServices(_node, _events, _writes, Execution, _timers)
             {
                 Deployer = Deployer,
                 Remover = Remover,
+                Drains = drains,
                 Triggers = Triggers,
                 Layouts = Layouts,
             }

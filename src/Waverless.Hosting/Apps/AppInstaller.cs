@@ -39,6 +39,11 @@ internal sealed class AppInstaller(
             folders.ThrowIfTaken(app);
         }
 
+        if (IsBuiltIn(app))
+        {
+            AppStartup.ThrowIfDrains(package);
+        }
+
         if (node.Cluster?.Deployer is not { } cluster)
         {
             await LoadAndInstallAsync(package, ct);

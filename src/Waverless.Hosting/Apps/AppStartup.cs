@@ -121,6 +121,23 @@ internal sealed class AppStartup(
         return count;
     }
 
+    /// <summary>Rejects <c>drain</c> in a version of an app that the host provides.</summary>
+    public static void ThrowIfDrains(AppPackage package)
+    {
+        if (package.Manifest.Drain is not null)
+        {
+            throw new AppRejectedException(
+                package.Manifest.Name,
+                AppRejectionCode.ManifestInvalid,
+                [
+                    "'drain' needs an app that is only uploaded. The code or the app folders of the host "
+                        + "provide this app, so a restart can replace its version. Remove 'drain', or remove "
+                        + "the app from the host and upload it.",
+                ]
+            );
+        }
+    }
+
     private void SkipPath(string path, string reason)
     {
         _hasUnreadPath = true;
@@ -211,6 +228,7 @@ internal sealed class AppStartup(
             .Concat(paths.SelectMany(FindIn));
         foreach (var package in packages)
         {
+            ThrowIfDrains(package);
             if (!_builtIn.TryAdd(package.Manifest.Name, package))
             {
                 throw new AppRejectedException(

@@ -26,6 +26,8 @@ internal sealed class TestApp(string name)
     /// <summary>Value of <c>scheduler</c> in the manifest.</summary>
     public string? Scheduler { get; set; }
 
+    public TimeSpan? Drain { get; init; }
+
     public List<AppShare> Shares { get; } = [];
 
     public FunctionLimits Limits { get; set; } = FunctionLimits.Default;
@@ -40,6 +42,7 @@ internal sealed class TestApp(string name)
             Shares = [.. Shares],
             Limits = Limits,
             Scheduler = Scheduler,
+            Drain = Drain,
         };
 
     /// <summary>

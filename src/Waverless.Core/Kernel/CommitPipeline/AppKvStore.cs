@@ -392,6 +392,7 @@ internal sealed partial class AppKvStore(
             Records = batch.Records,
             NamedKeys = batch.NamedKeys,
             IsHostBatch = !batch.IsSingle,
+            IsForEvent = batch.IsForEvent,
         };
         foreach (var committer in commits.Catalog.Plugins.Of<IBatchCommitter>())
         {

@@ -64,6 +64,9 @@ internal readonly record struct CommitOrigin(
     /// <summary>Whether host code commits a batch that it has built itself.</summary>
     public bool IsHostBatch { get; init; }
 
+    /// <inheritdoc cref="KvBatch.IsForEvent"/>
+    public bool IsForEvent { get; init; }
+
     /// <summary>Time from the start of the function to the commit, in microseconds.</summary>
     public long AfterMicros { get; init; }
 

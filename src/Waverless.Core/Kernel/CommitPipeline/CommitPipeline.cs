@@ -209,6 +209,15 @@ internal sealed class CommitPipeline(
             return this.OrMergeAsync(new(refusal.Value), built, origin, ct);
         }
 
+        if (
+            origin.IsRoot
+            && commit.EventCount > 0
+            && LayoutWaits.FindDrain(built, origin) is { } gate
+        )
+        {
+            return this.CommitAfterDrainAsync(gate, built, origin, ct);
+        }
+
         if (origin.OnlyMerges)
         {
             return this.ApplyIfMergedAsync(built, origin, ct);

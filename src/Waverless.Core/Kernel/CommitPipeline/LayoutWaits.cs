@@ -120,6 +120,39 @@ internal static class LayoutWaits
         }
     }
 
+    /// <summary>Returns where a commit of host code waits for a drain. Null if it does not wait.</summary>
+    public static LayoutGate? FindDrain(in BuiltCommit built, in CommitOrigin origin)
+    {
+        var (commit, _, app, _, _, snapshot, _, _) = built;
+        if (origin.IsForEvent || origin.Context.FollowsEvent || commit.Transaction is not null)
+        {
+            return null;
+        }
+
+        var hold = snapshot.Apps.GetValueOrDefault(app)?.Hold;
+        for (var index = 0; index < origin.Messages?.Count; index++)
+        {
+            hold ??= snapshot.Apps.GetValueOrDefault(origin.Messages[index].Resolve(app).App)?.Hold;
+        }
+
+        return hold?.GateFor(isAdmitted: false);
+    }
+
+    /// <summary>Waits for a drain, and commits with the events of the version that runs then.</summary>
+    public static async ValueTask<CommitResult> CommitAfterDrainAsync(
+        this CommitPipeline commits,
+        LayoutGate gate,
+        BuiltCommit built,
+        CommitOrigin origin,
+        CancellationToken ct
+    )
+    {
+        built.Commit.ResetTo(built.BeforeEvents);
+        return await gate.WaitAsync(null, ct) is { } reason
+            ? throw new StorageException(StorageError.Unavailable, reason)
+            : await commits.CommitCoreAsync(built.App, built.Home, built.Commit, origin, ct);
+    }
+
     public static void MarkUse(this NodeReadiness ready, string? app)
     {
         if (app != PartitionId.MetadataApp)

@@ -55,6 +55,9 @@ internal sealed class AppDeployer(
     /// <summary>Level of the log line for each deployed version.</summary>
     public LogLevel DeployedLevel { get; set; } = LogLevel.Information;
 
+    /// <summary>Null in a cluster, whose deployments drain all nodes together.</summary>
+    public ICascadeDrain? Drains { get; set; }
+
     public AppLoader Loader => loader;
 
     /// <summary>
@@ -102,7 +105,7 @@ internal sealed class AppDeployer(
             version = ConfineAndCheck(version);
             var tried = _validated.Take(version.App, version.Hash);
             var loaded = tried?.Loaded ?? await LoadAsync(version, ct);
-            var app = await PrepareAsync(version, loaded, prepare);
+            var app = await PrepareAsync(version, loaded, prepare, ct);
             await WarmUpAsync(app, Math.Max(current?.Warmth.Instances ?? 0, tried?.Instances ?? 0));
             await DataCheck.PrepareAsync(app);
 
@@ -127,6 +130,7 @@ internal sealed class AppDeployer(
         }
         finally
         {
+            Drains?.End(version.App);
             _deployGate.Exit();
         }
     }
@@ -306,11 +310,21 @@ internal sealed class AppDeployer(
     private async Task<DeployedApp> PrepareAsync(
         AppVersion version,
         ILoadedApp loaded,
-        Action? prepare
+        Action? prepare,
+        CancellationToken ct
     )
     {
         try
         {
+            if (
+                Drains is not null
+                && catalog.Current.Apps.GetValueOrDefault(version.App)?.Manifest.Drain
+                    is { } timeout
+            )
+            {
+                await Drains.DrainAsync(version.App, timeout, ct);
+            }
+
             // Check again that the new version can access the app's existing data. The app may have
             // stored data for the first time while the new version was loading.
             await DataCheck.CheckAsync(version.Package.Manifest);

@@ -31,6 +31,9 @@ public sealed partial class KvBatch
     /// <summary>The cascade of the events, if host code commits the batch and waits for them.</summary>
     internal CascadeRef Cascade { get; set; }
 
+    /// <summary>Whether the node commits the batch as host code for an event that is running.</summary>
+    internal bool IsForEvent { get; set; }
+
     /// <summary>Whether the batch carries the one change of a call such as <c>SetAsync</c>.</summary>
     internal bool IsSingle { get; init; }
 

@@ -15,6 +15,60 @@ public sealed class SplitSimulationTests(ITestOutputHelper output)
         bool hasDatabase
     ) => SimSeeds.Run(quick: 3, full: 100, seed => Simulate(seed, hasDatabase));
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_run_finishes_in_a_version_that_declares_drain(bool isUpload)
+    {
+        var sim = new ClusterSim { Depots = true };
+        var text = WordCount.Text(lines: 40);
+        var versions = new HashSet<int>();
+        sim.Run(async () =>
+        {
+            await sim.ConvergedAsync();
+            await sim.DeployAsync(sim.Nodes[1], Version(1));
+            if (isUpload)
+            {
+                await sim.Nodes[1].StartAsync(WordCount.StreamOf(text));
+            }
+            else
+            {
+                // The value is split only after the drain has begun.
+                await SetPausedAsync(true);
+                await sim.Nodes[1].SetAsync("words", "text_a", text);
+            }
+
+            var deploying = sim.DeployAsync(sim.Nodes[2], Version(2));
+            await sim.Loop.DelayAsync(1);
+            await SetPausedAsync(false);
+            await deploying;
+            await sim.Nodes[1].AssertCountedAsync(await sim.Nodes[1].WaitAsync(), text);
+            Assert.Equal([1], versions);
+        });
+
+        async Task SetPausedAsync(bool isPaused)
+        {
+            foreach (var node in sim.Nodes.Values)
+            {
+                var triggers = node.Node.Triggers;
+                await node.Scheduler.Start(async () =>
+                    await (isPaused ? triggers.PauseAsync() : triggers.ResumeAsync())
+                );
+            }
+        }
+
+        TestApp Version(int version) =>
+            WordCount.Declare(
+                new("words") { Drain = TimeSpan.FromSeconds(25) },
+                shares: 4 + version,
+                before: _ =>
+                {
+                    versions.Add(version);
+                    return sim.Loop.DelayAsync(1);
+                }
+            );
+    }
+
     [DeepRunFact]
     public void The_messages_for_a_part_do_not_grow_with_the_workers()
     {

@@ -28,6 +28,9 @@ internal sealed class RunStore(
 
     public TimeProvider Delays => delays;
 
+    /// <summary>Whether an event waits for the commits, so that a drain must not delay them.</summary>
+    public bool IsForEvent { get; set; }
+
     public int ValueBytesMax => store.Commits.Limits.ValueBytesMax;
 
     /// <summary>Returns the record of a new run, which is not yet stored.</summary>
@@ -116,6 +119,7 @@ internal sealed class RunStore(
     /// <summary>Commits a batch that can be repeated. Returns false if a condition is not met.</summary>
     public async ValueTask<bool> TryCommitAsync(KvBatch batch, CancellationToken ct)
     {
+        batch.IsForEvent = IsForEvent;
         var poll = new Poll(delays, RetryDelays) { Timeout = CommitTimeout };
         var result = await poll.RepeatAsync(() => store.CommitAsync(batch, ct), IsFinal, ct);
         return result.Status is CommitStatus.Committed or CommitStatus.ConditionFailed

@@ -96,6 +96,7 @@ internal sealed class SplitInterceptor(NodeSplitRuns runs) : IRunInterceptor
     {
         var app = host.Run.Function.App.Manifest;
         var store = runs.StoreOf(app, app.Find(function)!);
+        store.IsForEvent = true;
         var name = SplitKeys.NameIn(store.Function.Split!.Key!, cause.LocalKey.Span);
         var context = host.Run.Call.Inherited;
         var splitter = new Splitter(store, new() { Baggage = context.Baggage });

@@ -40,7 +40,9 @@ internal sealed class DeadlineDriver : ICommitListener, IDisposable
 
     /// <summary>Like <see cref="IsRunning"/>, but false while the app of a partition is paused.</summary>
     public bool IsRunningIn(PartitionId partition) =>
-        IsRunning && !_parts.Catalog.GateOf(partition.App).HoldsWork;
+        IsRunning
+        && !_parts.Catalog.GateOf(partition.App).HoldsWork
+        && _parts.Catalog.Current.Apps.GetValueOrDefault(partition.App)?.Hold is null;
 
     public void OnCommitted(
         PartitionId p,

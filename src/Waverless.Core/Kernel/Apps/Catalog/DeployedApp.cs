@@ -160,6 +160,13 @@ internal sealed class DeployedApp
     public AppQuota? DefaultQuota =>
         Traits.DefaultQuota ?? (Manifest.Confinement is null ? null : Confinement.DefaultQuota);
 
+    /// <summary>Null unless a deployment drains this version, or has drained and replaced it.</summary>
+    public CascadeHold? Hold
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>Number of running and waiting invocations.</summary>
     public int Active => Math.Max(0, Volatile.Read(ref _references) - 1);
 

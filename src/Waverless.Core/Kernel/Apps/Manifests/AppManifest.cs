@@ -112,6 +112,9 @@ public sealed record AppManifest
     /// <summary>Null if each instance of a WebAssembly app runs its own initialization.</summary>
     internal SnapshotSettings? Snapshot { get; init; }
 
+    /// <summary>How long a deployment waits for this version's cascades. Null if it does not wait.</summary>
+    internal TimeSpan? Drain { get; init; }
+
     /// <summary>Storage quota of the app. Null if only the node's limits apply.</summary>
     public AppQuota? Quota { get; init; }
 

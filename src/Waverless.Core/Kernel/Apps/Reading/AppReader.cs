@@ -68,6 +68,11 @@ internal sealed class AppReader
             Quota = QuotaReader.Read(_context, fields["quota"]),
             Scheduler = SchedulerReader.Read(_context, fields["scheduler"]),
             Snapshot = ReadSnapshot(fields["snapshot"]),
+            Drain = _context.Scalars.Duration(
+                fields["drain"],
+                TimeSpan.FromSeconds(1),
+                CascadeHold.TimeoutMax
+            ),
         };
     }
 

@@ -42,6 +42,7 @@ internal static class ManifestKeys
         "scheduler",
         "named_limits",
         "snapshot",
+        "drain",
         .. Settings,
     ];
 

@@ -51,7 +51,15 @@ internal static class CallRejection
         );
 
     /// <summary>Waits while the app of a function is paused. Returns null if the call can start.</summary>
-    public static async ValueTask<InvocationResult?> WhilePausedAsync(
+    public static ValueTask<InvocationResult?> WhilePausedAsync(
+        DeployedFunction function,
+        TimeSpan? timeout,
+        CancellationToken ct
+    ) => WhileClosedAsync(function.App.LayoutGate, function, timeout, ct);
+
+    /// <summary>Waits while a gate is closed. Returns null if the call can start.</summary>
+    public static async ValueTask<InvocationResult?> WhileClosedAsync(
+        LayoutGate gate,
         DeployedFunction function,
         TimeSpan? timeout,
         CancellationToken ct
@@ -59,7 +67,7 @@ internal static class CallRejection
     {
         try
         {
-            return await function.App.LayoutGate.WaitAsync(timeout, ct) is { } reason
+            return await gate.WaitAsync(timeout, ct) is { } reason
                 ? InvocationResult.Fail(InvocationStatus.Unavailable, reason)
                 : null;
         }

@@ -125,7 +125,16 @@ internal sealed class FunctionInvoker(
             return new ValueTask<InvocationResult>(refused);
         }
 
-        if (function!.Manifest.Split is not null)
+        return Dispatch(function!, request, ct);
+    }
+
+    private ValueTask<InvocationResult> Dispatch(
+        DeployedFunction function,
+        InvocationRequest request,
+        CancellationToken ct
+    )
+    {
+        if (function.Manifest.Split is not null)
         {
             // A long upload must not keep its version loaded.
             FunctionFinder.Leave(function, hasSlot: false);
@@ -324,6 +333,25 @@ internal sealed class FunctionInvoker(
         }
     }
 
+    /// <summary>Releases a version that is being drained, and runs the call after the drain.</summary>
+    private async ValueTask<InvocationResult> RunAfterDrainAsync(
+        LayoutGate gate,
+        DeployedFunction function,
+        InvocationRequest request,
+        CancellationToken ct
+    )
+    {
+        var since = Time.GetTimestamp();
+        function.App.Leave();
+        if (await CallRejection.WhileClosedAsync(gate, function, request.Timeout, ct) is { } late)
+        {
+            return late;
+        }
+
+        return finder.Enter(request.Function, null, isNested: false, out var found, request.Code)
+            ?? await Dispatch(found!, request.After(Time.GetElapsedTime(since)), ct);
+    }
+
     /// <summary>Runs a call, and then releases its app version and its concurrency slot.</summary>
     private ValueTask<InvocationResult> PlaceAsync(
         DeployedFunction function,
@@ -331,6 +359,11 @@ internal sealed class FunctionInvoker(
         CancellationToken ct
     )
     {
+        if (function.App.Hold?.GateFor(request.Hops > 0 || request.Sender is not null) is { } gate)
+        {
+            return RunAfterDrainAsync(gate, function, request, ct);
+        }
+
         var hasSlot = false;
         var isPending = false;
         try

@@ -59,6 +59,17 @@ internal sealed class NestedCalls(
             return refused;
         }
 
+        while (function!.App.Hold is { } hold && FindGate(hold, caller, callee.App) is { } gate)
+        {
+            function.App.Leave();
+            var rest = caller.Deadline.Remaining(time);
+            var late = await CallRejection.WhileClosedAsync(gate, function, rest, ct);
+            if ((late ?? finder.Enter(callee, null, isNested: true, out function)) is { } failure)
+            {
+                return failure;
+            }
+        }
+
         PayloadBudget.Lease? lease = null;
         try
         {
@@ -141,6 +152,21 @@ internal sealed class NestedCalls(
             lease?.Dispose();
             function!.App.Leave();
         }
+    }
+
+    /// <summary>Returns where a call into an app that is being drained waits. Null if it starts.</summary>
+    private static LayoutGate? FindGate(CascadeHold hold, in Caller caller, string app)
+    {
+        var above = caller.Invocation;
+        while (above is not null && above.Address.App != app)
+        {
+            above = above.Parent;
+        }
+
+        // The drain waits for a running function of the app, and thereby for its calls.
+        return above is not null || caller.Address.App == app
+            ? null
+            : hold.GateFor(caller.Hops > 0);
     }
 
     private CallKey KeyOf(
