@@ -10,6 +10,7 @@ namespace Scorecard.Rows.Graph;
 internal sealed class MapReduceRow(string app, string language) : IRow
 {
     private const int InputBytes = 200 << 20;
+    private const int Rounds = 3;
     private const double MiB = 1 << 20;
 
     public string Name =>
@@ -45,7 +46,7 @@ internal sealed class MapReduceRow(string app, string language) : IRow
                 .Count(corpus.Contains);
         }
 
-        var rates = await CompareAsync(two, corpus.Path);
+        var (rates, processorRates) = await CompareAsync(corpus.Path);
         var largeMemory = await MeasureLargeAsync(corpus.Path, folder.At("large"));
         return
         [
@@ -54,8 +55,15 @@ internal sealed class MapReduceRow(string app, string language) : IRow
                 "MB/s",
                 rates,
                 Bar.RatioAtLeast(1.6),
-                "one worker. Each has one processor, which it shares with the master and the client",
+                "one worker. Each has one processor. The master and the client use any",
                 errors
+            ),
+            Line.From(
+                "the same, per processor second of the busiest worker",
+                "MB/s",
+                processorRates,
+                Bar.None,
+                "one worker. This is the limit if the master has a processor of its own"
             ),
             new(
                 "the same, bytes between nodes",
@@ -78,17 +86,32 @@ internal sealed class MapReduceRow(string app, string language) : IRow
         ];
     }
 
-    private async Task<Comparison> CompareAsync(SampleCluster two, string file)
+    /// <summary>Returns the rates by elapsed time and by processor time, in new clusters.</summary>
+    private async Task<(Comparison, Comparison)> CompareAsync(string file)
     {
-        using var one = await SampleCluster.StartAsync(workers: 1);
-        return await Comparison.ColdAsync(rounds: 3, () => RateAsync(two), () => RateAsync(one));
-
-        async Task<double> RateAsync(SampleCluster cluster)
+        var two = new List<Rates>();
+        var one = new List<Rates>();
+        for (var round = 0; round < Rounds; round++)
         {
-            var began = Stopwatch.GetTimestamp();
-            var run = await cluster.IndexAsync(app, file);
-            return run.InputBytes / MiB / Stopwatch.GetElapsedTime(began).TotalSeconds;
+            two.Add(await RateAsync(workers: 2, file));
+            one.Add(await RateAsync(workers: 1, file));
         }
+
+        return (Compare(rates => rates.Elapsed), Compare(rates => rates.Processor));
+
+        Comparison Compare(Func<Rates, double> rate) =>
+            Comparison.Of([.. two.Select(rate)], [.. one.Select(rate)]);
+    }
+
+    private async Task<Rates> RateAsync(int workers, string file)
+    {
+        using var cluster = await SampleCluster.StartAsync(workers);
+        var usedBefore = cluster.WorkerSeconds();
+        var began = Stopwatch.GetTimestamp();
+        var run = await cluster.IndexAsync(app, file);
+        var elapsed = Stopwatch.GetElapsedTime(began).TotalSeconds;
+        var used = cluster.WorkerSeconds().Zip(usedBefore, (now, before) => now - before).Max();
+        return new(run.InputBytes / MiB / elapsed, run.InputBytes / MiB / used);
     }
 
     private async Task<double> MeasureLargeAsync(string file, string large)
@@ -106,4 +129,6 @@ internal sealed class MapReduceRow(string app, string language) : IRow
         await cluster.IndexAsync(app, large);
         return cluster.PeakWorkerMemory();
     }
+
+    private sealed record Rates(double Elapsed, double Processor);
 }

@@ -57,6 +57,10 @@ internal sealed class SampleCluster : IDisposable
                 return worker.PeakWorkingSet64 / (double)(1 << 20);
             });
 
+    /// <summary>Returns the processor time that each worker has used, in seconds.</summary>
+    public double[] WorkerSeconds() =>
+        [.. _processes.Skip(1).Select(worker => worker.TotalProcessorTime.TotalSeconds)];
+
     /// <summary>Uploads a file, and returns the run when it has succeeded.</summary>
     public async Task<SplitRun> IndexAsync(string app, string file)
     {

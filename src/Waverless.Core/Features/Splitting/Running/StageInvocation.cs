@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
+using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Kv;
 
@@ -9,6 +10,8 @@ namespace Waverless.Splitting;
 /// <summary>Loads the input of a task for its function, and commits the function's response.</summary>
 internal sealed class StageInvocation(InvocationHost host, StageTask task, CancellationToken ct)
 {
+    private const int ConcurrentReadsMax = 64;
+
     private readonly KvKey _marker = KvKey.FromString(SplitKeys.Marker(task));
     private readonly KvBatch _batch = new();
 
@@ -87,21 +90,47 @@ internal sealed class StageInvocation(InvocationHost host, StageTask task, Cance
 
     private async ValueTask<List<KvEntry>> ReadEntriesAsync()
     {
-        var entries = new List<KvEntry>();
-        var slots = task.SourceSlots is { } count ? Enumerable.Range(0, count) : [task.Slot];
-        var missingBytes = task.Bytes;
-        foreach (var slot in slots.TakeWhile(_ => missingBytes > 0))
+        // The values never change, so the transaction does not have to check them.
+        if (task.SourceSlots is not { } count)
         {
-            var prefix = SplitKeys.Input(task.Run, slot, task.Function, task.Number);
-            var partition = host.Layouts.Stored.IdOf(Encoding.UTF8.GetBytes(prefix));
-            for (KvRange? rest = KvRange.Prefix(prefix); rest is { } range; )
-            {
-                // The values never change, so the transaction does not have to check them.
-                var page = await host.ScanAsync(partition, range, isDetached: true, ct);
-                entries.AddRange(page.Entries);
-                missingBytes -= page.Entries.Sum(entry => entry.Value.Length);
-                rest = page.Next is { } next ? range.ContinueAt(next) : null;
-            }
+            return await ReadSlotAsync(
+                task.Slot,
+                (partition, range) => host.ScanAsync(partition, range, isDetached: true, ct)
+            );
+        }
+
+        var entries = new List<KvEntry>();
+        var foundBytes = 0L;
+        var groups = Enumerable.Range(0, count).Chunk(ConcurrentReadsMax);
+        foreach (var slots in groups.TakeWhile(_ => foundBytes < task.Bytes))
+        {
+            var reads = slots.Select(slot => ReadSlotAsync(slot, ScanStoreAsync));
+            var found = new KvPage([.. (await reads.AllEndedAsync()).SelectMany(one => one)], null);
+            host.Run.Traffic.RecordRead(found);
+            entries.AddRange(found.Entries);
+            foundBytes += found.Entries.Sum(entry => (long)entry.Value.Length);
+        }
+
+        return entries;
+    }
+
+    // The host allows one operation at a time, so each read would wait for a busy node in turn.
+    private ValueTask<KvPage> ScanStoreAsync(PartitionId partition, KvRange range) =>
+        host.Run.Commits.Engine.ScanAsync(partition, range, new() { Meter = host.Run }, ct);
+
+    private async Task<List<KvEntry>> ReadSlotAsync(
+        int slot,
+        Func<PartitionId, KvRange, ValueTask<KvPage>> scan
+    )
+    {
+        var entries = new List<KvEntry>();
+        var prefix = SplitKeys.Input(task.Run, slot, task.Function, task.Number);
+        var partition = host.Layouts.Stored.IdOf(Encoding.UTF8.GetBytes(prefix));
+        for (KvRange? rest = KvRange.Prefix(prefix); rest is { } range; )
+        {
+            var page = await scan(partition, range);
+            entries.AddRange(page.Entries);
+            rest = page.Next is { } next ? range.ContinueAt(next) : null;
         }
 
         return entries;
