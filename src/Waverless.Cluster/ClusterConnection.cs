@@ -129,6 +129,8 @@ internal sealed class ClusterConnection : IClusterConnection
         {
             IsMaster = isMaster,
             OwnWaitMs = () => warming.Gauge.WaitMs,
+            KnownWorkers = () =>
+                Members.KnowsMembers ? _loads.SnapshotOf(Members.Current, 0) : null,
             Apps = Apps,
         };
         var values = new EventValues(parts.Engine, Owners);

@@ -171,6 +171,7 @@ internal static class LogId
     public const int SourceFailed = 4100;
     public const int SourceMessageRefused = 4101;
     public const int MessageForErasedTenant = 4102;
+    public const int CopyDropped = 2230;
     public const int MessageExpired = 4110;
     public const int SourceProblem = 4111;
     public const int LokiRefused = 7000;

@@ -37,6 +37,52 @@ public sealed class AllKeysTriggerTests
         );
     }
 
+    [Fact]
+    public async Task A_set_across_partitions_gathers_what_partitioned_functions_have_written()
+    {
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+            waverless
+                .UseDefaults("1.3")
+                .AddFunction(
+                    "app/square",
+                    (int n, string job, FunctionContext context) =>
+                        context.SetJsonAsync($"square_{job}_{n}", n * n),
+                    f => f.OnSet("in_{job}_{n}").Writes("square_{job}_{n}").PartitionBy("n")
+                )
+                .AddFunction(
+                    "app/add",
+                    [AllKeysTrigger(
+                        "square_{job}_{n}",
+                        CountKey = "count_{job}",
+                        AcrossPartitions = true
+                    )]
+                    [Writes("sum_{job}")]
+                    async (string job, FunctionContext context) =>
+                    {
+                        var sum = 0;
+                        for (var n = await context.GetJsonAsync<int>($"count_{job}"); n > 0; n--)
+                        {
+                            sum += await context.GetJsonAsync<int>($"square_{job}_{n}");
+                        }
+
+                        await context.SetJsonAsync($"sum_{job}", sum);
+                    }
+                )
+        );
+        var store = host.Store("app");
+
+        for (var n = 1; n <= 100; n++)
+        {
+            await store.SetTextAsync($"in_a_{n}", "");
+        }
+
+        await store.SetTextAsync("count_a", "100");
+        await host.RunUntilIdleAsync();
+
+        Assert.Equal("338350", await store.GetTextAsync("sum_a"));
+        Assert.Single(host.Invocations, call => call.Function.Function == "add");
+    }
+
     [Theory]
     [InlineData(CommitMode.Atomic)]
     [InlineData(CommitMode.Immediate)]

@@ -106,6 +106,7 @@ internal static class ValidateCommand
         ValidFile Accept(AppManifest app, IEnumerable<string> warnings)
         {
             KeySetRules.Check(app);
+            EveryNodeRules.Check(app);
             return new(shown, app.Name, [.. warnings]);
         }
     }

@@ -45,6 +45,12 @@ internal sealed class EventPlacer(
         FunctionQueue queue
     )
     {
+        if (IsCopy(function, record))
+        {
+            var node = new NodeId(record.Node);
+            return node == picker.Self ? CallPlace.Local : CallPlace.On(node);
+        }
+
         var isScheduled = IsBusy(function, queue) || picker.PlacesKeys(function);
         if (function.Affinity.IsUnrestricted && !isScheduled)
         {
@@ -85,6 +91,8 @@ internal sealed class EventPlacer(
 
     public int CountNodes(DeployedFunction function) =>
         picker.Allowed(function) is { HasNodes: true } choice ? choice.Cluster.Nodes.Length : 0;
+
+    public List<NodeId>? NodesOf(DeployedFunction function) => picker.Matching(function);
 
     public bool MustRunRemotely(DeployedFunction function) =>
         !function.Affinity.IsUnrestricted
@@ -134,6 +142,7 @@ internal sealed class EventPlacer(
             lost.Add(node);
             if (
                 handout is not null
+                || IsCopy(function, pending.Record)
                 || lost.Count == CallLimits.EventNodesMax
                 || ct.IsCancellationRequested
             )
@@ -275,6 +284,9 @@ internal sealed class EventPlacer(
         return node == picker.Self ? CallPlace.Local : CallPlace.On(node);
     }
 
+    private static bool IsCopy(DeployedFunction function, EventRecord record) =>
+        function.Manifest.IsOnEveryNode && record.Node != 0;
+
     private PlacementReason ReasonOf(DeployedFunction function)
     {
         if (picker.PlacesKeys(function))
@@ -282,7 +294,9 @@ internal sealed class EventPlacer(
             return PlacementReason.Scheduler;
         }
 
-        return MustRunRemotely(function) ? PlacementReason.Affinity : PlacementReason.Backlog;
+        return function.Manifest.IsOnEveryNode || MustRunRemotely(function)
+            ? PlacementReason.Affinity
+            : PlacementReason.Backlog;
     }
 
     private bool IsBusy(DeployedFunction function, FunctionQueue queue)

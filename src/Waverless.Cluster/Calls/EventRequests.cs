@@ -80,6 +80,14 @@ internal sealed class EventRequests(
                 );
             }
 
+            if (EveryNodeStage.NeedsCopies(function, pending.Record))
+            {
+                return PeerCodec.Refuse(
+                    Refusal.Types.Code.NotReady,
+                    $"'{function.Address}' runs on every node, which the event's owner does not know yet."
+                );
+            }
+
             if (!HasLayout(function.App, wire.LayoutEpoch))
             {
                 return PeerCodec.Refuse(

@@ -34,6 +34,9 @@ internal sealed class NodePicker(
     /// </summary>
     public Func<float> OwnWaitMs { get; init; } = static () => 0;
 
+    /// <summary>Returns the workers in the latest view. Null until this node knows the members.</summary>
+    public Func<ClusterSnapshot?> KnownWorkers { get; init; } = static () => null;
+
     /// <summary>The apps of all nodes. Null unless the cluster shares a database.</summary>
     public ClusterApps? Apps { get; init; }
 
@@ -63,6 +66,19 @@ internal sealed class NodePicker(
     /// </summary>
     public AffinityChoice Allowed(DeployedFunction function) =>
         function.Affinity.Apply(Apps?.Roster?.Narrow(cluster(), function) ?? cluster());
+
+    /// <inheritdoc cref="IEventPlacer.NodesOf"/>
+    public List<NodeId>? Matching(DeployedFunction function)
+    {
+        if (KnownWorkers() is not { } all)
+        {
+            return null;
+        }
+
+        var roster = Apps?.Roster;
+        var workers = all.Nodes.RemoveAll(node => roster?.Lacks(node.Id, function.Address) == true);
+        return [.. function.Affinity.Match(new(0, workers)).Select(node => node.Id)];
+    }
 
     /// <summary>Selects one of the allowed nodes. There must be at least one.</summary>
     /// <param name="function">The function to run.</param>
@@ -145,7 +161,11 @@ internal sealed class NodePicker(
 
     /// <summary>Returns whether a function may leave an owner that its affinity allows.</summary>
     public static bool CanLeaveOwner(DeployedFunction function) =>
-        function is { HasExternalTransaction: false, Manifest.IsWorkflow: false }
+        function
+            is {
+                HasExternalTransaction: false,
+                Manifest: { IsWorkflow: false, IsOnEveryNode: false }
+            }
         // Only the owner can count the start of an event against a rate.
         && function.Manifest.LimitedBy.IsEmpty;
 

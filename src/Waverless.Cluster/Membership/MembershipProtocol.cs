@@ -26,6 +26,7 @@ internal sealed class MembershipProtocol
     private readonly HashSet<NodeId> _leaveAcks = [];
     private TimeSpan _nextGossip;
     private TimeSpan _nextPrune;
+    private bool _hasReceivedView;
 
     public MembershipProtocol(
         MembershipOptions options,
@@ -78,6 +79,10 @@ internal sealed class MembershipProtocol
     /// Number of reports about new nodes that were ignored because the membership view was full.
     /// </summary>
     public long Ignored => _claims.Ignored;
+
+    /// <summary>Whether another node has replied with its view, or this node has met all seeds.</summary>
+    public bool KnowsMembers =>
+        _hasReceivedView || Seeds.All(seed => seed.Id == Self.Id || Find(seed.Id) is not null);
 
     /// <summary>Whether enough other nodes have acknowledged that this node has left.</summary>
     public bool IsLeaveAcknowledged =>
@@ -267,7 +272,10 @@ internal sealed class MembershipProtocol
             case ClusterMessages.Exchange:
                 _exchanges.Reply(message);
                 break;
-            case ClusterMessages.Gossip or ClusterMessages.ExchangeReply:
+            case ClusterMessages.ExchangeReply:
+                _hasReceivedView = true;
+                break;
+            case ClusterMessages.Gossip:
                 break;
             default:
                 _output.Malformed(message.From.Id, $"a message of kind {kind}");

@@ -84,6 +84,18 @@ internal sealed class SwimMembership : IMembership, IMembershipOutput, IAsyncDis
         }
     }
 
+    /// <inheritdoc cref="MembershipProtocol.KnowsMembers"/>
+    public bool KnowsMembers
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _protocol.KnowsMembers;
+            }
+        }
+    }
+
     /// <summary>
     /// Health score of this node, from 0 to 8. At 0, the node receives responses in time. At 8, the
     /// node itself is probably slow.

@@ -112,6 +112,7 @@ internal sealed class NodeExecution
             new FlushStage(),
             new DurabilityStage(parts.Engine, parts.Middleware is not null),
             new ExpiryStage(events.Parts),
+            new EveryNodeStage(events.Parts, node.Connection?.Placer),
             new RemoteStage(events.Parts, owners, starts, node.Connection?.Placer),
             new SlotStage(),
             // An event can also expire while it waits for its slot.

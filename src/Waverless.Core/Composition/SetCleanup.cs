@@ -98,7 +98,7 @@ internal sealed class SetCleanup(NodeFoundation node, EventQueues queues) : IDis
 
     private async Task<bool> TryDeleteAsync(LayoutStore store, DeployedApp app, int at, KeySet set)
     {
-        var all = KvRange.Prefix(SetRecords.KeyOf(set, SetRecord.Member, default));
+        var all = KvRange.Prefix(SetRecords.MembersOf(set));
         await foreach (var page in store.AllAsync(at, KeyArea.System, all).Chunk(MembersPerCommit))
         {
             var commit = new Commit();

@@ -27,8 +27,16 @@ public sealed class AffinityAttribute(params string[] tags) : Attribute, IInheri
     /// <value>Default: all nodes.</value>
     public int[] NodeIds { get; set; } = [];
 
-    void IFunctionSetting.ApplyTo(SettingTarget target) =>
-        target
-            .IfUnset(nameof(FunctionBuilder.Affinity))
-            ?.Affinity([.. Tags ?? []], _nodesMax, NodeIds);
+    /// <summary>Runs each key event once on every allowed worker, instead of on one of them.</summary>
+    public bool EveryNode { get; set; }
+
+    void IFunctionSetting.ApplyTo(SettingTarget target)
+    {
+        var function = target.IfUnset(nameof(FunctionBuilder.Affinity));
+        function?.Affinity([.. Tags ?? []], _nodesMax, NodeIds);
+        if (EveryNode)
+        {
+            function?.RunsOnEveryNode();
+        }
+    }
 }

@@ -27,16 +27,26 @@ public sealed class AllKeysTriggerAttribute(params string[] patterns) : Attribut
     /// <summary>Pattern of the key that contains the number of parts as decimal text.</summary>
     public string? CountKey { get; set; }
 
+    /// <summary>
+    /// Lets the keys of a set be in different partitions. The function runs in the partition of the count
+    /// key, or else of the first key, and reads the other partitions outside its transaction.
+    /// </summary>
+    public bool AcrossPartitions { get; set; }
+
     /// <summary>Null if <see cref="Count"/> is not set.</summary>
     internal int? NamedCount { get; private set; }
 
     void IFunctionSetting.ApplyTo(SettingTarget target)
     {
-        if (target.Nearer.Manifest.AllKeys is null)
+        if (target.Nearer.Manifest.AllKeys is not null)
         {
-            target.Function.Change(declared =>
-                declared.WaitFor([.. Patterns], NamedCount, CountKey)
-            );
+            return;
+        }
+
+        target.Function.Change(declared => declared.WaitFor([.. Patterns], NamedCount, CountKey));
+        if (AcrossPartitions)
+        {
+            target.Function.KeysAcrossPartitions();
         }
     }
 }

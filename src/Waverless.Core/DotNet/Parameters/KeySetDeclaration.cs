@@ -51,4 +51,15 @@ internal static class KeySetDeclaration
             Manifest = declared.Manifest.WithAllKeys(set),
         };
     }
+
+    /// <exception cref="ArgumentException">The function has no set.</exception>
+    public static FunctionDeclaration AcrossPartitions(this FunctionDeclaration declared) =>
+        declared.Manifest.AllKeys is null
+            ? throw new ManifestEditor(declared.Address, declared.Manifest).Invalid(
+                "It waits for no set of keys; expected OnAllKeys or OnAllParts before KeysAcrossPartitions."
+            )
+            : declared with
+            {
+                Manifest = declared.Manifest.WithKeysAcross(),
+            };
 }

@@ -127,6 +127,12 @@ public sealed class FunctionBuilder
     public FunctionBuilder OnAllParts(string pattern, string countKey) =>
         With(Declared.WaitFor([pattern], countKey: countKey ?? ""));
 
+    /// <inheritdoc cref="AllKeysTriggerAttribute.AcrossPartitions" path="/summary"/>
+    public FunctionBuilder KeysAcrossPartitions() => With(Declared.AcrossPartitions());
+
+    /// <inheritdoc cref="AffinityAttribute.EveryNode" path="/summary"/>
+    public FunctionBuilder RunsOnEveryNode() => With(Manifest with { IsOnEveryNode = true });
+
     /// <summary>Triggers the function when an event of another function fails permanently.</summary>
     /// <remarks>
     /// The trigger message is enqueued in the same commit as the dead letter. Its JSON payload

@@ -168,7 +168,8 @@ internal sealed class SetMatcher(
 
     private EventRecord Append(KvKey anchor, SetChanges changes)
     {
-        foreach (var change in changes.Items.Where(change => change.CanRemove))
+        var removals = changes.Items.Where(change => change.CanRemove);
+        foreach (var change in changes.Target.Keys.IsAcross ? [] : removals)
         {
             var removal = SetRecords.KeyOf(changes.Target.Keys, SetRecord.Removal, change.Key);
             commit.Put(removal.Span, [], KeyArea.System);
@@ -205,10 +206,12 @@ internal sealed class SetMatcher(
             PartitionKey = partitionKey,
             CreatedMs = nowMs,
         };
+        var first = changes.Items[0].Key;
+        var home = app.Partitions.IdOf(anchor.Span);
         commit.AddEvent(
             when,
-            changes.Items[0].Key.Span,
-            null,
+            first.Span,
+            home == app.Partitions.IdOf(first.Span) ? null : home,
             Lane,
             EventState.Ready,
             dueMs: 0,

@@ -107,6 +107,7 @@ internal sealed class AppLoader(AppCatalog catalog, IReadOnlyList<IFunctionRunti
     {
         SharingRules.Check(manifest, FindManifest);
         KeySetRules.Check(manifest);
+        EveryNodeRules.Check(manifest);
         foreach (var rule in Rules)
         {
             rule.CheckFunctions(manifest);

@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Cluster;
 using Waverless.Invocations;
 using Waverless.Kv;
 
@@ -20,6 +21,10 @@ internal interface IEventPlacer
 
     /// <summary>Returns the number of nodes that may run a function.</summary>
     int CountNodes(DeployedFunction function);
+
+    /// <summary>Returns all workers that have a function and match its affinity.</summary>
+    /// <returns>Null while this node has not learned the members after its start.</returns>
+    List<NodeId>? NodesOf(DeployedFunction function);
 
     /// <summary>Returns whether the events of a function must not run on this node.</summary>
     bool MustRunRemotely(DeployedFunction function);

@@ -115,10 +115,11 @@ internal sealed class SetTracker(
             id,
             Math.Min(CommitBytesMax, limits.BatchBytesMax / 4)
         );
+        var present = new PresentKeys(parts.Engine, app?.Partitions);
         foreach (var pending in events)
         {
             var stamp = bootId ^ FrozenHash.Mix(parts.Catalog.Current.Version);
-            await new SetUpdate(parts, store, pending).ApplyAsync(stamp);
+            await new SetUpdate(parts, store, present, pending).ApplyAsync(stamp);
         }
 
         await store.FlushAsync();

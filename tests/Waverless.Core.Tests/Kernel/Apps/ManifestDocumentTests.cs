@@ -29,12 +29,13 @@ public sealed class ManifestDocumentTests
             "kv_all",
             "count",
             "count_key",
+            "across_partitions",
             .. ManifestKeys.Operations,
             .. ManifestKeys.TriggerOperations,
         ];
         Assert.All(keys, key => Assert.Contains($"`{key}`", Page, StringComparison.Ordinal));
         Assert.All(
-            ManifestKeys.Condition.Except(["kv_all", "count", "count_key"]),
+            ManifestKeys.Condition.Except(["kv_all", "count", "count_key", "across_partitions"]),
             key => Assert.Contains($"{{{key}: N}}", Page, StringComparison.Ordinal)
         );
         Assert.All(

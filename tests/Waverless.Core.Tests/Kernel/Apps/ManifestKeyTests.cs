@@ -40,6 +40,7 @@ public sealed class ManifestKeyTests
         ["App.shares"] = "fns: {f: }«\nshares: {b: {k: [get]}}»",
         ["App.partition"] = "fns: {f: }«\npartition: 2»",
         ["App.quota"] = "fns: {f: }«\nquota: {keys: 1}»",
+        ["App.drain"] = "fns: {f: }«\ndrain: 5s»",
         ["App.snapshot"] = "fns: {f: }«\nsnapshot: true»",
         ["Snapshot.warm_up"] = "fns: {f: }\nsnapshot: {«warm_up: /»}",
         ["App.scheduler"] = "fns: {f: }«\nscheduler: random»",
@@ -115,6 +116,9 @@ public sealed class ManifestKeyTests
             "fns: {f: {kvs: {'k{}': [get]}, condition: {kv_all: [0]«, count: 2»}}}",
         ["Condition.count_key"] =
             "fns: {f: {kvs: {'k{}': [get], n: [get]}, condition: {kv_all: [0]«, count_key: 1»}}}",
+        ["Condition.across_partitions"] =
+            "fns: {f: {kvs: {k: [get]}, condition: {kv_all: [0]«, across_partitions: true»}}}",
+        ["Function.every_node"] = "fns: {f: {kvs: {k: [trigger_by_write]}«, every_node: true»}}",
         ["Condition.kv_delete"] = "fns: {f: {kvs: {k: [get]}, condition: {«kv_delete: 0»}}}",
         ["Kv.ops"] = "fns: {f: {kvs: {«k: {ops: [get]}»}}}",
         ["Kv.partition"] = "fns: {f: {kvs: {'k_{}': {ops: [get]«, partition: 0»}}}}",

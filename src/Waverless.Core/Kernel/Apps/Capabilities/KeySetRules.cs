@@ -90,9 +90,11 @@ internal static class KeySetRules
             return $"its trigger '{rival.Pattern}' also starts it for single keys. Use two functions";
         }
 
-        return (app.Partitions > 1 || app.IsKeyed) && CanSpan(KeyPartitioner.RulesOf(app), set)
+        var mustBeTogether = !set.IsAcross && (app.Partitions > 1 || app.IsKeyed);
+        return mustBeTogether && CanSpan(KeyPartitioner.RulesOf(app), set)
             ? "the keys of one set can be in different partitions. Partition all of these patterns by the "
-                + "same shared placeholder, or none of them"
+                + "same shared placeholder, or none of them, or declare 'across_partitions' or "
+                + "AcrossPartitions"
             : null;
     }
 

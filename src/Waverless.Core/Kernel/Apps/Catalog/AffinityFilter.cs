@@ -44,6 +44,19 @@ internal sealed class AffinityFilter(FunctionAddress function, FunctionAffinity 
             return new AffinityChoice(cluster, null);
         }
 
+        // Exclude suspected nodes only if other nodes remain. A suspected node may just be slow, and
+        // it may be the only node that matches the affinity.
+        var allowed = Match(cluster);
+        var heard = allowed.RemoveAll(node => node.IsSuspected);
+        allowed = heard.IsEmpty ? allowed : heard;
+        return allowed.IsEmpty
+            ? new AffinityChoice(null, Reason(cluster))
+            : new AffinityChoice(new ClusterSnapshot(cluster.Epoch, allowed), null);
+    }
+
+    /// <summary>Returns all nodes that match the affinity, including the suspected ones.</summary>
+    public ImmutableArray<NodeView> Match(ClusterSnapshot cluster)
+    {
         // A role counts as a tag only if no worker declares a tag of that name.
         bool IsRole(string tag) =>
             affinity.Tags.Contains(tag) && !cluster.Nodes.Any(node => node.Tags.Contains(tag));
@@ -56,18 +69,9 @@ internal sealed class AffinityFilter(FunctionAddress function, FunctionAffinity 
         }
 
         var allowed = cluster.Nodes.Where(node => Allows(node.Id, TagsOf(node))).ToImmutableArray();
-        if (affinity.NodesMax is { } most && most < allowed.Length)
-        {
-            allowed = SelectSubset(allowed, most);
-        }
-
-        // Exclude suspected nodes only if other nodes remain. A suspected node may just be slow, and
-        // it may be the only node that matches the affinity.
-        var heard = allowed.RemoveAll(node => node.IsSuspected);
-        allowed = heard.IsEmpty ? allowed : heard;
-        return allowed.IsEmpty
-            ? new AffinityChoice(null, Reason(cluster))
-            : new AffinityChoice(new ClusterSnapshot(cluster.Epoch, allowed), null);
+        return affinity.NodesMax is { } most && most < allowed.Length
+            ? SelectSubset(allowed, most)
+            : allowed;
     }
 
     /// <summary>Returns whether a node has the required tags and one of the required ids.</summary>

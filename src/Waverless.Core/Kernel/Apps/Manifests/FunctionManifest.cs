@@ -63,6 +63,9 @@ public sealed record FunctionManifest
     /// <summary>The set of keys for which the function waits. Null if there is none.</summary>
     internal KeySet? AllKeys { get; private init; }
 
+    /// <summary>Whether each key event runs once on every worker that the affinity allows.</summary>
+    internal bool IsOnEveryNode { get; init; }
+
     /// <summary>
     /// Functions whose dead letters this function handles. An empty array means all functions of the
     /// app. Null if this function handles no dead letters.
@@ -259,6 +262,9 @@ public sealed record FunctionManifest
             ? null
             : FindHttp(method.Equals("HEAD", StringComparison.OrdinalIgnoreCase) ? "GET" : method)
                 ?? HttpAny;
+
+    /// <summary>Lets the keys of <see cref="AllKeys"/> be in any partitions.</summary>
+    internal FunctionManifest WithKeysAcross() => this with { AllKeys = AllKeys!.Across() };
 
     /// <summary>Sets <see cref="AllKeys"/>, and adds its patterns to <see cref="Triggers"/>.</summary>
     internal FunctionManifest WithAllKeys(KeySet set) =>

@@ -30,6 +30,11 @@ internal static class ManifestText
             Line(text, $"snapshot {snapshot.WarmUp}");
         }
 
+        if (manifest.Drain is { } drain)
+        {
+            Line(text, $"drain {drain}");
+        }
+
         foreach (var share in manifest.Shares)
         {
             Line(text, $"share {share.App} {share.Pattern} {share.Operations}");
@@ -188,7 +193,12 @@ internal static class ManifestText
 
         if (function.AllKeys is { } set)
         {
-            Line(text, $"all keys {set}");
+            Line(text, $"all keys {set}{(set.IsAcross ? " across" : "")}");
+        }
+
+        if (function.IsOnEveryNode)
+        {
+            Line(text, $"on every node {function.IsOnEveryNode}");
         }
 
         if (function.ContentType is { } type)

@@ -82,7 +82,10 @@ internal sealed class ConditionReader(
     {
         if (fields["kv_all"] is not { } all)
         {
-            if ((fields["count"] ?? fields["count_key"]) is { } unused)
+            if (
+                (fields["count"] ?? fields["count_key"] ?? fields["across_partitions"]) is
+                { } unused
+            )
             {
                 context.Errors.Add(
                     unused.Key,
@@ -117,7 +120,8 @@ internal sealed class ConditionReader(
             context.Errors.Add(all.Key, $"The set of keys {reason}");
         }
 
-        return set;
+        var isAcross = context.Scalars.Word(fields["across_partitions"], "false", "true") == 1;
+        return isAcross ? set.Across() : set;
     }
 
     private static KeyTriggerKind? KindOf(string key) =>

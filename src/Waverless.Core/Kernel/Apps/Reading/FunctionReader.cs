@@ -58,6 +58,7 @@ internal sealed class FunctionReader(ManifestContext context, FunctionManifest d
             DeadLettersOf = DeadLettersReader.Read(context, fields["dead_letters"]),
             Kvs = keys.Grants,
             Triggers = [.. conditions, .. keys.Triggers],
+            IsOnEveryNode = context.Scalars.Word(fields["every_node"], "false", "true") == 1,
             Timer = TimerReader.Read(context, fields["timer"]),
             Split = StageReader.ReadSplit(context, fields["split"]),
             Gather = StageReader.ReadGather(context, fields["gather"]),

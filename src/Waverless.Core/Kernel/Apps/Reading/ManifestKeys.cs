@@ -62,6 +62,7 @@ internal static class ManifestKeys
         "former_names",
         "kvs",
         "condition",
+        "every_node",
         "timer",
         "debounce",
         "split",
@@ -87,7 +88,7 @@ internal static class ManifestKeys
     ["call", "answer", "respond_async", "paths", "stream"];
 
     public static ImmutableArray<string> Condition { get; } =
-    ["kv_set", "kv_new", "kv_delete", "kv_all", "count", "count_key"];
+    ["kv_set", "kv_new", "kv_delete", "kv_all", "count", "count_key", "across_partitions"];
 
     public static ImmutableArray<string> Kv { get; } = ["ops", "partition"];
 

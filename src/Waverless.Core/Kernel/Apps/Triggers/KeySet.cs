@@ -17,6 +17,9 @@ internal sealed class KeySet
     /// <summary>Lane of the events that describe changes of sets. No function can have this name.</summary>
     public const string Lane = "(key-sets)";
 
+    // Follows the number in the first line of the text.
+    private const string AcrossMark = " across";
+
     /// <param name="patterns">The required keys. With a count, the pattern of the parts.</param>
     /// <param name="count">Fixed number of parts. Null if there is none.</param>
     /// <param name="countKey">Key that contains the number of parts. Null if there is none.</param>
@@ -36,6 +39,9 @@ internal sealed class KeySet
 
     public KeyPattern? CountKey { get; }
 
+    /// <summary>Whether the keys can be in any partitions. The partition of the anchor counts them.</summary>
+    public bool IsAcross { get; private init; }
+
     /// <summary>Pattern whose last placeholder names a part. Null for a fixed list of keys.</summary>
     public KeyPattern? Parts => Count is null && CountKey is null ? null : Patterns[^1];
 
@@ -45,16 +51,21 @@ internal sealed class KeySet
     public string Text =>
         field ??= string.Create(
             CultureInfo.InvariantCulture,
-            $"{(CountKey is null ? Count ?? 0 : -1)}\n{string.Join('\n', Patterns)}"
+            $"{(CountKey is null ? Count ?? 0 : -1)}{Mark}\n{string.Join('\n', Patterns)}"
         );
+
+    private string Mark => IsAcross ? AcrossMark : "";
 
     /// <summary>Reads <see cref="Text"/>.</summary>
     public static KeySet Parse(string text)
     {
         var lines = text.Split('\n');
         ImmutableArray<KeyPattern> all = [.. lines.Skip(1).Select(KeyPattern.Parse)];
-        var count = int.Parse(lines[0], CultureInfo.InvariantCulture);
-        return count < 0 ? new(all[1..], null, all[0]) : new(all, count > 0 ? count : null, null);
+        var number = lines[0].Replace(AcrossMark, "", StringComparison.Ordinal);
+        var count = int.Parse(number, CultureInfo.InvariantCulture);
+        KeySet set =
+            count < 0 ? new(all[1..], null, all[0]) : new(all, count > 0 ? count : null, null);
+        return number == lines[0] ? set : set.Across();
     }
 
     /// <summary>Reads the value of a count key. Returns -1 if the value is not valid.</summary>
@@ -65,6 +76,10 @@ internal sealed class KeySet
             ? Math.Max(count, -1)
             : -1;
     }
+
+    /// <summary>Returns the same set with <see cref="IsAcross"/>.</summary>
+    public KeySet Across() =>
+        new(CountKey is null ? Patterns : Patterns[1..], Count, CountKey) { IsAcross = true };
 
     /// <summary>Returns the pattern that matches a key. Null if the key belongs to no set.</summary>
     public KeyPattern? PatternOf(ReadOnlySpan<byte> key)
@@ -112,6 +127,10 @@ internal sealed class KeySet
 
         return new KvKey(key.ToArray());
     }
+
+    /// <summary>Returns the keys of a set, without its parts.</summary>
+    public IEnumerable<KvKey> NamedKeysOf(KvKey anchor) =>
+        Patterns.SkipLast(Parts is null ? 0 : 1).Select(pattern => KeyOf(pattern, anchor.Span));
 
     /// <summary>Returns the length of a tenant's prefix in a key. 0 if there is none.</summary>
     public int TenantLength(ReadOnlySpan<byte> key) =>

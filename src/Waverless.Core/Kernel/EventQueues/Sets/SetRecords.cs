@@ -15,6 +15,9 @@ internal enum SetRecord : byte
     /// <summary>A <see cref="SetMember"/>.</summary>
     Member = (byte)'m',
 
+    /// <summary>A <see cref="SetMember"/> of a set across partitions, under its anchor and key.</summary>
+    DistantMember = (byte)'d',
+
     /// <summary>An empty record that exists while the event of a key's removal waits.</summary>
     Removal = (byte)'r',
 }
@@ -35,14 +38,33 @@ internal static class SetRecords
         return new KvKey((byte[])[.. Prefix, .. hash, (byte)kind, .. key.Span]);
     }
 
+    /// <summary>Returns the key of the member record of a data key, or of a prefix of data keys.</summary>
+    public static KvKey MemberKeyOf(KeySet set, KvKey anchor, KvKey key)
+    {
+        if (!set.IsAcross)
+        {
+            return KeyOf(set, SetRecord.Member, key);
+        }
+
+        Span<byte> length = stackalloc byte[sizeof(int)];
+        BinaryPrimitives.WriteInt32LittleEndian(length, anchor.Span.Length);
+        return new KvKey((byte[])[.. MembersOf(set).Span, .. length, .. anchor.Span, .. key.Span]);
+    }
+
+    /// <summary>Returns the prefix of all member records of a declaration.</summary>
+    public static KvKey MembersOf(KeySet set) =>
+        KeyOf(set, set.IsAcross ? SetRecord.DistantMember : SetRecord.Member, default);
+
     /// <summary>Returns a record for a store with other revisions. The next write compares the set.</summary>
     public static KvEntry WithoutRevision(KvEntry record) =>
-        (SetRecord)record.Key.Span[Prefix.Length + sizeof(ulong)] switch
+        KindOf(record.Key) switch
         {
-            SetRecord.Member when SetMember.Decode(record.Value.Span) is { } member => record with
-            {
-                Value = (member with { Revision = 1 }).Encode(),
-            },
+            SetRecord.Member
+            or SetRecord.DistantMember when SetMember.Decode(record.Value.Span) is { } member =>
+                record with
+                {
+                    Value = (member with { Revision = 1 }).Encode(),
+                },
             SetRecord.Header when SetHeader.SetOf(record.Value.Span) is { } set => record with
             {
                 Value = (SetHeader.Decode(record.Value.Span) with { Stamp = 0 }).Encode(set),
@@ -50,8 +72,26 @@ internal static class SetRecords
             _ => record,
         };
 
-    public static KvKey DataKeyOf(KvKey record) =>
-        new(record.Utf8[(Prefix.Length + sizeof(ulong) + 1)..]);
+    /// <summary>Returns the key that a record describes.</summary>
+    public static KvKey DataKeyOf(KvKey record) => Split(record).Key;
+
+    /// <summary>Returns the key in whose partition a record is stored.</summary>
+    public static KvKey HomeKeyOf(KvKey record) => Split(record).Home;
+
+    private static SetRecord KindOf(KvKey record) =>
+        (SetRecord)record.Span[Prefix.Length + sizeof(ulong)];
+
+    private static (KvKey Home, KvKey Key) Split(KvKey record)
+    {
+        var rest = record.Utf8[(Prefix.Length + sizeof(ulong) + 1)..];
+        if (KindOf(record) != SetRecord.DistantMember)
+        {
+            return (new(rest), new(rest));
+        }
+
+        var end = sizeof(int) + BinaryPrimitives.ReadInt32LittleEndian(rest.Span);
+        return (new(rest[sizeof(int)..end]), new(rest[end..]));
+    }
 }
 
 /// <summary>The state of a set that has at least one key.</summary>

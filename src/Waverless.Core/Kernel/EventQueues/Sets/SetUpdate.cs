@@ -9,8 +9,15 @@ namespace Waverless.Events;
 /// <remarks>
 /// The records describe the set at the revision of the event, although the data can be newer. A large update
 /// takes several commits, and can be repeated after any of them. Only the last commit starts functions.
+/// The commits of different partitions have no order, so a set across partitions is compared with the present
+/// data before it counts as complete. Its revisions are compared only with those of the same key.
 /// </remarks>
-internal sealed partial class SetUpdate(EventParts parts, SetStore store, PendingEvent pending)
+internal sealed partial class SetUpdate(
+    EventParts parts,
+    SetStore store,
+    PresentKeys present,
+    PendingEvent pending
+)
 {
     private readonly SetChanges _changes = SetChanges.Decode(pending.Record.Payload);
     private SetHeader _header;
@@ -34,11 +41,7 @@ internal sealed partial class SetUpdate(EventParts parts, SetStore store, Pendin
 
     private bool HasAllKeys => _header.Members >= NeededMembers;
 
-    /// <summary>The keys of the set, without its parts.</summary>
-    private IEnumerable<KvKey> NamedKeys =>
-        Keys
-            .Patterns.SkipLast(Keys.Parts is null ? 0 : 1)
-            .Select(pattern => Keys.KeyOf(pattern, Anchor.Span));
+    private IEnumerable<KvKey> NamedKeys => Keys.NamedKeysOf(Anchor);
 
     /// <param name="stamp">A value that changes whenever the trigger may have been absent.</param>
     public async ValueTask ApplyAsync(ulong stamp)
@@ -47,8 +50,7 @@ internal sealed partial class SetUpdate(EventParts parts, SetStore store, Pendin
         var hasPuts = _changes.Items.Exists(change => change.IsPut);
         if (hasPuts && _header.Stamp != stamp)
         {
-            await AddUnrecordedAsync();
-            await DropAbsentAsync();
+            await (Keys.IsAcross ? CompareAcrossAsync() : CompareAsync());
             _header.Stamp = stamp;
         }
 
@@ -68,7 +70,7 @@ internal sealed partial class SetUpdate(EventParts parts, SetStore store, Pendin
 
         if (hasPuts && HasAllKeys && !_header.IsComplete)
         {
-            await DropAbsentAsync();
+            await (Keys.IsAcross ? CompareAcrossAsync() : DropAbsentAsync());
             if (HasAllKeys)
             {
                 _header.IsComplete = true;
@@ -111,7 +113,7 @@ internal sealed partial class SetUpdate(EventParts parts, SetStore store, Pendin
         var (after, count) = (before, _header.Count);
         foreach (var change in changes)
         {
-            if (change.CanRemove)
+            if (change.CanRemove && !Keys.IsAcross)
             {
                 var removal = SetRecords.KeyOf(Keys, SetRecord.Removal, change.Key);
                 store.Commit.DeleteIfRevision(removal.Span, Revision, KeyArea.System);
@@ -158,6 +160,42 @@ internal sealed partial class SetUpdate(EventParts parts, SetStore store, Pendin
             )
             {
                 await CorrectAsync(change.Key, member, null);
+            }
+        }
+    }
+
+    private async ValueTask CompareAsync()
+    {
+        await AddUnrecordedAsync();
+        await DropAbsentAsync();
+    }
+
+    /// <summary>Records the keys that exist now. Their earlier changes then have no effect.</summary>
+    private async ValueTask CompareAcrossAsync()
+    {
+        var found = 0L;
+        await foreach (var (key, member, count) in present.OfSetAsync(Keys, Anchor))
+        {
+            found++;
+
+            // A complete set keeps its revisions, so that a deletion that is on its way still ends it.
+            var known = await FindAsync(key);
+            if (known is null || !_header.IsComplete)
+            {
+                await CorrectAsync(key, known, member, count);
+            }
+        }
+
+        if (found == _header.Members)
+        {
+            return;
+        }
+
+        await foreach (var key in MemberKeysAsync())
+        {
+            if (await FindAsync(key) is { } member && !await present.ExistsAsync(key))
+            {
+                await CorrectAsync(key, member, null);
             }
         }
     }
@@ -254,9 +292,7 @@ internal sealed partial class SetUpdate(EventParts parts, SetStore store, Pendin
         if (Keys.Parts is { } pattern)
         {
             var prefix = Keys.KeyOf(pattern, Anchor.Span, isPrefix: true);
-            await foreach (
-                var record in store.KeysAsync(SetRecords.KeyOf(Keys, SetRecord.Member, prefix))
-            )
+            await foreach (var record in store.KeysAsync(MemberKeyOf(prefix)))
             {
                 if (
                     SetRecords.DataKeyOf(record) is var key
@@ -289,6 +325,11 @@ internal sealed partial class SetUpdate(EventParts parts, SetStore store, Pendin
     /// <summary>Returns whether a key is absent, although no commit since a revision removed it.</summary>
     private async ValueTask<bool> IsGoneAsync(KvKey key, ulong since)
     {
+        if (Keys.IsAcross)
+        {
+            return !await present.ExistsAsync(key);
+        }
+
         // The key is read first, so that a concurrent deletion is found by the second read.
         var removal = SetRecords.KeyOf(Keys, SetRecord.Removal, key);
         return !(await store.ReadAsync(key, KeyArea.Data)).Found
@@ -296,7 +337,9 @@ internal sealed partial class SetUpdate(EventParts parts, SetStore store, Pendin
     }
 
     private async ValueTask<SetMember?> FindAsync(KvKey key) =>
-        SetMember.Decode(await store.GetAsync(SetRecords.KeyOf(Keys, SetRecord.Member, key)));
+        SetMember.Decode(await store.GetAsync(MemberKeyOf(key)));
+
+    private KvKey MemberKeyOf(KvKey key) => SetRecords.MemberKeyOf(Keys, Anchor, key);
 
     /// <summary>Applies a change that happened before the event's commit.</summary>
     private ValueTask CorrectAsync(KvKey key, SetMember? before, SetMember? after, int count = -1)
@@ -313,7 +356,7 @@ internal sealed partial class SetUpdate(EventParts parts, SetStore store, Pendin
             return;
         }
 
-        store.Set(SetRecords.KeyOf(Keys, SetRecord.Member, key), after?.Encode() ?? []);
+        store.Set(MemberKeyOf(key), after?.Encode() ?? []);
         _header.Members += (after is null ? 0 : 1) - (before is null ? 0 : 1);
         var isCount = Keys.CountKey is not null && key == Anchor;
         if (_header.CheckMs != 0 && (after is null || (isCount && count > _header.Count)))

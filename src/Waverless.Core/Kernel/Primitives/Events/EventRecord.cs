@@ -46,6 +46,13 @@ public sealed record EventRecord
         init => _rare = ReferenceEquals(value, Timing) ? _rare : _rare with { Timing = value };
     }
 
+    /// <summary>Id of the only node that may run this copy of an event. 0 if it is no such copy.</summary>
+    internal uint Node
+    {
+        get => _rare.Node;
+        init => _rare = value == Node ? _rare : _rare with { Node = value };
+    }
+
     /// <summary>Creation time in Unix milliseconds, according to the store's clock.</summary>
     public long CreatedMs { get; init; }
 
@@ -183,9 +190,10 @@ public sealed record EventRecord
         string? LastError,
         EventId? Source,
         ImmutableArray<EventError> Errors,
-        string? StackTrace
+        string? StackTrace,
+        uint Node
     )
     {
-        public static readonly Rare None = new(null, 0, null, null, [], null);
+        public static readonly Rare None = new(null, 0, null, null, [], null, 0);
     }
 }

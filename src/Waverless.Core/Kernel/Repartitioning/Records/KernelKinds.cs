@@ -31,7 +31,7 @@ internal static class KernelKinds
             IMovableKind
     {
         public override RecordClaim ClaimOf(RecordOwner owner, KvEntry record) =>
-            new(owner.OwnsKey(SetRecords.DataKeyOf(record.Key).Span));
+            new(owner.OwnsKey(SetRecords.HomeKeyOf(record.Key).Span));
 
         public override void Import(Commit commit, KvEntry record) =>
             base.Import(commit, SetRecords.WithoutRevision(record));
@@ -40,7 +40,7 @@ internal static class KernelKinds
             RecordPlacement placement,
             KvKey key,
             KvEntry? entry
-        ) => new([placement.To(placement.PartitionOf(SetRecords.DataKeyOf(key).Span), key, entry)]);
+        ) => new([placement.To(placement.PartitionOf(SetRecords.HomeKeyOf(key).Span), key, entry)]);
     }
 
     private sealed class LockKind() : RecordKind(LockRecord.PrefixText, RecordExport.None, null)

@@ -19,6 +19,11 @@ internal static class EventFields
     /// <summary>The expiry time in Unix milliseconds (8 bytes).</summary>
     private const int Expiry = 20;
 
+    /// <summary>The id of the only node that may run the event (4 bytes).</summary>
+    private const int Node = 21;
+
+    private const int Required = (1 << PartitionKey) | (1 << Debounce) | (1 << Node);
+
     /// <summary>Writes the fields, and returns their length. An empty span only measures them.</summary>
     public static int Write(Span<byte> to, EventRecord record)
     {
@@ -43,13 +48,19 @@ internal static class EventFields
                 break;
         }
 
+        if (record.Node != 0)
+        {
+            BinaryPrimitives.WriteUInt32LittleEndian(value, record.Node);
+            fields.Write(Node, value[..sizeof(uint)]);
+        }
+
         ContextCodec.Write(ref fields, record.Context);
         return fields.Length;
     }
 
     public static bool TryRead(ReadOnlySpan<byte> encoded, ref EventFrame frame)
     {
-        if (ContextCodec.Decode(encoded, (1 << PartitionKey) | (1 << Debounce)) is not { } context)
+        if (ContextCodec.Decode(encoded, Required) is not { } context)
         {
             return false;
         }
@@ -82,7 +93,10 @@ internal static class EventFields
                         BinaryPrimitives.ReadUInt32LittleEndian(value[5..])
                     );
                     break;
-                case Debounce:
+                case Node when value.Length == sizeof(uint):
+                    frame.Node = BinaryPrimitives.ReadUInt32LittleEndian(value);
+                    break;
+                case Debounce or Node:
                     return false;
             }
         }
@@ -101,4 +115,5 @@ internal struct EventFrame
     public EventFlags Flags;
     public string? PartitionKey;
     public EventTiming? Timing;
+    public uint Node;
 }

@@ -151,6 +151,7 @@ internal static class EventRecordCodec
                 Flags = frame.Flags,
                 PartitionKey = frame.PartitionKey,
                 Timing = frame.Timing,
+                Node = frame.Node,
                 Errors = errors,
                 StackTrace = stackTrace,
             };
@@ -160,11 +161,10 @@ internal static class EventRecordCodec
     private static byte Prepare(ref EventRecord record)
     {
         var (context, hasState) = (record.Context, EarlierEventVersions.HasState(record));
-        if (
-            context.PrefersTags
-                ? hasState || record.Timing is not null || !context.Baggage.IsEmpty
-                : context.Baggage.NeedsTags || record.Timing is ExpiryTiming
-        )
+        var hasTags = context.PrefersTags
+            ? hasState || record.Timing is not null || !context.Baggage.IsEmpty
+            : context.Baggage.NeedsTags || record.Timing is ExpiryTiming;
+        if (hasTags || record.Node != 0)
         {
             return VersionWithTags;
         }
