@@ -1,3 +1,4 @@
+using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Kv;
 
@@ -9,6 +10,20 @@ namespace Waverless.Simulation;
 [ExpectsLog(Faults.Store, LogId.EventFailed)]
 public sealed class DeterminismTests
 {
+    [Fact]
+    public void A_cancelled_wait_continues_on_the_scheduler_of_its_caller()
+    {
+        var sim = new Sim();
+        sim.Run(async () =>
+        {
+            using var stop = new CancellationTokenSource();
+            var never = new TaskCompletionSource().Task;
+            var waiting = never.EndsWithinAsync(TimeSpan.FromHours(1), sim.Time, stop.Token);
+            stop.Cancel();
+            Assert.False(await waiting);
+        });
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(7)]

@@ -64,8 +64,14 @@ internal static class TaskWaitExtensions
     {
         if (!task.IsCompleted)
         {
-            using var ended = CancellationTokenSource.CreateLinkedTokenSource(ct);
-            await Task.WhenAny(task, Task.Delay(timeout, time, ended.Token));
+            // A delay that its token cancels would continue on the thread pool.
+            var stopped = new TaskCompletionSource();
+            using var ended = new CancellationTokenSource();
+            using var registration = ct.UnsafeRegister(
+                static state => ((TaskCompletionSource)state!).TrySetResult(),
+                stopped
+            );
+            await Task.WhenAny(task, Task.Delay(timeout, time, ended.Token), stopped.Task);
             ended.Cancel();
         }
 
