@@ -19,7 +19,8 @@ public sealed class AttributeMatrixTests
     private static readonly Dictionary<string, string?> Examples = new()
     {
         ["Affinity('gpu', NodesMax = 2)"] = "Affinity(['gpu'], 2)",
-        ["AllKeysTrigger('p_{id}_{n}', Count = 2)"] = "OnAllParts('p_{id}_{n}', 2)",
+        ["AllKeysTrigger('p_{id}_{n}', Count = 2, AcrossPartitions = true)"] =
+            "OnAllParts('p_{id}_{n}', 2).KeysAcrossPartitions()",
         ["Batch(5, 10)"] = "Batch(5, Ms(10))",
         ["Debounce(10, 20)"] = "Debounce(Ms(10), Ms(20))",
         ["Deletes('a', 'b')"] = "Deletes('a').Deletes('b')",

@@ -80,7 +80,7 @@ internal sealed class EventRequests(
                 );
             }
 
-            if (EveryNodeStage.NeedsCopies(function, pending.Record))
+            if (!EveryNodeStage.MayRunOn(parts.Settings.NodeId, function, pending.Record))
             {
                 return PeerCodec.Refuse(
                     Refusal.Types.Code.NotReady,

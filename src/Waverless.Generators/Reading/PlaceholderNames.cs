@@ -45,7 +45,8 @@ internal sealed class PlaceholderNames
         var place = Names.LocationOf(set, method);
         var patterns = SettingsReader.Texts(set).ToList();
         var counts = set
-            .NamedArguments.Select(named => named.Value.Value)
+            .NamedArguments.Where(named => named.Key is "Count" or "CountKey")
+            .Select(named => named.Value.Value)
             .OfType<object>()
             .ToList();
         var all = new List<List<string?>>();

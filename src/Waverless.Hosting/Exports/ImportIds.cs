@@ -87,8 +87,9 @@ internal sealed class ImportIds(ScopeStore store) : IDisposable
         return record with
         {
             Source = isOfSet || _taken.Contains(line.Number) ? null : record.Source,
-            KeyRevision =
-                record.Kind.IsKeyChange() && !isOfSet ? await FindKeyRevisionAsync(item) : 0,
+            KeyRevision = isOfSet
+                ? SetRecords.ImportedRevisionOf(record)
+                : await FindKeyRevisionAsync(item),
 
             // With a depth, the id of a timer's event is compared with the new revisions of markers.
             Cascade = new(0, 0, 0, record.Kind == EventKind.Timer ? 0 : record.Cascade.Depth),
@@ -97,7 +98,12 @@ internal sealed class ImportIds(ScopeStore store) : IDisposable
 
     private async ValueTask<ulong> FindKeyRevisionAsync(WorkItem item)
     {
-        var (home, key) = (item.Target.Partition, new KvKey(item.Event!.Key));
+        if (!item.Event!.Kind.IsKeyChange())
+        {
+            return 0;
+        }
+
+        var (home, key) = (item.Target.Partition, new KvKey(item.Event.Key));
         if (item.IsKeyCurrent is { } isCurrent)
         {
             var app = await store.FindAppAsync(home.App);

@@ -5,6 +5,7 @@ using Waverless.Functions;
 using Waverless.Hosting;
 using Waverless.Permissions;
 using Waverless.Runtime.Managed;
+using Waverless.Splitting;
 using Waverless.Tenancy;
 using Waverless.Tools;
 
@@ -12,9 +13,11 @@ namespace Waverless.AspNetCore.Partitions;
 
 public sealed class AppSettingsTests
 {
-    /// <summary>Keys for sandboxes and processes. A .NET function runs in its host.</summary>
+    /// <summary>Keys for uploads, sandboxes and processes. A .NET function runs in its host.</summary>
     private static readonly string[] NotApplicable =
     [
+        "drain",
+        "sync",
         "instance",
         "env",
         "config",
@@ -87,6 +90,13 @@ public sealed class AppSettingsTests
             "backlog_per_key",
             nameof(FunctionBuilder.BacklogPerKey),
             nameof(FunctionAttribute.BacklogPerKey)
+        ),
+        ("split", nameof(FunctionSplitExtensions.SplitsInput), nameof(SplitAttribute)),
+        ("gather", nameof(FunctionSplitExtensions.GathersFrom), nameof(GatherAttribute)),
+        (
+            "every_node",
+            nameof(FunctionBuilder.RunsOnEveryNode),
+            nameof(AffinityAttribute.EveryNode)
         ),
         ("timer", nameof(FunctionBuilder.Timer), nameof(TimerAttribute)),
         ("tenants", nameof(FunctionTenantExtensions.EachTenant), nameof(EachTenantAttribute)),

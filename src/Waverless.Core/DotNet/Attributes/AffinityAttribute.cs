@@ -34,9 +34,11 @@ public sealed class AffinityAttribute(params string[] tags) : Attribute, IInheri
     {
         var function = target.IfUnset(nameof(FunctionBuilder.Affinity));
         function?.Affinity([.. Tags ?? []], _nodesMax, NodeIds);
-        if (EveryNode)
+
+        // A nearer affinity replaces the attribute of a class. For a method, it replaces only the nodes.
+        if (EveryNode && (function is not null || !target.IsOfClass))
         {
-            function?.RunsOnEveryNode();
+            target.Function.RunsOnEveryNode();
         }
     }
 }

@@ -14,18 +14,24 @@ internal sealed partial class EveryNodeStage(EventParts parts, IEventPlacer? pla
         new(InvocationResult.Completed(), CompletionCommitted: false)
     );
 
-    public static bool NeedsCopies(DeployedFunction function, EventRecord record) =>
-        function.Manifest.IsOnEveryNode && record.Kind.IsKeyChange() && record.Node == 0;
+    /// <summary>Returns false for an event that needs copies, and for the copy of another node.</summary>
+    public static bool MayRunOn(uint node, DeployedFunction function, EventRecord record) =>
+        !function.Manifest.IsOnEveryNode || !record.Kind.IsKeyChange() || record.Node == node;
 
-    public override bool AppliesTo(DeployedFunction function) =>
-        placer is not null && function.Manifest.IsOnEveryNode;
+    public override bool AppliesTo(DeployedFunction function) => function.Manifest.IsOnEveryNode;
 
     public override bool AppliesTo(in EventWork work) => work.Event.Record.Kind.IsKeyChange();
 
     public override ValueTask<EarlyEnd?> EnterAsync(EventWork work)
     {
         var record = work.Event.Record;
-        if (placer!.NodesOf(work.Function) is not { } nodes)
+        if (placer is null)
+        {
+            // A single node can have the copies of a cluster whose data it has imported.
+            return record.Node == 0 ? default : Drop(work);
+        }
+
+        if (placer.NodesOf(work.Function) is not { } nodes)
         {
             return new(EarlyEnd.Later);
         }
@@ -35,13 +41,7 @@ internal sealed partial class EveryNodeStage(EventParts parts, IEventPlacer? pla
             return nodes.Count == 0 ? new(EarlyEnd.Later) : CopyAsync(work, nodes);
         }
 
-        if (nodes.Contains(new(record.Node)))
-        {
-            return default;
-        }
-
-        LogDropped(parts.Logger, work.Event.Id, work.Function.Address, record.Node);
-        return new(Dropped);
+        return nodes.Contains(new(record.Node)) ? default : Drop(work);
     }
 
     [LoggerMessage(
@@ -55,6 +55,12 @@ internal sealed partial class EveryNodeStage(EventParts parts, IEventPlacer? pla
         FunctionAddress function,
         uint node
     );
+
+    private ValueTask<EarlyEnd?> Drop(in EventWork work)
+    {
+        LogDropped(parts.Logger, work.Event.Id, work.Function.Address, work.Event.Record.Node);
+        return new(Dropped);
+    }
 
     private async ValueTask<EarlyEnd?> CopyAsync(EventWork work, List<NodeId> nodes)
     {

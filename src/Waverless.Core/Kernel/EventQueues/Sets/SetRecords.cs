@@ -72,6 +72,14 @@ internal static class SetRecords
             _ => record,
         };
 
+    /// <summary>Returns the key revision of an imported change. 0 stands for its new position.</summary>
+    /// <remarks>
+    /// That position says nothing about a key of another partition. Such a change counts as newer than the
+    /// imported members, and as older than the imported keys.
+    /// </remarks>
+    public static ulong ImportedRevisionOf(EventRecord change) =>
+        SetChanges.Decode(change.Payload).Target.Keys.IsAcross ? 2u : 0;
+
     /// <summary>Returns the key that a record describes.</summary>
     public static KvKey DataKeyOf(KvKey record) => Split(record).Key;
 
