@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Mvc;
 using Waverless.AspNetCore.Functions;
 using Waverless.Runtime;
+using Waverless.Runtime.Managed;
 
 namespace Waverless.AspNetCore.Endpoints;
 
@@ -13,6 +14,14 @@ internal static class BindingRules
     /// <exception cref="InvalidOperationException">A parameter cannot be bound.</exception>
     public static void Check(OwnRoute route, bool hasSignIn)
     {
+        if (route.Splits && FindBesideBody(route) is { } value)
+        {
+            throw route.Invalid(
+                $"splits its input, so its parts cannot get '{value.Name}' from the request. Remove the "
+                    + "parameter, and read settings from a key."
+            );
+        }
+
         foreach (var field in route.Declared.Parameters.Where(one => one.Part == RequestPart.Form))
         {
             if (route.Declared.HasOnlyGet)
@@ -54,6 +63,12 @@ internal static class BindingRules
             );
         }
     }
+
+    // A single text parameter is described as part of the query, but also receives the body.
+    private static EndpointParameter? FindBesideBody(OwnRoute route) =>
+        route.Declared.Parameters is [{ Part: RequestPart.Query }]
+            ? null
+            : route.Declared.Parameters.LastOrDefault(one => one.Part is not null);
 
     private static bool IsMarkedAsBody(OwnRoute route) =>
         route.Declared.Method?.GetParameters().Any(one => one.IsDefined(typeof(FromBodyAttribute)))

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using System.Text.Unicode;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Compatibility;
@@ -69,6 +70,9 @@ internal static class WebPayload
             : json;
     }
 
+    private static bool IsUtf8(in ReadOnlySequence<byte> bytes, string decoded) =>
+        !decoded.Contains('\uFFFD', StringComparison.Ordinal) || Utf8.IsValid(bytes.ToArray());
+
     private static bool IsResponseIgnored(FunctionContext context) =>
         context.Call.Event is { } cause && JobTag.Of(cause) is null;
 
@@ -104,7 +108,13 @@ internal static class WebPayload
         var bytes = context.Payload.Bytes;
         if (!IsRequest(context))
         {
-            return Encoding.UTF8.GetString(bytes);
+            var text = Encoding.UTF8.GetString(bytes);
+            return context.Call.Function.IsStage && !IsUtf8(bytes, text)
+                ? throw new InvocationRefusedException(
+                    InvocationStatus.BadPayload,
+                    $"The input of '{context.Call.Address}' is not valid UTF-8. Convert it, or read bytes."
+                )
+                : text;
         }
 
         var encoding =

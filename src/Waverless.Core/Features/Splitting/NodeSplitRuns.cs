@@ -1,3 +1,4 @@
+using System.Collections.Specialized;
 using System.Globalization;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
@@ -124,13 +125,14 @@ internal sealed class NodeSplitRuns(
         CancellationToken ct
     )
     {
-        if (FindUnsupported(request) is { } rejection)
+        var query = HttpUtility.ParseQueryString(request.HttpHead?.Query ?? "");
+        if (FindUnsupported(request, query) is { } rejection)
         {
             return rejection;
         }
 
         var function = request.Function.ToString();
-        var name = HttpUtility.ParseQueryString(request.HttpHead?.Query ?? "")["run"];
+        var name = query["run"];
         var options = new MessageOptions
         {
             FairnessKey = request.FairnessKey,
@@ -151,7 +153,7 @@ internal sealed class NodeSplitRuns(
             var json = JsonSerializer.SerializeToUtf8Bytes(run, SplitJson.Default.SplitRun);
             return InvocationResult.Completed(json, "application/json") with
             {
-                Head = new(run.HasEnded ? 200 : 202, []),
+                Head = new(HttpStatusOf(run), []),
             };
         }
         catch (InvocationRefusedException refused)
@@ -177,7 +179,19 @@ internal sealed class NodeSplitRuns(
             $"{bootId:x}-{Interlocked.Increment(ref _lastRun)}"
         );
 
-    private static InvocationResult? FindUnsupported(InvocationRequest request) =>
+    private static int HttpStatusOf(SplitRun run) =>
+        run.State switch
+        {
+            SplitRunState.Succeeded => 200,
+            SplitRunState.Cancelled => 409,
+            SplitRunState.Failed => 500,
+            _ => 202,
+        };
+
+    private static InvocationResult? FindUnsupported(
+        InvocationRequest request,
+        NameValueCollection query
+    ) =>
         request switch
         {
             { IdempotencyKey: not null } => InvocationResult.Fail(
@@ -189,6 +203,18 @@ internal sealed class NodeSplitRuns(
                 $"'{request.Function}' splits its input, so its endpoint filters cannot run. Use an "
                     + "authorization policy, or call ISplitRuns.StartAsync from an endpoint of the host."
             ),
+            { Payload.ContentType: { } type }
+                when type.StartsWith("multipart/", StringComparison.OrdinalIgnoreCase) =>
+                InvocationResult.Fail(
+                    InvocationStatus.BadPayload,
+                    $"'{request.Function}' splits its input, and takes no form. Send the file as the body."
+                ),
+            _ when query.AllKeys.Any(name => name is not ("run" or "wait")) =>
+                InvocationResult.Fail(
+                    InvocationStatus.BadPayload,
+                    $"'{request.Function}' splits its input, and its parts get no query parameters; expected "
+                        + "only 'run' and 'wait'. Let the function read its settings from a key."
+                ),
             _ => null,
         };
 

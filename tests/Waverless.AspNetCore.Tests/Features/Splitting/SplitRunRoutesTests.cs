@@ -191,7 +191,8 @@ public sealed class SplitRunRoutesTests
             input,
             Ct
         );
-        response.EnsureSuccessStatusCode();
+        var fails = text.Contains("bad", StringComparison.Ordinal);
+        Assert.Equal(fails ? 500 : 200, (int)response.StatusCode);
     }
 
     private static async Task<JsonElement> GetAsync(WebNode node, string path)

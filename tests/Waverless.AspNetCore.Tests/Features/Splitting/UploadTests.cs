@@ -80,6 +80,7 @@ public sealed class UploadTests
 
     [Theory]
     [InlineData("?run=a_b", 1, null, HttpStatusCode.BadRequest)]
+    [InlineData("?min=5", 1, null, HttpStatusCode.BadRequest)]
     [InlineData("", InputMax + 1, null, HttpStatusCode.RequestEntityTooLarge)]
     [InlineData("", 1, "once", HttpStatusCode.BadRequest)]
     public async Task An_upload_that_cannot_be_split_starts_no_run(
@@ -108,6 +109,49 @@ public sealed class UploadTests
                 .ListAsync("app/map", Ct)
                 .ToListAsync(Ct)
         );
+    }
+
+    [Fact]
+    public async Task A_form_is_refused()
+    {
+        await using var node = await StartAsync();
+        using var form = new MultipartFormDataContent { { new StringContent("a\n"), "file", "a" } };
+
+        using var response = await node.Client.PostAsync("/app/map", form, Ct);
+
+        Assert.Contains("takes no form", await response.Content.ReadAsStringAsync(Ct));
+    }
+
+    [Fact]
+    [ExpectsLog(Faults.Functions)]
+    public async Task Input_that_is_not_UTF8_fails_the_run_of_a_function_that_takes_text()
+    {
+        await using var node = await StartAsync();
+        using var latin = new ByteArrayContent(Encoding.Latin1.GetBytes("café\n"));
+
+        using var response = await node.Client.PostAsync("/app/map?wait=cascade", latin, Ct);
+
+        Assert.Equal(HttpStatusCode.InternalServerError, response.StatusCode);
+        var run = (await response.Content.ReadFromJsonAsync<SplitRun>(Ct))!;
+        Assert.Contains("not valid UTF-8", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_parameter_that_no_part_can_get_stops_the_start()
+    {
+        var error = await Assert.ThrowsAnyAsync<Exception>(() =>
+            WebNode.StartAsync(waverless =>
+                waverless
+                    .UseDefaults("1.3")
+                    .AddFunction(
+                        "app/map",
+                        (byte[] part, int min = 1) => { },
+                        f => f.Post().SplitsInput()
+                    )
+            )
+        );
+
+        Assert.Contains("cannot get 'min'", error.Message, StringComparison.Ordinal);
     }
 
     private static Task<WebNode> StartAsync() =>

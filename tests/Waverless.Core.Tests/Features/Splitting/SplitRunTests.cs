@@ -229,7 +229,7 @@ public sealed class SplitRunTests
 
             Assert.Equal(("reduce", 0), (run.FailedFunction, run.FailedPart));
             Assert.EndsWith(
-                "Raise the number of shares, or 'limits: body'.",
+                "Raise the number of shares if it has many keys, or 'limits: body'.",
                 run.Error,
                 StringComparison.Ordinal
             );

@@ -69,6 +69,34 @@ public sealed class SplitSimulationTests(ITestOutputHelper output)
             );
     }
 
+    [Fact]
+    public void Uploads_wait_for_a_worker_that_is_down_and_small_ones_use_all_workers()
+    {
+        var sim = new ClusterSim();
+        WordCount.Declare(sim.App("words"));
+        sim.Run(async () =>
+        {
+            await sim.ConvergedAsync();
+            sim.Crash(3);
+            await sim.Loop.DelayAsync(10);
+            var names = Enumerable.Range(0, 12).Select(number => $"run{number}").ToList();
+            var uploads = names.ConvertAll(name =>
+                sim.Nodes[1].StartAsync(WordCount.StreamOf("a b\n"), name)
+            );
+            await sim.Loop.DelayAsync(10);
+            await sim.BootAsync(3);
+            await Task.WhenAll(uploads);
+
+            foreach (var name in names)
+            {
+                await sim.Nodes[1].AssertCountedAsync(await sim.Nodes[1].WaitAsync(name), "a b\n");
+            }
+
+            var maps = sim.Attempts.Where(run => run.Function == WordCount.Map);
+            Assert.True(maps.DistinctBy(run => run.Node).Count() > 1);
+        });
+    }
+
     [DeepRunFact]
     public void The_messages_for_a_part_do_not_grow_with_the_workers()
     {

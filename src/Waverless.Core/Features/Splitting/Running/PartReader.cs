@@ -33,7 +33,7 @@ internal sealed class PartReader(Stream input, FunctionSplit split)
             if (size == FunctionSplit.SizeMax)
             {
                 throw new InvocationRefusedException(
-                    InvocationStatus.TooLarge,
+                    InvocationStatus.PayloadTooLarge,
                     $"The record at byte {Offset} is longer than {size} bytes. "
                         + "Check the delimiter of 'split'."
                 );

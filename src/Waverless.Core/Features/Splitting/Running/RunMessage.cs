@@ -23,6 +23,9 @@ internal sealed record StageTask
     /// <summary>Number of slots that can contain the share. Null for a part.</summary>
     public int? SourceSlots { get; init; }
 
+    /// <summary>The first of the <see cref="SourceSlots"/>.</summary>
+    public int FirstSourceSlot { get; init; }
+
     /// <summary>The step that gathers the response. Null if there is none.</summary>
     public RunStep? Next { get; init; }
 

@@ -99,9 +99,14 @@ internal readonly struct RunProgress(
         run.State = SplitRunState.Ending;
         run.Outcome = outcome;
         run.ShareBytes = null;
-        run.SlotsLeft = Enumerable.Range(0, run.Current + 1).Max(run.SlotsOf);
+        var slots = Enumerable
+            .Range(0, run.Current + 1)
+            .SelectMany(run.SlotsOf)
+            .Distinct()
+            .ToList();
+        run.SlotsLeft = slots.Count;
         batch.Delete(KvKey.FromString(SplitKeys.Lease(run.Id)));
-        for (var slot = 0; slot < run.SlotsLeft; slot++)
+        foreach (var slot in slots)
         {
             new RunMessage(RunMessageKind.Clean, run.Id) { Slot = slot }.AddTo(batch);
         }

@@ -35,6 +35,9 @@ internal sealed class RunRecord
 
     public required DateTimeOffset StartedAt { get; init; }
 
+    /// <summary>Slot of part 0. It differs between runs, so that small runs use all workers.</summary>
+    public int FirstSlot { get; init; }
+
     public SplitRunState State { get; set; }
 
     /// <summary>The state that follows <see cref="SplitRunState.Ending"/>.</summary>
@@ -71,11 +74,9 @@ internal sealed class RunRecord
         InputBytes = received.InputBytes!.Value;
     }
 
-    /// <summary>Returns the number of slots in which the tasks of a step can run.</summary>
-    public int SlotsOf(int step) =>
-        step == 0
-            ? Math.Min(Steps[0].Total ?? int.MaxValue, SplitKeys.PartSlots)
-            : Steps[step].Total!.Value;
+    /// <summary>Returns the slots in which the tasks of a step can run.</summary>
+    public IEnumerable<int> SlotsOf(int step) =>
+        SplitKeys.Slots(step == 0 ? FirstSlot : 0, SlotCountOf(step));
 
     public StageTask TaskOf(int step, int number, long bytes) =>
         new()
@@ -83,9 +84,10 @@ internal sealed class RunRecord
             Run = Id,
             Function = Steps[step].Function,
             Number = number,
-            Slot = step == 0 ? number % SplitKeys.PartSlots : number,
+            Slot = step == 0 ? (FirstSlot + number) % SplitKeys.PartSlots : number,
             Bytes = bytes,
-            SourceSlots = step == 0 ? null : SlotsOf(step - 1),
+            SourceSlots = step == 0 ? null : SlotCountOf(step - 1),
+            FirstSourceSlot = step == 1 ? FirstSlot : 0,
             Next = Steps.ElementAtOrDefault(step + 1),
             Output = Steps[step].Output is { } pattern
                 ? SplitKeys.Output(pattern, Id.Name, number)
@@ -118,6 +120,11 @@ internal sealed class RunRecord
                     ]
                     : [],
         };
+
+    private int SlotCountOf(int step) =>
+        step == 0
+            ? Math.Min(Steps[0].Total ?? int.MaxValue, SplitKeys.PartSlots)
+            : Steps[step].Total!.Value;
 }
 
 /// <summary>Why a run has failed, with the task that has failed if there is one.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Invocations;
@@ -48,6 +49,7 @@ internal sealed class RunStore(
         {
             Id = new(function.Name, name ?? token, token),
             Source = source,
+            FirstSlot = Shuffle.ShareOf(Encoding.UTF8.GetBytes(token), SplitKeys.PartSlots),
             Steps = [.. steps],
             StartedAt = store.Commits.Now,
         };
@@ -57,7 +59,7 @@ internal sealed class RunStore(
     public async ValueTask<bool> TryAddAsync(RunRecord run, KvBatch batch, CancellationToken ct)
     {
         var key = KeyOf(run.Id.Name);
-        var (earlier, revision) = await ReadAsync(run.Id.Name, ct);
+        var (earlier, revision) = await ReadWhenAvailableAsync(run.Id.Name, ct);
         if (earlier is { State: <= SplitRunState.Ending })
         {
             return false;
@@ -74,7 +76,7 @@ internal sealed class RunStore(
 
         // The condition also fails if an attempt with an unknown result has stored the run.
         return await TryCommitAsync(batch.Set(key, run.Encode()), ct)
-            || (await ReadAsync(run.Id.Name, ct)).Run?.Id == run.Id;
+            || (await ReadWhenAvailableAsync(run.Id.Name, ct)).Run?.Id == run.Id;
     }
 
     public async ValueTask<(RunRecord? Run, ulong Revision)> ReadAsync(
@@ -144,6 +146,31 @@ internal sealed class RunStore(
             message.AddTo(new KvBatch().RequirePresent(KeyOf(message.Run.Name)), options),
             ct
         );
+
+    private async ValueTask<(RunRecord? Run, ulong Revision)> ReadWhenAvailableAsync(
+        string name,
+        CancellationToken ct
+    )
+    {
+        var poll = new Poll(delays, RetryDelays) { Timeout = CommitTimeout };
+
+        // After the timeout, the last read throws the reason.
+        return await poll.RepeatAsync(TryReadAsync, found => found is not null, ct)
+            ?? await ReadAsync(name, ct);
+
+        async ValueTask<(RunRecord?, ulong)?> TryReadAsync()
+        {
+            try
+            {
+                return await ReadAsync(name, ct);
+            }
+            catch (InvocationRefusedException refused)
+                when (refused.Status is InvocationStatus.Unavailable or InvocationStatus.NodeLost)
+            {
+                return null;
+            }
+        }
+    }
 
     private KvKey KeyOf(string name) =>
         SplitKeys.IsName(name)

@@ -28,6 +28,10 @@ internal static class SplitKeys
     public static string NameIn(KeyPattern pattern, ReadOnlySpan<byte> key) =>
         pattern.TryCapture(key, 0, out var name) ? Encoding.UTF8.GetString(key[name]) : "";
 
+    /// <summary>Returns a number of consecutive slots. The slots of parts wrap around.</summary>
+    public static IEnumerable<int> Slots(int first, int count) =>
+        Enumerable.Range(first, count).Select(slot => slot % Math.Max(count, PartSlots));
+
     public static string CoordinatorOf(string function) => $"{function}.run";
 
     public static string SplitterOf(string function) => $"{function}.split";

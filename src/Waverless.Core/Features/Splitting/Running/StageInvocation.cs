@@ -30,7 +30,9 @@ internal sealed class StageInvocation(InvocationHost host, StageTask task, Cance
         var bodyMax = host.Run.Function.Manifest.Limits.Body;
         if (task.Bytes > bodyMax)
         {
-            var advice = task.SourceSlots is null ? "Raise" : "Raise the number of shares, or";
+            var advice = task.SourceSlots is null
+                ? "Raise"
+                : "Raise the number of shares if it has many keys, or";
             await FailRunAsync(
                 $"The input has {task.Bytes} bytes; expected at most {bodyMax}. {advice} 'limits: body'."
             );
@@ -99,9 +101,11 @@ internal sealed class StageInvocation(InvocationHost host, StageTask task, Cance
             );
         }
 
+        // A share can start before the commits of its own partition are durable, and thus visible.
+        await host.ConfirmAsync(ct);
         var entries = new List<KvEntry>();
         var foundBytes = 0L;
-        var groups = Enumerable.Range(0, count).Chunk(ConcurrentReadsMax);
+        var groups = SplitKeys.Slots(task.FirstSourceSlot, count).Chunk(ConcurrentReadsMax);
         foreach (var slots in groups.TakeWhile(_ => foundBytes < task.Bytes))
         {
             var reads = slots.Select(slot => ReadSlotAsync(slot, ScanStoreAsync));
