@@ -160,11 +160,17 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing,
                 .Where(shard => !isReleasing(shard) && MayLoad(shard)),
         ];
 
+    /// <summary>Returns the partitions of which this node has data or events.</summary>
+    /// <remarks>A follower deletes the data of a former owner, but not its events in memory.</remarks>
+    private IEnumerable<PartitionId> Copies() =>
+        parts.Engine.Partitions.Union(parts.Events.InMemory);
+
     /// <summary>Returns the partitions that other nodes own and of which this node has a copy.</summary>
     private IEnumerable<PartitionId> ForeignPartitions() =>
-        parts.Engine.Partitions.Where(partition =>
-            !parts.Owners.IsLocal(partition) && !isReleasing(PartitionOwners.ShardOf(partition))
-        );
+        Copies()
+            .Where(partition =>
+                !parts.Owners.IsLocal(partition) && !isReleasing(PartitionOwners.ShardOf(partition))
+            );
 
     /// <summary>
     /// Returns whether the node should start without a shard. It cannot start without the metadata.
@@ -237,7 +243,7 @@ internal sealed class ShardLoader(LeaseParts parts, Func<int, bool> isReleasing,
         try
         {
             // Discard the events that are still in memory for the partitions that will be reloaded.
-            var copies = parts.Engine.Partitions.Where(id => IsIn(shards, id)).ToList();
+            var copies = Copies().Where(id => IsIn(shards, id)).ToList();
             copies.ForEach(Forget);
             var found = await _timeouts.RunAsync(
                 AllPartitions,

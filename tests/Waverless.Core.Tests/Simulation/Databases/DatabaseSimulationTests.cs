@@ -35,6 +35,10 @@ public sealed class DatabaseSimulationTests(ITestOutputHelper output)
         Assert.NotEqual(0, Run(392086693, SimDatabaseDefect.None).Added);
 
     [DeepRunFact]
+    public void A_former_owner_that_follows_a_partition_drops_its_events() =>
+        Assert.NotEqual(0, Run(28, SimDatabaseDefect.None).Added);
+
+    [DeepRunFact]
     public void Functions_that_continue_before_their_commits_are_stored_leave_no_gaps()
     {
         var begun = 0;

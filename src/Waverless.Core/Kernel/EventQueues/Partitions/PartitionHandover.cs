@@ -15,6 +15,9 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
     /// <summary>Raised before the events of a partition are loaded.</summary>
     public event Action<PartitionId>? Opening;
 
+    /// <summary>The partitions whose events are in memory. The store can lack some of them.</summary>
+    public IEnumerable<PartitionId> InMemory => queues.Inboxes.Select(inbox => inbox.Id);
+
     /// <summary>Loads all partitions that this node owns.</summary>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
     public async Task OpenAllAsync(CancellationToken ct)
