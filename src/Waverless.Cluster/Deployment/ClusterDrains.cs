@@ -116,7 +116,7 @@ internal sealed class ClusterDrains
         var app = begun.App;
         var number = begun.Deployment;
         var timeoutMs = TimeoutMsOf(begun, begun.Active);
-        var poll = new Poll(Delays, CascadeDrains.PollInterval)
+        var poll = new Poll(Delays, CascadeHold.PollInterval)
         {
             Timeout = TimeSpan.FromMilliseconds(timeoutMs),
         };

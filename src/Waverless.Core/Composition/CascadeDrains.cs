@@ -13,9 +13,6 @@ namespace Waverless.Nodes;
 internal sealed class CascadeDrains(NodeFoundation node, EventQueues queues, AppRemover remover)
     : ICascadeDrain
 {
-    /// <summary>Delays between the checks of a drain.</summary>
-    public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(25);
-
     private readonly Lock _lock = new();
     private readonly Dictionary<string, DeployedApp> _held = new(StringComparer.Ordinal);
 
@@ -24,7 +21,7 @@ internal sealed class CascadeDrains(NodeFoundation node, EventQueues queues, App
     {
         string? work = null;
         Hold(app, isFrozen: false);
-        var poll = new Poll(remover.Delays, PollInterval) { Timeout = timeout };
+        var poll = new Poll(remover.Delays, CascadeHold.PollInterval) { Timeout = timeout };
         await poll.UntilAsync(
             async () =>
             {
@@ -46,9 +43,7 @@ internal sealed class CascadeDrains(NodeFoundation node, EventQueues queues, App
         }
     }
 
-    /// <summary>Delays the work that would begin cascades in the active version of an app.</summary>
-    /// <param name="app">Name of the app.</param>
-    /// <param name="isFrozen">Whether the events and calls of running cascades wait too.</param>
+    /// <inheritdoc/>
     public void Hold(string app, bool isFrozen)
     {
         if (Change(app, isHeld: true, isFrozen))
@@ -66,9 +61,7 @@ internal sealed class CascadeDrains(NodeFoundation node, EventQueues queues, App
         }
     }
 
-    /// <summary>Describes unfinished work of an app on this node. Returns null if there is none.</summary>
-    /// <param name="app">Name of the app.</param>
-    /// <param name="empty">Receives the partitions that this node serves and has found empty.</param>
+    /// <inheritdoc/>
     public async Task<string?> FindWorkAsync(string app, List<int> empty)
     {
         if (node.Catalog.GateOf(app).IsChanging)
@@ -105,7 +98,7 @@ internal sealed class CascadeDrains(NodeFoundation node, EventQueues queues, App
         return null;
     }
 
-    /// <summary>Returns the partitions that can have events of an app.</summary>
+    /// <inheritdoc/>
     public IEnumerable<PartitionId> PartitionsOf(string app)
     {
         var count = node.Catalog.Current.Apps.GetValueOrDefault(app)?.Partitions.Count ?? 1;

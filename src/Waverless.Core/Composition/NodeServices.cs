@@ -88,7 +88,7 @@ internal sealed class NodeServices(
 
     public required AppRemover Remover { get; init; }
 
-    public required CascadeDrains Drains { get; init; }
+    public required ICascadeDrain Drains { get; init; }
 
     /// <summary>Pauses and resumes the triggers of this node.</summary>
     public required TriggerSwitch Triggers { get; init; }

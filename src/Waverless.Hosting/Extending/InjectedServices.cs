@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Waverless.Compatibility;
 using Waverless.Hosting.Outputs;
+using Waverless.Hosting.Splitting;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Nodes;
@@ -51,7 +52,9 @@ internal sealed class InjectedServices(
         services.AddSingleton<IWorkSearch>(provider => new NodeSearch(
             provider.GetRequiredService<NodeSource>()
         ));
-        services.AddSingleton<ISplitRuns>(provider => provider.GetRequiredService<Node>().Splits);
+        services.AddSingleton<ISplitRuns>(provider => new DeferredSplitRuns(
+            provider.GetRequiredService<NodeSource>()
+        ));
         services.AddSingleton<IJobs>(provider => Of(provider).Jobs());
         services.AddSingleton<IWorkflows>(provider => Of(provider).Workflows());
         services.AddKeyedSingleton<IKvStore>(

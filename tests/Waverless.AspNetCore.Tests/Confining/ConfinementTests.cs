@@ -44,9 +44,10 @@ public sealed class ConfinementTests
     [Fact]
     public void Every_manifest_key_is_classified()
     {
+        string[] rejected = ["tool", "drain", "every_node", "split", "gather"];
         Assert.Equal(
             ManifestKeys.App.Union(ManifestKeys.Function).Union(ManifestKeys.FunctionV1).Order(),
-            ConfinementCheck.KnownKeys.Append("tool").Order()
+            ConfinementCheck.KnownKeys.Concat(rejected).Order()
         );
 
         // A new key in these mappings needs a decision in ConfinementCheck too.

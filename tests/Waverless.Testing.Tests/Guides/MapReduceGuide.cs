@@ -14,7 +14,7 @@ public sealed class MapReduceGuide
     {
         var ct = TestContext.Current.CancellationToken;
         await using var host = await WaverlessTestHost.StartAsync(
-            waverless => waverless.AddWordFunctions(),
+            waverless => waverless.AddWordFunctions().AddTopFunctions(),
             ct
         );
         var runs = host.Services.GetRequiredService<ISplitRuns>();
@@ -48,7 +48,11 @@ public static class WordFunctions
             group int.Parse(fields[1]) by fields[0] into word
             select $"{word.Key}\t{word.Sum()}\n"
         );
+}
 
+[Functions("words")]
+public static class TopFunctions
+{
     [Gather("reduce", Shares = 1, Output = "top_{run}_{share}")]
     public static string Top(string counts) =>
         counts

@@ -30,7 +30,7 @@ internal sealed class ConfinementCheck(
                 // Keys that affect only the app itself.
                 "fns default shares named_limits snapshot instance idempotent commit isolation value "
                 + "on_poison retry batch history sensitive env config content_type rpc messages "
-                + "dead_letters former_names condition timer debounce args "
+                + "dead_letters former_names condition timer debounce args sync "
                 // Keys that this class compares with the grants.
                 + "partition quota scheduler affinity limits limited_by secrets http_out wasi calls sends "
                 + "kvs tenants event http.get http.post http.put http.delete http.patch http.any"

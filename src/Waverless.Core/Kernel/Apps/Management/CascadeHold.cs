@@ -16,6 +16,9 @@ internal sealed class CascadeHold
     /// </summary>
     public const int Sweeps = 3;
 
+    /// <summary>Delays between the checks of a drain.</summary>
+    public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(25);
+
     private readonly LayoutGate _roots;
     private readonly LayoutGate _admitted;
     private readonly string _reason;
