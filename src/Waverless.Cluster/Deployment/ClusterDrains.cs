@@ -5,7 +5,6 @@ using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Peers;
 using Waverless.Concurrency;
 using Waverless.Kv;
-using Waverless.Messaging;
 using Waverless.Nodes;
 
 namespace Waverless.Cluster.Deployment;

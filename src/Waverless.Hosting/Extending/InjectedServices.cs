@@ -7,7 +7,6 @@ using Waverless.Hosting.Outputs;
 using Waverless.Hosting.Splitting;
 using Waverless.Jobs;
 using Waverless.Kv;
-using Waverless.Nodes;
 using Waverless.Outputs;
 using Waverless.Runtime;
 using Waverless.Search;

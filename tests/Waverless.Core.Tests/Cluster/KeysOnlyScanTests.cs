@@ -1,6 +1,5 @@
 using Waverless.Apps;
 using Waverless.Kv;
-using Waverless.Runtime;
 using Waverless.Simulation.Clusters;
 
 namespace Waverless.Cluster;

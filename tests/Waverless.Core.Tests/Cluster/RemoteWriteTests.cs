@@ -2,7 +2,6 @@ using Waverless.Apps;
 using Waverless.Cluster.Deployment;
 using Waverless.Invocations;
 using Waverless.Kv;
-using Waverless.Runtime;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;
 

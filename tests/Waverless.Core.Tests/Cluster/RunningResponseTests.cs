@@ -1,7 +1,6 @@
 using System.Text;
 using Waverless.Apps;
 using Waverless.Invocations;
-using Waverless.Runtime;
 using Waverless.Simulation;
 using Waverless.Simulation.Clusters;
 
