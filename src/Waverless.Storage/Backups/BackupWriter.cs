@@ -47,7 +47,10 @@ internal sealed class BackupWriter(string folder)
     /// <summary>Copies a folder into the backup, as the subfolder <paramref name="part"/>.</summary>
     public async Task AddAsync(string part, string source, CancellationToken ct)
     {
-        var found = Directory.EnumerateFiles(source, "*", SearchOption.AllDirectories);
+        // The node writes a file under this suffix, and renames it when it is complete.
+        var found = Directory
+            .EnumerateFiles(source, "*", SearchOption.AllDirectories)
+            .Where(file => !file.EndsWith(".new", StringComparison.Ordinal));
         foreach (var file in found.Order(StringComparer.Ordinal))
         {
             var relative = Path.GetRelativePath(source, file).Replace('\\', '/');
