@@ -67,6 +67,11 @@ internal sealed class FenceKeeper(PartitionKeys keys, OldValues old, RecordBatch
 
     private bool Allows(PartitionFence fence, Commit commit)
     {
+        if (commit.IsRelocation && SetsFence(commit))
+        {
+            return true;
+        }
+
         var reader = commit.Read();
         while (reader.TryRead(out var o))
         {
@@ -77,6 +82,22 @@ internal sealed class FenceKeeper(PartitionKeys keys, OldValues old, RecordBatch
         }
 
         return true;
+    }
+
+    private static bool SetsFence(Commit commit)
+    {
+        for (var reader = commit.Read(); reader.TryRead(out var o); )
+        {
+            if (
+                o is { Tag: CommitTag.Put, Area: KeyArea.System }
+                && o.Key.SequenceEqual(PartitionFence.Key)
+            )
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private static bool WritesData(Commit commit)

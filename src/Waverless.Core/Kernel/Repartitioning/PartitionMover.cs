@@ -51,7 +51,13 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
         {
             case LayoutStep.Prepare:
                 _copier = null;
-                await store.SetFenceAsync(at, revision, new(plan.Epoch, FencePhase.Copying));
+                var tokens = RecordCopier.ResetTokens(plan);
+                await store.SetFenceAsync(
+                    at,
+                    revision,
+                    new(plan.Epoch, FencePhase.Copying),
+                    tokens
+                );
                 break;
             case LayoutStep.Drain:
                 // Operations of host code are not counted, and are short.

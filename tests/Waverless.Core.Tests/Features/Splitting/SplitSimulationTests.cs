@@ -98,6 +98,10 @@ public sealed class SplitSimulationTests(ITestOutputHelper output)
     }
 
     [DeepRunFact]
+    public void A_late_commit_of_a_cancelled_repartitioning_hides_no_keys() =>
+        Simulate(1596, hasDatabase: true);
+
+    [DeepRunFact]
     public void The_messages_for_a_part_do_not_grow_with_the_workers()
     {
         var few = CountMessagesPerPart(workers: 10);

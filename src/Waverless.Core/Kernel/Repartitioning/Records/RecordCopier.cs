@@ -29,7 +29,7 @@ internal sealed class RecordCopier(
 
     private readonly (KeyArea Area, KvRange Range)[] _ranges = RangesOf(parts.Plugins);
     private readonly RecordPlacement _placement = new(store, app, at, plan, parts);
-    private readonly byte[] _token = [.. RelocationMarks.Prefix, (byte)'t', (byte)at];
+    private readonly byte[] _token = TokenOf(at);
     private readonly ulong[] _tokens = new ulong[plan.Involved];
     private readonly List<Relocation> _batch = [];
     private int _batchBytes;
@@ -53,6 +53,19 @@ internal sealed class RecordCopier(
                 )
                 .Select(prefix => (KeyArea.System, KvRange.Prefix(prefix))),
         ];
+
+    /// <summary>Returns a commit that gives all sources of a plan new tokens in one partition.</summary>
+    /// <remarks>Without them, a late commit of a cancelled plan could claim that its scan was done.</remarks>
+    public static Commit ResetTokens(LayoutPlan plan)
+    {
+        var commit = LayoutStore.NewCommit();
+        for (var source = 0; source < plan.Layout.Count; source++)
+        {
+            commit.Put(TokenOf(source), [0], KeyArea.System);
+        }
+
+        return commit;
+    }
 
     public async Task OpenAsync()
     {
@@ -226,6 +239,9 @@ internal sealed class RecordCopier(
         commit.Put(record.Area, copy);
         commit.Relocate(0);
     }
+
+    private static byte[] TokenOf(int source) =>
+        [.. RelocationMarks.Prefix, (byte)'t', (byte)source];
 
     private static byte[] KeyOf(RelocationMark mark, Relocation record) =>
         RelocationMarks.KeyOf(mark, record.Area, record.Key.Span);
