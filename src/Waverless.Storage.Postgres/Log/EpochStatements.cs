@@ -26,16 +26,22 @@ internal static class EpochStatements
     public const string Identify = $"{Insert} r.value RETURNING {Id}";
 
     /// <summary>Parts of a <c>WITH</c> that record a new epoch with the id $3, and keep 16 epochs.</summary>
+    /// <remarks>They need the partition as <c>p</c>, and its earlier epoch in <c>former</c>.</remarks>
     public const string Begin = $"""
         begun AS (
             {Insert} excluded.value
         ), ended AS (
             UPDATE wv_record r SET value = convert_to({Id} || ' ' || (SELECT revision FROM p), 'UTF8')
-            WHERE partition = 0 AND key = (SELECT {Key}p.epoch - 1{KeyEnd} FROM p)
+            WHERE partition = 0 AND key = (SELECT {Key}former.epoch{KeyEnd} FROM p, former)
         ), forgotten AS (
             DELETE FROM wv_record
             WHERE partition = 0 AND key >= (SELECT {Key}0{KeyEnd} FROM p)
-                AND key < (SELECT {Key}greatest(p.epoch - 15, 0){KeyEnd} FROM p)
+                AND key < (
+                    SELECT r.key FROM wv_record r
+                    WHERE r.partition = 0 AND r.key >= (SELECT {Key}0{KeyEnd} FROM p)
+                        AND r.key < (SELECT {Key}p.epoch{KeyEnd} FROM p)
+                    ORDER BY r.key DESC OFFSET 14 LIMIT 1
+                )
         )
         """;
 

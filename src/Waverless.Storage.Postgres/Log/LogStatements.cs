@@ -156,9 +156,16 @@ internal static class LogStatements
     /// the previous owner fail. Follows <see cref="Lock"/>. The last two columns are whether the
     /// partition is unchanged since it was restored, and whether its checkpoint has records.
     /// </summary>
+    /// <remarks>
+    /// A standby can lack the last claim. Mere counting would give its epoch to a second owner, and both
+    /// could append. The epoch therefore jumps to the server's time in milliseconds.
+    /// </remarks>
     public const string Claim = $"""
-        WITH p AS (
-            UPDATE wv_partition p SET epoch = p.epoch + 1, revision = {Head}
+        WITH former AS (
+            SELECT id, epoch FROM wv_partition WHERE id = $1
+        ), p AS (
+            UPDATE wv_partition p SET revision = {Head},
+                epoch = greatest(p.epoch + 1, (extract(epoch FROM clock_timestamp()) * 1000)::bigint)
             FROM wv_shard s WHERE p.id = $1 AND s.shard = p.shard AND s.node = $2
             RETURNING p.id, p.epoch, p.revision, p.flushed
         ), {EpochStatements.Begin}

@@ -27,6 +27,21 @@ public sealed class ReplicaLogTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _place.DisposeAsync();
 
     [Fact]
+    public async Task The_owner_of_a_lost_claim_cannot_append_after_the_next_claim()
+    {
+        var lost = await _log.ReadAsync(_head, _read, Ct);
+        await SqlAsync($"UPDATE wv_partition SET epoch = {_head.Epoch}");
+        await SqlAsync("SELECT pg_sleep(0.01)");
+        var next = await _log.ReadAsync(_head, _read, Ct);
+
+        Assert.Equal(LogOutcome.NotOwner, await AppendAsync(lost));
+        Assert.Equal(LogOutcome.Written, await AppendAsync(next));
+
+        ValueTask<LogOutcome> AppendAsync(LogHead head) =>
+            _log.AppendAsync(head, head.Revision, head.Revision + 1, new byte[1], null);
+    }
+
+    [Fact]
     public async Task Checkpoints_keep_exactly_the_entries_that_a_follower_lacks()
     {
         var replica = await _log.Replicas.ReadCheckpointAsync(_head, _read, Ct);
@@ -40,10 +55,8 @@ public sealed class ReplicaLogTests : IAsyncLifetime
 
         await WriteAsync(1, hasCheckpoint: false);
         var (claimed, length) = (await _log.Replicas.TakeOverAsync(replica, _read, Ct))!.Value;
-        Assert.Equal(
-            (_head.Epoch + 1, 7UL, new LogLength(1, 1)),
-            (claimed.Epoch, claimed.Revision, length)
-        );
+        Assert.True(claimed.Epoch > _head.Epoch);
+        Assert.Equal((7UL, new LogLength(1, 1)), (claimed.Revision, length));
         Assert.Equal(["k: 2", "entry 3", "entry 4", "entry 5", "entry 6", "entry 7"], _read.Lines);
 
         _head = claimed;

@@ -75,6 +75,9 @@ internal sealed class SimDatabase(SimLoop loop)
     /// <summary>Whether commits that were confirmed are missing.</summary>
     public bool HasLostCommits => Server != "first";
 
+    public long EpochAfter(long epoch) =>
+        Math.Max(epoch + 1, loop.Clock.GetUtcNow().ToUnixTimeMilliseconds());
+
     /// <summary>Starts the faults.</summary>
     public void BeginFaults()
     {

@@ -59,7 +59,7 @@ internal sealed class SimLog(SimDatabase database, NodeId self) : ISharedLog
         {
             Demand(head.Partition);
             var partition = database.Tables.Partitions[head.Id];
-            partition.Epoch++;
+            partition.Epoch = database.EpochAfter(partition.Epoch);
             return (
                 HeadOf(head.Id, partition),
                 partition.Records.ToArray(),

@@ -67,10 +67,11 @@ internal sealed class SimReplicaLog(SimDatabase database, NodeId self) : IReplic
             }
 
             var partition = Find(replica);
+            partition.Epoch = database.EpochAfter(partition.Epoch);
             return (
                 replica with
                 {
-                    Epoch = ++partition.Epoch,
+                    Epoch = partition.Epoch,
                     Revision = partition.Revision,
                 },
                 partition.Entries.Where(entry => entry.Key > partition.Flushed).ToList()
