@@ -68,7 +68,11 @@ internal static class Check
             string[] transport = options["transport"] is { } name
                 ? [$"--Waverless:Transport={name}"]
                 : [];
-            return [$"--Waverless:DataFolder={folder}/node-{id}", .. cluster, .. transport];
+
+            // The check asks for the health of a node that still loads, which .NET logs as an error.
+            const string Quiet =
+                "--Logging:LogLevel:Microsoft.Extensions.Diagnostics.HealthChecks=None";
+            return [$"--Waverless:DataFolder={folder}/node-{id}", Quiet, .. cluster, .. transport];
         }
     }
 
