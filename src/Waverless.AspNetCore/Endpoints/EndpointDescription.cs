@@ -35,11 +35,14 @@ internal static class EndpointDescription
         [
             (
                 StatusCodes.Status200OK,
-                "With wait=cascade, the run has ended, in any state. The body is the run as JSON."
+                "With wait=cascade, the run has succeeded. The body is the run as JSON."
             ),
             (StatusCodes.Status202Accepted, "The input is stored. The body is the run as JSON."),
             (StatusCodes.Status400BadRequest, "The name of the run or the input is not valid."),
-            (StatusCodes.Status409Conflict, "A run with this name has not ended."),
+            (
+                StatusCodes.Status409Conflict,
+                "A run with this name has not ended, or this run was cancelled."
+            ),
             (StatusCodes.Status413PayloadTooLarge, "The input or one of its records is too large."),
         ];
 
