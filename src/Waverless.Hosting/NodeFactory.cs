@@ -66,6 +66,7 @@ internal static class NodeFactory
 
         var probe = services.GetService<NodeProbe>();
         var time = NodeClock.Of(services);
+        var memory = new MemoryBudget(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
         // NodeDetails reports the mean processor usage since the previous reading of this meter. Start
         // the meter now, so that the first reading has a value.
@@ -111,14 +112,13 @@ internal static class NodeFactory
                 {
                     NodeId = cluster?.Self.Value ?? 1,
                     Behaviors = behaviors,
+                    Memory = memory,
                     Kv = LevelLimits.OfNode(behaviors, engine.As<IRepartitionable>() is not null),
                     BacklogSoftMax = options.BacklogMax,
                     BacklogPerKeyMax = options.BacklogPerKeyMax,
                     // Functions copy their payloads, for example into strings of twice the size.
-                    BufferedBytesMax =
-                        options.BufferedBytesMax
-                        ?? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8,
-                    CachedBytesMax = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16,
+                    BufferedBytesMax = options.BufferedBytesMax ?? memory.BufferedBytes,
+                    CachedBytesMax = memory.CachedBytes,
                     AttemptsMax = options.AttemptsMax,
                     MaxRetryDelay = MaxRetryDelay,
                     Deferred = new()

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
 using Waverless.Compatibility;
+using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations.Idempotency;
@@ -16,6 +17,8 @@ internal sealed record NodeSettings
     public uint NodeId { get; init; } = 1;
 
     public Behaviors Behaviors { get; init; } = new();
+
+    public MemoryBudget Memory { get; init; } = MemoryBudget.Default;
 
     public KvLimits Kv { get; init; } = new();
 

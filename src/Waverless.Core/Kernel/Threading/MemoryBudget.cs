@@ -1,0 +1,28 @@
+namespace Waverless.Concurrency;
+
+/// <summary>
+/// Divides the memory of a node among the parts that keep waiting work in memory. Each share is for the
+/// whole node, because limits per function or partition multiply. The rest belongs to the host and to
+/// running functions.
+/// </summary>
+/// <param name="HeapBytes">Limit of the .NET heap, which is 75 % of a container's limit by default.</param>
+internal sealed record MemoryBudget(long HeapBytes)
+{
+    /// <summary>The budget of a node that has no host. It is the same on every machine.</summary>
+    public static MemoryBudget Default { get; } = new(8L << 30);
+
+    /// <summary>Events that wait in lanes, for their turn or for a retry.</summary>
+    public long EventBytes => HeapBytes / 8;
+
+    /// <summary>Workflows that stay in memory while they wait.</summary>
+    public long WorkflowBytes => HeapBytes / 16;
+
+    /// <summary>Live output of jobs and workflows.</summary>
+    public long OutputBytes => HeapBytes / 32;
+
+    /// <summary>Values of other nodes.</summary>
+    public long CachedBytes => HeapBytes / 16;
+
+    /// <summary>Streamed payloads, unless the host sets their limit.</summary>
+    public long BufferedBytes => HeapBytes / 8;
+}
