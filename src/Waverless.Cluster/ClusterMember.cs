@@ -342,6 +342,7 @@ internal sealed class ClusterMember : IClusterMember
             _services.Execution.Jobs,
             _services.Limiter,
             room,
+            _services.Isolation,
             _services.Catalog,
             _services.Parts,
             _services.Stopping

@@ -65,6 +65,8 @@ internal static class LogGroups
         (
             Faults.Peers,
             [
+                LogId.EventsSuspected,
+                LogId.EventRunsAlone,
                 LogId.SuspicionRefuted,
                 LogId.NodeUnreachable,
                 LogId.PeerUnreachable,

@@ -28,6 +28,8 @@ internal static class LogId
     public const int OrderNotKept = 1118;
     public const int StartHidden = 1120;
     public const int DebounceKeyChanged = 1121;
+    public const int EventsSuspected = 1130;
+    public const int EventRunsAlone = 1131;
     public const int FunctionOutput = 1200;
     public const int TrapMet = 1300;
     public const int FormatRefused = 1301;

@@ -32,11 +32,11 @@ internal sealed class CommandRun : IDisposable
         _node ??= new NodeClient(Url, Key) { Tenant = Get(ScopeOptions.Tenant) };
 
     /// <summary>Address of the node.</summary>
-    public Uri Url =>
-        NodeAddress.Parse(
-            OptionOrVariable(_parsed.GetValue(GlobalOptions.Url), GlobalOptions.UrlVariable)
-                ?? GlobalOptions.DefaultUrl
-        );
+    public Uri Url => NodeAddress.Parse(NamedUrl ?? GlobalOptions.DefaultUrl);
+
+    /// <summary>Address that the user has named. Null if the default applies.</summary>
+    public string? NamedUrl =>
+        OptionOrVariable(_parsed.GetValue(GlobalOptions.Url), GlobalOptions.UrlVariable);
 
     /// <summary>API key for the node. Null if there is none.</summary>
     public string? Key =>

@@ -60,7 +60,7 @@ internal static class DoctorCommand
         }
         catch (ToolException e) when (e.Exit == ExitCode.Unreachable)
         {
-            here.Add(PortCheck.Run(run.Url, e));
+            here.Add(PortCheck.Run(run.Url, e, isNamed: run.NamedUrl is not null));
         }
         catch (ToolException e)
         {

@@ -7,11 +7,20 @@ namespace Waverless.Cli.Diagnosis;
 /// <summary>Determines why no node answers at an address.</summary>
 internal static class PortCheck
 {
-    public static Finding Run(Uri url, ToolException reason)
+    /// <param name="url">The address.</param>
+    /// <param name="reason">Why the request has failed.</param>
+    /// <param name="isNamed">
+    /// Whether the user has named the address. Otherwise, the command can be a check of this machine alone.
+    /// </param>
+    public static Finding Run(Uri url, ToolException reason, bool isNamed)
     {
+        var unreachable = new Finding("node", FindingStatus.Problem, reason.Message)
+        {
+            Fix = reason.Hint,
+        };
         if (!url.IsLoopback)
         {
-            return new Finding("node", FindingStatus.Problem, reason.Message) { Fix = reason.Hint };
+            return unreachable;
         }
 
         try
@@ -32,10 +41,8 @@ internal static class PortCheck
             };
         }
 
-        return new Finding(
-            "port",
-            FindingStatus.Ok,
-            $"Port {url.Port} is free. No node is running there."
-        );
+        return isNamed
+            ? unreachable
+            : new("port", FindingStatus.Ok, $"Port {url.Port} is free. No node is running there.");
     }
 }

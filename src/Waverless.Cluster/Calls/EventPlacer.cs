@@ -7,6 +7,7 @@ using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
+using Waverless.Messaging;
 
 namespace Waverless.Cluster.Calls;
 
@@ -34,6 +35,9 @@ internal sealed class EventPlacer(
 ) : IEventPlacer
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+
+    /// <summary>Longest wait until the membership confirms the loss of a suspect's node.</summary>
+    private static readonly TimeSpan LossTimeout = TimeSpan.FromSeconds(30);
 
     // Run numbers start at the boot id, so that a restarted node does not reuse earlier numbers.
     private ulong _lastRun = bootId;
@@ -131,7 +135,13 @@ internal sealed class EventPlacer(
             request.Value = handout is null
                 ? await values.ReadAsync(function, home, pending, ct)
                 : null;
-            var response = await RequestAsync(node, function.Manifest.Limits.Timeout, request, ct);
+            var response = await RequestAsync(
+                node,
+                function.Manifest.Limits.Timeout,
+                request,
+                pending,
+                ct
+            );
             if (response.Reply is { } reply)
             {
                 handout?.Room = reply.Room;
@@ -142,6 +152,7 @@ internal sealed class EventPlacer(
             lost.Add(node);
             if (
                 handout is not null
+                || pending.Suspicion.IsSuspect
                 || IsCopy(function, pending.Record)
                 || lost.Count == CallLimits.EventNodesMax
                 || ct.IsCancellationRequested
@@ -170,19 +181,54 @@ internal sealed class EventPlacer(
     /// <summary>Asks one node to run an event. The result has no reply if the node did not run it.</summary>
     /// <param name="node">The node.</param>
     /// <param name="functionTimeout">Timeout of the event's function.</param>
-    /// <param name="request">The event.</param>
+    /// <param name="request">The encoded event.</param>
+    /// <param name="pending">The event. The loss of the node raises its suspicion.</param>
     /// <param name="ct">Cancels the run.</param>
     public async ValueTask<PeerResponse<RunReply>> RequestAsync(
         NodeId node,
         TimeSpan functionTimeout,
         RunRequest request,
+        PendingEvent pending,
         CancellationToken ct
     )
     {
+        var turn = pending.Suspicion.IsSuspect
+            ? pending.Suspicion.TurnFor(functionTimeout)
+            : TimeSpan.Zero;
         request.Run = Interlocked.Increment(ref _lastRun);
         request.LayoutEpoch = catalog.GateOf(request.App).Epoch;
-        var timeout = functionTimeout + CallLimits.EventGrace;
+        request.AloneMs = (long)turn.TotalMilliseconds;
+        var sent = time.GetTimestamp();
         using var absence = nodeLoss.Watch(node, ct);
+        var response = await SendAsync(node, request, functionTimeout + turn, absence.Token);
+        var isBroken = response.Error?.Code == TransportErrorCode.ConnectionLost;
+        var isInTurn = time.GetElapsedTime(sent) < turn;
+        if (isBroken && isInTurn)
+        {
+            // Only the membership tells the end of a process from a broken connection.
+            await new TaskCompletionSource().Task.EndsWithinAsync(LossTimeout, time, absence.Token);
+        }
+
+        var isLost = absence.Token.IsCancellationRequested;
+        if (response.Reply is not null)
+        {
+            pending.Suspicion = default;
+        }
+        else if ((isBroken || isLost) && response.Refusal is null && !ct.IsCancellationRequested)
+        {
+            pending.Suspicion = pending.Suspicion.AfterDeath(isInTurn, isInTurn && isLost);
+        }
+
+        return response;
+    }
+
+    private async ValueTask<PeerResponse<RunReply>> SendAsync(
+        NodeId node,
+        RunRequest request,
+        TimeSpan timeout,
+        CancellationToken ct
+    )
+    {
         try
         {
             var response = await peers.RequestAsync(
@@ -190,11 +236,11 @@ internal sealed class EventPlacer(
                 ClusterMessages.RunEvent,
                 request,
                 RunReply.Parser,
-                timeout,
-                absence.Token
+                timeout + CallLimits.EventGrace,
+                ct
             );
             return response.Reply is { Overdue: true }
-                ? await WaitForOutcomeAsync(node, request.Run, absence.Token)
+                ? await WaitForOutcomeAsync(node, request.Run, ct)
                 : response;
         }
         catch (OperationCanceledException)

@@ -25,6 +25,7 @@ internal sealed class EventRequests(
     JobRuns jobs,
     Limiter limiter,
     EventRoom room,
+    Isolation isolation,
     AppCatalog catalog,
     NodeParts parts,
     CancellationToken stopping
@@ -96,6 +97,42 @@ internal sealed class EventRequests(
                 );
             }
 
+            return await RunIsolatedAsync(from, function, wire, pending, patience, ct);
+        }
+        finally
+        {
+            function.App.Leave();
+        }
+    }
+
+    /// <summary>Runs a suspect alone, and refuses other events in the meantime.</summary>
+    private async ValueTask<TransportReply> RunIsolatedAsync(
+        NodeId from,
+        DeployedFunction function,
+        RunRequest wire,
+        PendingEvent pending,
+        TimeSpan? patience,
+        CancellationToken ct
+    )
+    {
+        var turn = wire.AloneMs > 0 ? IsolationTurn.OfGuest(wire.AloneMs) : null;
+        if (!isolation.TryAddGuest(turn))
+        {
+            return PeerCodec.Refuse(
+                Refusal.Types.Code.NotReady,
+                "This node runs an event alone, because the event may have ended a process."
+            );
+        }
+
+        try
+        {
+            if (turn is not null)
+            {
+                var since = parts.Time.GetTimestamp();
+                await turn.Began;
+                patience -= parts.Time.GetElapsedTime(since);
+            }
+
             return PeerCodec.Reply(
                 wire.Handout is { } handout
                     ? await room.OccupyAsync(
@@ -108,7 +145,7 @@ internal sealed class EventRequests(
         }
         finally
         {
-            function.App.Leave();
+            isolation.RemoveGuest(turn);
         }
     }
 

@@ -37,7 +37,7 @@ internal sealed class RemoteFunctions(ClusterApps apps, EventPlacer placer) : IR
         var timeout = chosen.Find(function.App)?.Timeouts[function.Function] ?? UnknownTimeout;
         var request = EventCodec.Encode(home, function.Function, pending);
         pending.MayHaveDuplicate = true;
-        var response = await placer.RequestAsync(chosen.Id, timeout, request, ct);
+        var response = await placer.RequestAsync(chosen.Id, timeout, request, pending, ct);
         return response.Reply is { } reply && EventCodec.Decode(reply) is var outcome
             ? new RemoteRun(
                 outcome.Result,

@@ -317,7 +317,7 @@ internal sealed class AppRemover(
         {
             await events.Handover.RunAsync(
                 partition,
-                await events.Handover.BeginAsync(Engine, partition, default)
+                await events.Handover.BeginAsync(Engine, partition, default, wasOwned: true)
             );
         }
     }

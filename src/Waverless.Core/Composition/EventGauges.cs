@@ -109,6 +109,17 @@ internal sealed class EventGauges(IMeterFactory meters, MetricLabels labels)
             "Size of the largest in-memory event queue of any function and partition."
         );
         _meter.CreateObservableGauge(
+            WaverlessTelemetry.EventBytes,
+            () =>
+                new[]
+                {
+                    State("waiting", queues.Memory.WaitingBytes),
+                    State("running", queues.Memory.RunningBytes),
+                },
+            "By",
+            "Size of the events in the memory of the node."
+        );
+        _meter.CreateObservableGauge(
             WaverlessTelemetry.LongDrains,
             () => new[] { State("running", drains.Running), State("waiting", drains.Waiting) },
             "{drain}",
@@ -197,6 +208,6 @@ internal sealed class EventGauges(IMeterFactory meters, MetricLabels labels)
     private static double Age(long nowMs, long sinceMs) =>
         sinceMs == 0 ? 0 : Math.Max(0, nowMs - sinceMs) / 1_000.0;
 
-    private static Measurement<int> State(string state, int count) =>
-        new(count, new KeyValuePair<string, object?>("state", state));
+    private static Measurement<T> State<T>(string state, T count)
+        where T : struct => new(count, new KeyValuePair<string, object?>("state", state));
 }

@@ -154,14 +154,8 @@ internal sealed class Node : IAsyncDisposable
     /// <summary>The store. In a cluster, this is the store of all nodes.</summary>
     public IStorageEngine Engine => _node.Parts.Engine;
 
-    /// <summary>
-    /// Functions that were started by an event and are still running after their timeout. A function
-    /// is listed once for each overdue run.
-    /// </summary>
-    public IEnumerable<FunctionAddress> Overdue =>
-        _node
-            .Parts.Runtimes.OfType<IOverdueSource>()
-            .SelectMany(runtime => runtime.Overdue.Functions);
+    /// <inheritdoc cref="NodeExecution.Overdue"/>
+    public IEnumerable<FunctionAddress> Overdue => Execution.Overdue;
 
     /// <summary>Statistics about the runs of the node's functions.</summary>
     public RunStatistics Runs => Execution.Listeners.Runs;
@@ -357,6 +351,7 @@ internal sealed class Node : IAsyncDisposable
         _timers.Deadlines.Dispose();
         _timers.Sets?.Dispose();
         Clock.Dispose();
+        Execution.Stalls.Dispose();
         Events.Dispose();
         Warming.Dispose();
         Member?.Dispose();
@@ -393,6 +388,9 @@ internal sealed class Node : IAsyncDisposable
         _writes.Expiry?.Dispose();
         _node.Tasks.Stop();
         Cascades.Stop();
+
+        // A supervisor can kill the process before its functions have ended.
+        _node.Tasks.Start(_events.Handover.ReleaseAllAsync);
         Warming.Keeper.Save();
         var retiring = Deployer.RetireAllAsync();
         try
@@ -419,6 +417,7 @@ internal sealed class Node : IAsyncDisposable
         // CancelAsync would run the callbacks on the thread pool and not on the node's scheduler.
         _stopping.Cancel();
         await Events.FlushAsync();
+        await _events.Handover.ReleaseAllAsync();
         await _node.Limiter.StopAsync();
         if (Member is not null)
         {

@@ -57,6 +57,7 @@ internal sealed class NodeEvents
             Committed = parts.Observer is { } observer ? observer.Committed : null,
             Switch = new LaneSwitch(node.Tasks),
             Bounds = settings.Events,
+            Memory = new(settings.Memory),
             Deferred = settings.Deferred,
             DeadLetters = settings.DeadLetters,
             Metrics = metrics,
@@ -101,7 +102,8 @@ internal sealed class NodeEvents
         );
         node.Backlog.CountShared = settings.Behaviors.SharedBacklog ? null : Quotas.CountShared;
         new QueueMetrics(Parts, Functions, parts.Labels).Observe(parts.Meters);
-        Handover = new PartitionHandover(Parts, Queues);
+        Isolation = new(node.Tasks, Functions, Queues.FlushAsync);
+        Handover = new PartitionHandover(Parts, Queues, Isolation);
         DeadLetters = new DeadLetters(
             Parts,
             Functions.Parked,
@@ -128,6 +130,8 @@ internal sealed class NodeEvents
     public EventQueues Queues { get; }
 
     public BacklogQuotas Quotas { get; }
+
+    public Isolation Isolation { get; }
 
     public PartitionHandover Handover { get; }
 

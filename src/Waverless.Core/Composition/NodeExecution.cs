@@ -1,10 +1,12 @@
 using Microsoft.Extensions.Logging;
+using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
+using Waverless.Runtime;
 using Waverless.Splitting;
 using Waverless.Tenancy;
 using Waverless.Transactions;
@@ -15,6 +17,8 @@ namespace Waverless.Nodes;
 /// <summary>The components of a node that run functions.</summary>
 internal sealed class NodeExecution
 {
+    private readonly IEnumerable<IOverdueSource> _runtimes;
+
     /// <param name="node">Common components.</param>
     /// <param name="events">Queues of the events to run.</param>
     /// <param name="writes">Commits the writes of functions.</param>
@@ -29,6 +33,7 @@ internal sealed class NodeExecution
     )
     {
         var parts = node.Parts;
+        _runtimes = parts.Runtimes.OfType<IOverdueSource>();
         var router = node.Connection?.Router;
         Finder = new FunctionFinder(node.Catalog);
         CallPlugins.AddTo(node.Catalog.Plugins, parts.Settings.Behaviors);
@@ -114,6 +119,7 @@ internal sealed class NodeExecution
             new ExpiryStage(events.Parts),
             new EveryNodeStage(events.Parts, node.Connection?.Placer),
             new RemoteStage(events.Parts, owners, starts, node.Connection?.Placer),
+            new IsolationStage(events.Parts, events.Isolation, settlement),
             new SlotStage(),
             // An event can also expire while it waits for its slot.
             new ExpiryStage(events.Parts),
@@ -131,14 +137,22 @@ internal sealed class NodeExecution
         );
         var runner = new EventRunner(Runner, Ids, settlement, undeployed, events.Parts);
         var sets = new SetTracker(events.Parts, settlement, parts.Settings.Kv, node.BootId);
+        Stalls = new StallWatch(events.Parts, events.Functions, events.Isolation, () => Overdue);
         Dispatcher = new LaneDispatcher(
             events.Parts,
+            Stalls,
             runner,
             sets,
             parts.Threads,
             node.Connection?.Placer
         );
     }
+
+    /// <summary>Functions whose events still run after their timeout, once for each run.</summary>
+    public IEnumerable<FunctionAddress> Overdue =>
+        _runtimes.SelectMany(runtime => runtime.Overdue.Functions);
+
+    public StallWatch Stalls { get; }
 
     public FunctionFinder Finder { get; }
 

@@ -63,6 +63,15 @@ internal sealed class NodeChecks(
             };
         }
 
+        if (WaitingEvents.Describe(node) is { } waiting)
+        {
+            yield return new Finding("events", FindingStatus.Problem, waiting)
+            {
+                Impact = "The events are due, but do not run.",
+                Fix = "See 'An event does not run' in the troubleshooting guide.",
+            };
+        }
+
         if (requests.TrustsUnknownUsers)
         {
             yield return UnknownUsers;

@@ -52,25 +52,8 @@ internal sealed class NodeReadyCheck(
                     $"Paused after an import: {string.Join(", ", imported)}. Check the waiting work, "
                         + "and run 'waverless flow resume'."
                 )
-            : node.Events.Keeper.Suspended.Functions is { Count: > 0 } suspended
-                ? HealthCheckResult.Degraded(
-                    $"Suspended functions: {string.Join(", ", suspended.Take(NamedMax))}. The "
-                        + "dead letters of their apps have reached the size limit. Replay or "
-                        + "drop some dead letters."
-                )
-            : node.Events.Awaited.Functions is { Count: > 0 } awaited
-                ? HealthCheckResult.Degraded(
-                    "Events are waiting for functions that no running host has: "
-                        + $"{string.Join(", ", awaited.Take(NamedMax))}. They become dead letters "
-                        + $"after {node.Events.Awaited.Timeout} ('Waverless:MissingFunctionTimeout')."
-                )
-            : (FindUnmatchedAffinities() ?? node.Cluster?.Apps?.FindSharedShard()) is { } placement
-                ? HealthCheckResult.Degraded(placement)
-            : node.Missing.Functions is { Count: > 0 } gone
-                ? HealthCheckResult.Degraded(
-                    "Timers or events are waiting for functions that do not exist: "
-                        + $"{string.Join(", ", gone.Take(NamedMax))}."
-                )
+            : (WaitingEvents.Describe(node) ?? node.Cluster?.Apps?.FindSharedShard()) is { } waiting
+                ? HealthCheckResult.Degraded(waiting)
             : node.Clock.Problem is { } clock ? HealthCheckResult.Degraded(clock)
             : references.FirstOrDefault(one => !IsDeployed(one.App)) is { } unknown
                 ? HealthCheckResult.Degraded(
@@ -100,13 +83,6 @@ internal sealed class NodeReadyCheck(
         node.Catalog.Current.Apps.Count == 0
             ? HealthCheckResult.Unhealthy(AppsCheck.Describe(missing))
             : HealthCheckResult.Degraded(AppsCheck.Describe(missing));
-
-    private string? FindUnmatchedAffinities() =>
-        node.Cluster?.FindUnmatchedAffinities(node.Catalog.Current).Take(NamedMax).ToList()
-            is [_, ..] reasons
-            ? $"{string.Join(" ", reasons)} Events wait until a worker matches. Start such a worker, or "
-                + "change 'affinity'."
-            : null;
 
     private bool IsDeployed(string app) =>
         node.Catalog.Current.Apps.ContainsKey(app)

@@ -34,8 +34,8 @@ internal unsafe struct GuestInstance
     /// <inheritdoc cref="ModuleShape.PagesMax"/>
     internal readonly ulong? PagesMax => _shape?.PagesMax;
 
-    internal readonly MemoryBudget Budget =>
-        MemoryBudget.Of(_shape?.Heap ?? HeapUse.None, _memoryBytesMax);
+    internal readonly GuestMemoryBudget Budget =>
+        GuestMemoryBudget.Of(_shape?.Heap ?? HeapUse.None, _memoryBytesMax);
 
     /// <summary>
     /// Creates the Wasmtime store, with its limits and a callback that checks the invocation's

@@ -55,7 +55,7 @@ internal static unsafe class InstanceLimits
     internal static bool Start(
         in GuestInstance instance,
         HeapUse heap,
-        MemoryBudget budget,
+        GuestMemoryBudget budget,
         out NativeFailure failure
     )
     {

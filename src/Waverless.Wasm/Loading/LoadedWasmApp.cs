@@ -370,7 +370,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
             shape,
             shape.IsComponent
                 ? limit - shape.MemoryBytes
-                : MemoryBudget.Of(shape.Heap, limit).HeapBytes
+                : GuestMemoryBudget.Of(shape.Heap, limit).HeapBytes
         );
     }
 

@@ -63,7 +63,7 @@ internal sealed class ModuleInspector
     internal static void CheckMemory(AppManifest manifest, ModuleShape shape)
     {
         var function = manifest.Functions.MinBy(function => function.Limits.Memory)!;
-        var (memory, heap) = MemoryBudget.Of(shape.Heap, function.Limits.Memory);
+        var (memory, heap) = GuestMemoryBudget.Of(shape.Heap, function.Limits.Memory);
         if (shape.MemoryBytes > memory)
         {
             var reason =

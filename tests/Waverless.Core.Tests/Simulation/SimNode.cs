@@ -122,6 +122,7 @@ internal sealed class SimNode
 
     private void Die()
     {
+        NodeLog.Expect(LogId.EventsSuspected, LogId.EventRunsAlone);
         IsDead = true;
         _scheduler.Kill();
     }

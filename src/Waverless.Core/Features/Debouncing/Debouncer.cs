@@ -329,6 +329,7 @@ internal sealed class Debouncer(
             if (await _store.FindReplacementAsync(pending) is { } record)
             {
                 pending.Record = record;
+                pending.IsMerged = true;
                 lock (_lock)
                 {
                     _running.Add(pending.Position);

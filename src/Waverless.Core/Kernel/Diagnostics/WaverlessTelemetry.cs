@@ -233,6 +233,12 @@ public static class WaverlessTelemetry
     /// <summary>Counter: failed attempts to process an event, by app, function and error.</summary>
     public const string EventFailures = "waverless.event.failures";
 
+    /// <summary>Counter: runs of events that used no attempt, by app, function and reason.</summary>
+    public const string EventReruns = "waverless.event.reruns";
+
+    /// <summary>Gauge in bytes: the node's memory for events, by state (waiting or running).</summary>
+    public const string EventBytes = "waverless.event.memory.size";
+
     /// <summary>Counter: events that a later event with the same debounce key has replaced.</summary>
     public const string EventsAbsorbed = "waverless.event.absorbed";
 

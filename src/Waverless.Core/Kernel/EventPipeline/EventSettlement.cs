@@ -17,8 +17,6 @@ internal sealed class EventSettlement(
     EventOwners owners
 )
 {
-    private static readonly TimeSpan CommitRetryDelay = TimeSpan.FromSeconds(1);
-
     /// <summary>
     /// Processes the outcome of an event. If the outcome is null, the event runs again later.
     /// </summary>
@@ -60,7 +58,7 @@ internal sealed class EventSettlement(
             case { } status when IsOverload(status):
                 pending.HasFailed =
                     result?.Status is InvocationStatus.Overloaded or InvocationStatus.QueueFull;
-                PostponeOverloaded(lane, pending);
+                Postpone(lane, pending, ReasonOf(result?.Status), result?.Error);
                 return default;
             case InvocationStatus.Cancelled when parts.Tasks.IsStopping:
                 return default;
@@ -141,7 +139,8 @@ internal sealed class EventSettlement(
                 ReturnGroup(
                     lane,
                     [.. group.Select(index => events[index])],
-                    runsAgainSoon || batch.IsSplit
+                    runsAgainSoon || batch.IsSplit,
+                    outcome?.Result
                 );
             }
         }
@@ -172,8 +171,42 @@ internal sealed class EventSettlement(
             parts.Tasks.Health.Fail(QueueWork.EventRead, lane.Address, failure.Message);
         }
 
-        Postpone(lane, pending, CommitRetryDelay);
+        Postpone(lane, pending, RerunReason.Outcome);
         return true;
+    }
+
+    /// <summary>Runs an event again after a growing delay. This does not count as an attempt.</summary>
+    public void Postpone(
+        FunctionLane lane,
+        PendingEvent pending,
+        RerunReason reason,
+        string? error = null
+    )
+    {
+        var reruns = new Reruns((pending.Reruns?.Count ?? 0) + 1, reason, error);
+        pending.Reruns = reruns;
+        parts.Metrics.Rerun(lane.Address, reason.Name);
+        lane.Postpone(pending, parts.NowMs + (long)retries.GetDelay(reruns).TotalMilliseconds);
+    }
+
+    /// <summary>Ends an event that has ended the process repeatedly, whatever attempts are left.</summary>
+    public async ValueTask BlameAsync(FunctionLane lane, PendingEvent pending, EventTarget function)
+    {
+        var text =
+            $"Crashed: A process has ended {pending.Suspicion.Deaths} times while it ran this event of "
+            + $"'{function.Address}', {Suspicion.DeathsAloneMax} of them while no other event was running. "
+            + "Look for a stack overflow, Environment.Exit or a lack of memory in the output of the host.";
+        if (!await TryDropAsync(lane, pending))
+        {
+            parts.Metrics.Failed(lane.Address, ErrorClass.Other);
+            await GiveUpAsync(lane, pending, function, ErrorClass.Other, text, stackTrace: null);
+        }
+
+        // A parked event keeps its place, and gets new runs when it is replayed.
+        if (pending.Share is null)
+        {
+            await lane.Partition.Marks.EndAsync([pending]);
+        }
     }
 
     public async ValueTask DeadLetterAsync(
@@ -268,17 +301,32 @@ internal sealed class EventSettlement(
         lane.Release(events[group[^1]]);
     }
 
-    private void ReturnGroup(FunctionLane lane, PendingEvent[] group, bool runsAgainSoon)
+    private void ReturnGroup(
+        FunctionLane lane,
+        PendingEvent[] group,
+        bool runsAgainSoon,
+        InvocationResult? result
+    )
     {
         if (!runsAgainSoon)
         {
             lane.Return(null, group.AsSpan(1));
-            PostponeOverloaded(lane, group[0]);
+            Postpone(lane, group[0], ReasonOf(result?.Status), result?.Error);
             return;
         }
 
         SingleRuns.Return(lane, group);
     }
+
+    private static RerunReason ReasonOf(InvocationStatus? status) =>
+        status switch
+        {
+            InvocationStatus.Overloaded or InvocationStatus.QueueFull => RerunReason.Overload,
+            InvocationStatus.Unavailable or InvocationStatus.NodeLost => RerunReason.Unavailable,
+            InvocationStatus.StorageFull or InvocationStatus.StorageFailed => RerunReason.Store,
+            InvocationStatus.Conflict => RerunReason.Conflict,
+            _ => RerunReason.NotStarted,
+        };
 
     private static bool IsOverload(InvocationStatus status) =>
         status
@@ -312,6 +360,7 @@ internal sealed class EventSettlement(
     {
         if (result.Throttle is { } later)
         {
+            parts.Metrics.Rerun(lane.Address, "retry_later");
             return RescheduleAsync(lane, pending, parts.NowMs + later.DelayMs, pending.Record);
         }
 
@@ -331,6 +380,7 @@ internal sealed class EventSettlement(
         var delay = retries.GetDelay(attempts, function.Retry, error);
         if (pending.DueAfterOutage(parts.NowMs, isLast: delay is null) is { } excusedMs)
         {
+            parts.Metrics.Rerun(lane.Address, "outage");
             return RescheduleAsync(lane, pending, excusedMs, pending.Record);
         }
 
@@ -357,10 +407,20 @@ internal sealed class EventSettlement(
             );
         }
 
-        return function.OnPoison == PoisonPolicy.Park && pending.IsOrdered && parked.HasRoom(lane)
+        return GiveUpAsync(lane, pending, function, error, text, stackTrace);
+    }
+
+    private ValueTask GiveUpAsync(
+        FunctionLane lane,
+        PendingEvent pending,
+        EventTarget function,
+        ErrorClass error,
+        string text,
+        string? stackTrace
+    ) =>
+        function.OnPoison == PoisonPolicy.Park && pending.IsOrdered && parked.HasRoom(lane)
             ? ParkAsync(lane, pending, error, text, stackTrace)
             : DeadLetterAsync(lane, pending, error, text, stackTrace);
-    }
 
     private ValueTask ParkAsync(
         FunctionLane lane,
@@ -440,16 +500,8 @@ internal sealed class EventSettlement(
                 return false;
             default:
                 // The commit failed and left the event's record unchanged, so the event must run again.
-                Postpone(lane, pending, CommitRetryDelay);
+                Postpone(lane, pending, RerunReason.Outcome);
                 return false;
         }
     }
-
-    /// <summary>Runs the event again later. This does not count as an attempt.</summary>
-    public void PostponeOverloaded(FunctionLane lane, PendingEvent pending) =>
-        Postpone(lane, pending, retries.GetOverloadDelay());
-
-    /// <summary>Runs the event again after a delay. This does not count as an attempt.</summary>
-    public void Postpone(FunctionLane lane, PendingEvent pending, TimeSpan wait) =>
-        lane.Postpone(pending, parts.NowMs + (long)wait.TotalMilliseconds);
 }

@@ -9,6 +9,7 @@ namespace Waverless.Events;
 /// </summary>
 internal sealed class LaneDispatcher(
     EventParts parts,
+    StallWatch stalls,
     EventRunner runner,
     SetTracker sets,
     IGuestThreads threads,
@@ -41,6 +42,7 @@ internal sealed class LaneDispatcher(
     /// <summary>Starts a drain, which runs the waiting events of a function.</summary>
     public void Start(FunctionQueue queue)
     {
+        stalls.Arm();
         if (Find(queue) is not { App.Traits.RunsSynchronously: true } function)
         {
             Schedule(queue);

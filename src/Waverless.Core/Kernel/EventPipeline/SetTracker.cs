@@ -43,7 +43,7 @@ internal sealed class SetTracker(
         else if (events is [var only])
         {
             only.RunsAlone = true;
-            settlement.PostponeOverloaded(lane, only);
+            settlement.Postpone(lane, only, RerunReason.NotStarted);
         }
         else
         {

@@ -33,6 +33,9 @@ internal sealed class UndeployedEvents(
         }
     }
 
+    private static EventTarget DefaultTargetOf(FunctionLane lane) =>
+        new(lane.Address, Apps.FunctionRetry.Default, default);
+
     private async ValueTask DropOrHandleAsync(FunctionLane lane, PendingEvent pending)
     {
         if (
@@ -67,7 +70,7 @@ internal sealed class UndeployedEvents(
 
         if (lane.Partition.IsHeld || mayArrive(lane.Partition.Id.App))
         {
-            settlement.PostponeOverloaded(lane, pending);
+            settlement.Postpone(lane, pending, RerunReason.NotStarted);
             return default;
         }
 
@@ -76,12 +79,15 @@ internal sealed class UndeployedEvents(
             if (remote.Exists(lane.Address))
             {
                 parts.Awaited.End(lane.Address);
-                return RunElsewhereAsync(remote, lane, pending);
+                lane.Partition.Marks.Recall(pending);
+                return pending.Suspicion.IsCulprit
+                    ? settlement.BlameAsync(lane, pending, DefaultTargetOf(lane))
+                    : RunElsewhereAsync(remote, lane, pending);
             }
 
             if (parts.Awaited.TryWait(lane.Address))
             {
-                settlement.Postpone(lane, pending, AwaitedFunctions.RetryDelay);
+                settlement.Postpone(lane, pending, RerunReason.Undeployed);
                 return default;
             }
         }
@@ -90,7 +96,7 @@ internal sealed class UndeployedEvents(
         var app = lane.Partition.Id.App;
         if (hasFailedToLoad(app) || parts.Catalog.Current.TryFind(app, lane.Function, out _))
         {
-            settlement.Postpone(lane, pending, AwaitedFunctions.RetryDelay);
+            settlement.Postpone(lane, pending, RerunReason.Undeployed);
             return default;
         }
 
@@ -131,7 +137,7 @@ internal sealed class UndeployedEvents(
         {
             if (!lane.Partition.IsStopped)
             {
-                settlement.Postpone(lane, pending, AwaitedFunctions.RetryDelay);
+                settlement.Postpone(lane, pending, RerunReason.Undeployed);
             }
 
             return;
@@ -162,7 +168,7 @@ internal sealed class UndeployedEvents(
             { Outcome.Result: var cancelled }
         )
         {
-            var target = new EventTarget(lane.Address, Apps.FunctionRetry.Default, default);
+            var target = DefaultTargetOf(lane);
             return new RemoteRun(cancelled, CompletionCommitted: false, IsConflict: false, target);
         }
 

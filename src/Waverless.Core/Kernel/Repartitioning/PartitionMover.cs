@@ -199,7 +199,7 @@ internal sealed class PartitionMover(LayoutParts parts, LayoutStore store, Deplo
         parts.Handover.Drop(Id);
         await parts.Handover.RunAsync(
             Id,
-            await parts.Handover.BeginAsync(store.Engine, Id, default)
+            await parts.Handover.BeginAsync(store.Engine, Id, default, wasOwned: true)
         );
 
         var commit = new Commit();

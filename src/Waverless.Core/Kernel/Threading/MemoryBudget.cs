@@ -12,7 +12,10 @@ internal sealed record MemoryBudget(long HeapBytes)
     public static MemoryBudget Default { get; } = new(8L << 30);
 
     /// <summary>Events that wait in lanes, for their turn or for a retry.</summary>
-    public long EventBytes => HeapBytes / 8;
+    public long EventBytes => HeapBytes / 6;
+
+    /// <summary>Large payloads of running events.</summary>
+    public long RunningBytes => HeapBytes / 8;
 
     /// <summary>Workflows that stay in memory while they wait.</summary>
     public long WorkflowBytes => HeapBytes / 16;

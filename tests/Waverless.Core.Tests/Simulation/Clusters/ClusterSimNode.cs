@@ -179,6 +179,7 @@ internal sealed class ClusterSimNode
     /// <summary>Stops all code of the node immediately.</summary>
     public void Die()
     {
+        NodeLog.Expect(LogId.EventsSuspected, LogId.EventRunsAlone);
         IsAlive = false;
         Scheduler.Kill();
     }

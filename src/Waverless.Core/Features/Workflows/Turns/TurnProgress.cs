@@ -14,6 +14,7 @@ internal sealed class TurnProgress(
 {
     // Messages that this turn has received, by the position of their input in the history.
     private readonly Dictionary<int, PendingEvent> _taken = [];
+    private readonly int _savedAtStart = journal.Saved;
     private HashSet<EventId>? _seen;
 
     // Messages that the next commit completes.
@@ -297,6 +298,11 @@ internal sealed class TurnProgress(
         }
 
         await turn.CommitBatchAsync(step);
+        if (turn.Host.Source?.Event.SuspectRun is { } suspect && journal.Saved > _savedAtStart)
+        {
+            await suspect.ProgressAsync();
+        }
+
         turn.Outbox.ResetSize();
         _completed.ForEach(message => message.IsConsumed = true);
         _completed.Clear();

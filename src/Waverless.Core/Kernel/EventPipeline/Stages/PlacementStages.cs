@@ -48,6 +48,12 @@ internal sealed class RemoteStage(
 
     public override ValueTask<EarlyEnd?> EnterAsync(EventWork work)
     {
+        work.Lane.Partition.Marks.Recall(work.Event);
+        if (work.Event.Suspicion.IsCulprit)
+        {
+            return default;
+        }
+
         var home = work.Lane.Partition.Id;
         var place = work.Handout is { } handout
             ? CallPlace.On(handout.Node)

@@ -43,9 +43,9 @@ internal sealed class DeadLetters(
     {
         CallerContext.Leave();
         await ready.EnsureOpen().OrCancelledAsync(ct);
-        if (parking.TryFind(id, out _, out var parked))
+        if (await parking.ReadAsync(id, ct) is { } parked)
         {
-            return new DeadLetter(id, parked.Record, IsParked: true);
+            return parked;
         }
 
         var query = new EventQuery(id.Function, EventState.Dead);
@@ -141,17 +141,7 @@ internal sealed class DeadLetters(
         return await DropLockedAsync(ids, ct);
     }
 
-    private static EventPosition Before(DeadLetterId id) =>
-        id.Ordinal > 0
-            ? id.Position with
-            {
-                Ordinal = id.Ordinal - 1,
-            }
-            : id.Position with
-            {
-                Revision = id.Revision - 1,
-                Ordinal = int.MaxValue,
-            };
+    private static EventPosition Before(DeadLetterId id) => CommitOrder.Before(id.Position);
 
     private static StorageException CommitRejected(PartitionId partition) =>
         new(
@@ -288,29 +278,35 @@ internal sealed class DeadLetters(
     {
         var isWithin = after is { } id && id.Partition == partition && id.Function == function;
         var from = isWithin ? after!.Value.Position : default;
-        var parked = new Queue<DeadLetter>(
+        var parked = new Queue<DeadLetterId>(
             parking
-                .All.Where(item =>
-                    item.Id.Partition == partition
-                    && item.Id.Function == function
-                    && (!isWithin || item.Id.CompareTo(after!.Value) > 0)
+                .All.Select(item => item.Id)
+                .Where(one =>
+                    one.Partition == partition
+                    && one.Function == function
+                    && (!isWithin || one.CompareTo(after!.Value) > 0)
                 )
-                .Select(item => new DeadLetter(item.Id, item.Pending.Record, IsParked: true))
-                .OrderBy(letter => letter.Id, DeadLetterId.Order)
+                .Order(DeadLetterId.Order)
         );
         await foreach (var letter in keeper.ReadAsync(partition, function, from))
         {
-            while (parked.TryPeek(out var next) && next.Id.CompareTo(letter.Id) < 0)
+            while (parked.TryPeek(out var next) && next.CompareTo(letter.Id) < 0)
             {
-                yield return parked.Dequeue();
+                if (await parking.ReadAsync(parked.Dequeue(), default) is { } earlier)
+                {
+                    yield return earlier;
+                }
             }
 
             yield return letter;
         }
 
-        foreach (var letter in parked)
+        foreach (var later in parked)
         {
-            yield return letter;
+            if (await parking.ReadAsync(later, default) is { } letter)
+            {
+                yield return letter;
+            }
         }
     }
 
@@ -395,17 +391,15 @@ internal sealed class DeadLetters(
         PendingEvent parked
     )
     {
-        if (!parked.HoldsKey)
+        if (
+            !parked.HoldsKey || await lane.Reader.ReadRecordAsync(parked, default) is not { } stored
+        )
         {
             return false;
         }
 
         var nowMs = parts.NowMs;
-        var record = parked.Record with
-        {
-            Attempt = 0,
-            Flags = parked.Record.Flags & ~EventFlags.Parked,
-        };
+        var record = stored with { Attempt = 0, Flags = stored.Flags & ~EventFlags.Parked };
         var commit = new Commit();
         commit.Reschedule(lane.Utf8Function, parked.State, parked.Position, nowMs, record);
         rules.AddTo(commit, id, record);

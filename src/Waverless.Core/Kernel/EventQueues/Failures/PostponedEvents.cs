@@ -2,9 +2,9 @@ namespace Waverless.Events;
 
 /// <summary>
 /// Tracks a lane's postponed events until they finish, so that an event is not queued twice when it
-/// is read from disk again. Not thread-safe.
+/// is read from disk again. Their payloads wait on disk. Not thread-safe.
 /// </summary>
-internal sealed class PostponedEvents(LaneQueue queue, int countMax, int bytesMax)
+internal sealed class PostponedEvents(LaneQueue queue, EventBounds bounds, EventMemory memory)
 {
     /// <summary>Number of retries that a fairness key can have when half of the room is used.</summary>
     private const int ReservedPerKey = 16;
@@ -24,17 +24,23 @@ internal sealed class PostponedEvents(LaneQueue queue, int countMax, int bytesMa
     /// Whether the number or total size of the postponed events has reached its limit. The lane then
     /// starts no new events, because there would be no room for their retries.
     /// </summary>
-    public bool IsFull => _known.Count >= countMax || Bytes >= bytesMax;
+    public bool IsFull => IsAtLimit || Bytes >= memory.LaneBytes;
 
     /// <summary>Whether another page of events from disk fits within the memory limits.</summary>
     public bool HasRoomToRead =>
-        _known.Count <= countMax - ReadMax.Events && Bytes <= bytesMax - ReadMax.Bytes;
+        Count <= bounds.LanePostponedMax - ReadMax.Events
+        && Bytes <= bounds.LaneBytesMax - ReadMax.Bytes
+        && (!memory.IsExhausted || Bytes < memory.LaneBytes);
 
     /// <summary>Maximum number and total size of the events in one read from disk.</summary>
     public LaneReadLimit ReadMax { get; } =
-        new(Math.Clamp(countMax / 4, 1, 1_024), Math.Max(1, bytesMax / 4));
+        new(Math.Clamp(bounds.LanePostponedMax / 4, 1, 1_024), memory.PageBytes(bounds));
 
-    public bool IsHalfFull => _known.Count >= countMax / 2 || Bytes >= bytesMax / 2;
+    public bool IsHalfFull =>
+        Count >= bounds.LanePostponedMax / 2
+        || Bytes >= Math.Min(bounds.LaneBytesMax, memory.LaneBytes) / 2;
+
+    private bool IsAtLimit => Count >= bounds.LanePostponedMax || Bytes >= bounds.LaneBytesMax;
 
     /// <summary>Returns whether a share can start its next event. One key cannot use all the room.</summary>
     public bool Allows(LaneShare share) =>
@@ -42,7 +48,9 @@ internal sealed class PostponedEvents(LaneQueue queue, int countMax, int bytesMa
         || share.HasReadyRetry
         // Otherwise, a retry and the event ahead of it would wait for each other.
         || queue.BlockedRetryCount > 0
-        || (!IsFull && (share.Account.Key is null || share.PostponedCount < ReservedPerKey));
+        || (!IsFull && (share.Account.Key is null || share.PostponedCount < ReservedPerKey))
+        // The share's event is in memory already, and a retry takes its place.
+        || (share.PostponedCount == 0 && !IsAtLimit && !memory.IsExhausted);
 
     /// <summary>Returns false if an event from disk is already in memory or has ended.</summary>
     public bool IsNew(PendingEvent pending) =>
@@ -51,9 +59,11 @@ internal sealed class PostponedEvents(LaneQueue queue, int countMax, int bytesMa
     public void Add(PendingEvent pending)
     {
         _known.Add(pending.Order);
-        (pending.IsPostponed, pending.Stage) = (true, EventStage.Postponed);
+        queue.Shrink(pending);
+        pending.IsPostponed = true;
+        pending.Stage = EventStage.Postponed;
         pending.Share!.PostponedCount++;
-        Bytes += pending.Bytes;
+        Bytes += pending.ChargedBytes;
     }
 
     /// <summary>Removes an event. Returns false if it was not postponed.</summary>
@@ -68,7 +78,7 @@ internal sealed class PostponedEvents(LaneQueue queue, int countMax, int bytesMa
         _known.Remove(pending.Order);
         pending.IsPostponed = false;
         pending.Share!.PostponedCount--;
-        Bytes -= pending.Bytes;
+        Bytes -= pending.ChargedBytes;
         return true;
     }
 

@@ -8,6 +8,9 @@ internal static class QueueWork
     public static WorkKind Fairness { get; } =
         new("fairness", "Sharing the slots of", "Further keys wait behind the backlog.");
 
+    public static WorkKind Stall { get; } =
+        new("events", "Running the events of", "The function's due events make no progress.");
+
     public static WorkKind Outbox { get; } =
         new("outbox", "Sending the messages of", "Messages to other partitions are delayed.");
 

@@ -63,10 +63,14 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
     private TimeSpan GetMaxDelay(RetryRule rule) =>
         rule.Attempts is not null && longest > DefaultMaxDelay ? DefaultMaxDelay : longest;
 
-    /// <summary>
-    /// Returns the retry delay after an overload. An overload does not count as an attempt.
-    /// </summary>
-    public TimeSpan GetOverloadDelay() => Jitter(first, RetryJitter.Equal);
+    /// <summary>Returns the delay after runs that have used no attempt.</summary>
+    public TimeSpan GetDelay(Reruns reruns)
+    {
+        var start = reruns.Reason.FirstDelay ?? first;
+        var end = reruns.Reason.LongestDelay;
+        var delay = new Backoff(start, start > end ? start : end).After(reruns.Count);
+        return reruns.Reason.FirstDelay is null ? Jitter(delay, RetryJitter.Equal) : delay;
+    }
 
     private TimeSpan Jitter(TimeSpan ceiling, RetryJitter jitter)
     {

@@ -21,6 +21,9 @@ internal readonly record struct EventRun(
     double Charge
 )
 {
+    /// <summary>Size with which the run counts in the node's <see cref="EventMemory"/>.</summary>
+    public int Bytes { get; init; }
+
     /// <summary>Null if a drain has taken the event.</summary>
     public EventHandout? Handout { get; init; }
 }

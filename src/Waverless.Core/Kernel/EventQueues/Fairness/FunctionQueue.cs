@@ -52,6 +52,8 @@ internal sealed class FunctionQueue : ILimitWaiter
 
     public int Running => _policy.Running;
 
+    public bool HasDrains => Running + _free.Count > 0;
+
     /// <inheritdoc cref="StartPolicy.LocalRunning"/>
     public int LocalRunning => _policy.LocalRunning;
 
@@ -329,7 +331,7 @@ internal sealed class FunctionQueue : ILimitWaiter
         bool isEmpty;
         lock (_lock)
         {
-            _policy.Running--;
+            _policy.End(run.Bytes);
             lane.State.End(run.Event, run.Permit);
             Drained++;
             _free.Count++;
@@ -404,7 +406,7 @@ internal sealed class FunctionQueue : ILimitWaiter
         bool isEmpty;
         using (Change(lane))
         {
-            _policy.Running--;
+            _policy.End(run.Bytes);
             lane.State.End(run.Event, run.Permit);
             _schedule.End(run.Account, run.Charge, elapsed, run.Weight);
             isEmpty = lane.State.Events.AvailableCount == 0;
@@ -429,6 +431,22 @@ internal sealed class FunctionQueue : ILimitWaiter
     }
 
     public void Reconsider(FunctionLane lane) => Change(lane).Dispose();
+
+    /// <summary>Starts the events and reads for which other functions have freed memory.</summary>
+    public void Review()
+    {
+        FunctionLane[] lanes;
+        lock (_lock)
+        {
+            lanes = [.. _lanes.Values];
+        }
+
+        foreach (var lane in lanes)
+        {
+            using var change = Change(lane);
+            change.State?.Review();
+        }
+    }
 
     public void BeginRemoteRun(int nodes)
     {
@@ -521,9 +539,11 @@ internal sealed class FunctionQueue : ILimitWaiter
         var weight = _policy.WeightOf(share.Account.Key);
         var pending = lane.State.Take(share, permit, out var batch);
         var charge = _schedule.Begin(share, weight);
-        _policy.Running++;
         lane.State.Running++;
-        return new(lane, share.Account, pending, batch, permit, weight, charge);
+        return new(lane, share.Account, pending, batch, permit, weight, charge)
+        {
+            Bytes = _policy.Begin(pending, batch),
+        };
     }
 
     /// <summary>Returns the next share if a slot is free.</summary>
@@ -539,7 +559,7 @@ internal sealed class FunctionQueue : ILimitWaiter
             return urgent;
         }
 
-        while (_policy.IsOpen && _schedule.First is { } share)
+        while (_policy is { IsOpen: true, HasMemory: true } && _schedule.First is { } share)
         {
             if (_policy.Admits(share.Account) && _lanes[share.Lane].State.KeepsEligible(share))
             {

@@ -71,6 +71,16 @@ internal sealed class QueueSurvey(
         }
     }
 
+    public QueueProgress DescribeProgress() =>
+        new(
+            policy.Ended,
+            policy.Running,
+            Math.Max(0, schedule.Count - policy.Running),
+            CanStart: policy.IsOpen && schedule.First is not null,
+            AreRetriesFull: policy.IsOpen && lanes.Any(lane => lane.WaitsForRetries),
+            policy.IsOpen ? FindRepeated() : null
+        );
+
     /// <summary>Returns where the ready events of keys are stored. Null if that is unknown.</summary>
     public List<(byte, CommitOrder, CommitOrder)>? Locate(
         int partition,
@@ -135,6 +145,18 @@ internal sealed class QueueSurvey(
         return policy.WaitOf(stored.Record.FairnessKey)
             ?? new(isBlocked ? WaitReason.OrderingKey : lane.ReasonOf(null));
     }
+
+    private (EventId, Reruns)? FindRepeated() =>
+        lanes
+            .Where(lane => lane.HasPostponed)
+            .SelectMany(lane => lane.Events.Tracked.All)
+            .FirstOrDefault(pending =>
+                pending is { IsPostponed: true, Reruns.Count: >= Reruns.ReportedCount }
+                && !policy.IsKeyPaused(pending.Record.FairnessKey)
+            )
+            is { Reruns: { } reruns } found
+            ? (found.Id, reruns)
+            : null;
 
     private LaneState? LaneOf(int partition) =>
         lanes.FirstOrDefault(lane => lane.Partition.Id.Number == partition);

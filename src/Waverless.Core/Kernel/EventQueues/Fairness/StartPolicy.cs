@@ -21,6 +21,7 @@ internal sealed class StartPolicy(FunctionAddress address, FairSchedule schedule
     private Dictionary<string, (int Count, IFunctionThreads? Threads)>? _connectionWaits;
     private FlowWait? _wait;
     private int _remoteRuns;
+    private long _runBytes;
     private int _nodes = 1;
     private bool _hasTooManyKeys;
 
@@ -28,7 +29,10 @@ internal sealed class StartPolicy(FunctionAddress address, FairSchedule schedule
     private long _pausedBacklog;
 
     /// <summary>Number of running invocations.</summary>
-    public int Running { get; set; }
+    public int Running { get; private set; }
+
+    /// <summary>Number of invocations that have ended.</summary>
+    public long Ended { get; private set; }
 
     /// <summary>Number of running invocations that no other node executes.</summary>
     public int LocalRunning => Running - _remoteRuns;
@@ -44,6 +48,9 @@ internal sealed class StartPolicy(FunctionAddress address, FairSchedule schedule
 
     /// <summary>Whether no pause or limit holds back the whole function.</summary>
     public bool IsOpen => _wait is null && !IsHeld;
+
+    /// <summary>Whether the payloads of the running events leave room for another event.</summary>
+    public bool HasMemory => _runBytes == 0 || _runBytes < parts.Memory.RunBytes;
 
     public bool IsPaused => parts.Rules.IsPaused(address);
 
@@ -63,8 +70,11 @@ internal sealed class StartPolicy(FunctionAddress address, FairSchedule schedule
 
         _hasTooManyKeys = true;
         var reason =
-            $"More than {parts.Bounds.FairKeysMax} fairness keys are waiting. Give bulk work one "
-            + "FairnessKey, or raise 'Waverless:FairKeysMax'.";
+            schedule.ShareCount < parts.Bounds.FairKeysMax
+                ? "The waiting fairness keys fill the node's memory for events. Give bulk work one "
+                    + "FairnessKey, or give the host more memory."
+                : $"More than {parts.Bounds.FairKeysMax} fairness keys are waiting. Give bulk work one "
+                    + "FairnessKey, or raise 'Waverless:FairKeysMax'.";
         LimitLog.TooManyKeys(parts.Logger, address, reason);
         parts.EventRules.OnTooManyKeys(parts.Tasks, address, reason);
     }
@@ -72,7 +82,11 @@ internal sealed class StartPolicy(FunctionAddress address, FairSchedule schedule
     /// <summary>Ends the report of <see cref="OnKeyRefused"/> when half of the keys are free.</summary>
     public void ReviewKeys()
     {
-        if (_hasTooManyKeys && schedule.ShareCount <= parts.Bounds.FairKeysMax / 2)
+        if (
+            _hasTooManyKeys
+            && schedule.ShareCount <= parts.Bounds.FairKeysMax / 2
+            && (schedule.ShareCount <= 1 || parts.Memory.WaitingBytes <= parts.Memory.LanesBytesMax)
+        )
         {
             _hasTooManyKeys = false;
             parts.Tasks.Health.Clear(QueueWork.Fairness, address);
@@ -180,6 +194,32 @@ internal sealed class StartPolicy(FunctionAddress address, FairSchedule schedule
         }
 
         return null;
+    }
+
+    /// <summary>Counts the start of a run. Returns the size that <see cref="End"/> must free.</summary>
+    public int Begin(PendingEvent first, List<PendingEvent>? batch)
+    {
+        Running++;
+        var bytes = batch?.Sum(static pending => pending.StoredBytes) ?? first.StoredBytes;
+        if (bytes < EventMemory.LargePayloadBytes)
+        {
+            return 0;
+        }
+
+        _runBytes += bytes;
+        parts.Memory.AddRunning(bytes);
+        return bytes;
+    }
+
+    public void End(int bytes)
+    {
+        Running--;
+        Ended++;
+        if (bytes > 0)
+        {
+            _runBytes -= bytes;
+            parts.Memory.AddRunning(-bytes);
+        }
     }
 
     public bool HasSlot(int reserved) =>

@@ -8,6 +8,13 @@ internal readonly record struct CommitOrder(ulong Revision, int Ordinal) : IComp
     public static CommitOrder Of(in EventPosition position) =>
         new(position.Revision, position.Ordinal);
 
+    /// <summary>Returns the position after which a read begins with an event in any state.</summary>
+    public static EventPosition Before(in EventPosition position) =>
+        Of(position).Before(position.Priority) with
+        {
+            DueMs = position.DueMs,
+        };
+
     public static CommitOrder Min(CommitOrder a, CommitOrder b) => a < b ? a : b;
 
     public static CommitOrder Max(CommitOrder a, CommitOrder b) => a > b ? a : b;

@@ -71,6 +71,12 @@ internal sealed class FunctionLane : IDisposable
     /// <inheritdoc cref="LaneState.HasBacklog"/>
     public bool HasBacklog => Queue.HasBacklog(this);
 
+    /// <summary>Whether the lane has a stored event, which can be running or not due.</summary>
+    public bool HasEvents =>
+        NextDelayedMs != long.MaxValue
+        || Queue.Survey(_ => State.Events.Tracked.Count > 0 || State.HasUnreadRetries)
+        || HasBacklog;
+
     /// <summary>Adds a newly committed event. Calls for the same partition never overlap.</summary>
     public void Committed(PendingEvent pending)
     {

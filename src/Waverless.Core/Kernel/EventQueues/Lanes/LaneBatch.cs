@@ -18,6 +18,9 @@ internal sealed class LaneBatch(
     Action windowElapsed
 ) : IDisposable
 {
+    /// <summary>Size that a batch can reach even if other runs have used up the node's memory.</summary>
+    private const int BytesMin = 64 * 1024;
+
     // A reference to the snapshot would keep removed apps in memory while the lane is idle.
     private ulong _catalogVersion;
     private FunctionBatch? _batch;
@@ -102,6 +105,10 @@ internal sealed class LaneBatch(
         var events = new List<PendingEvent>(Math.Min(batch.Events, queue.Count + 1)) { first };
         var canJoin = FilterFor(first);
         var bytes = (long)first.StoredBytes;
+        var bytesMax = Math.Min(
+            parts.Bounds.LaneBytesMax,
+            Math.Max(BytesMin, parts.Memory.RunBytes / 2)
+        );
         var followers = new PriorityQueue<PendingEvent, CommitOrder>();
         AddFollower(first);
         foreach (var share in SharesFor(first).TakeWhile(_ => HasRoom()))
@@ -126,7 +133,7 @@ internal sealed class LaneBatch(
         );
         return events;
 
-        bool HasRoom() => events.Count < batch.Events && bytes < parts.Bounds.LaneBytesMax;
+        bool HasRoom() => events.Count < batch.Events && bytes < bytesMax;
 
         void AddFollower(PendingEvent pending)
         {

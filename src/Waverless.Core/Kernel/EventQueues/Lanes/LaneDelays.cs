@@ -24,7 +24,6 @@ internal sealed class LaneDelays(
     // Due messages that were committed while a page was being read from disk. That page may not
     // contain them.
     private readonly List<PendingEvent> _arrived = [];
-    private readonly int _deliveredMax = parts.Bounds.LaneDelayedMax;
     private readonly int _bytesMax = parts.Bounds.LaneBytesMax;
     private long _bytes;
 
@@ -78,6 +77,8 @@ internal sealed class LaneDelays(
             }
         }
     }
+
+    private int DeliveredMax => parts.Memory.LaneEvents(parts.Bounds.LaneDelayedMax);
 
     /// <summary>
     /// Adds a message that was just committed. Calls for the same partition never overlap.
@@ -141,7 +142,7 @@ internal sealed class LaneDelays(
             }
 
             _bytes -= bytes;
-            if (_isFull && _delivered.Count <= _deliveredMax / 2 && _bytes <= _bytesMax / 2)
+            if (_isFull && _delivered.Count <= DeliveredMax / 2 && _bytes <= _bytesMax / 2)
             {
                 _isFull = false;
                 Arm();
@@ -226,6 +227,8 @@ internal sealed class LaneDelays(
 
     private async ValueTask<Round> ReadPageAsync()
     {
+        // The messages that are being stored again still have their payloads.
+        await (_spill?.Written ?? Task.CompletedTask);
         var page = await parts.Records.ReadAsync(
             partition.Id,
             function,
@@ -250,8 +253,8 @@ internal sealed class LaneDelays(
         lock (_lock)
         {
             return new LaneReadLimit(
-                Math.Clamp(_deliveredMax - _delivered.Count, 1, PageMax),
-                (int)Math.Clamp(_bytesMax - _bytes, 1, Math.Max(1, _bytesMax / 4))
+                Math.Clamp(DeliveredMax - _delivered.Count, 1, PageMax),
+                (int)Math.Clamp(_bytesMax - _bytes, 1, parts.Memory.PageBytes(parts.Bounds))
             );
         }
     }
@@ -297,7 +300,7 @@ internal sealed class LaneDelays(
             _floor = reachedRest ? _floor : page.Last;
         }
 
-        _isFull = _delivered.Count >= _deliveredMax || _bytes >= _bytesMax;
+        _isFull = _delivered.Count >= DeliveredMax || _bytes >= _bytesMax;
         if (!reachedRest && !_isFull)
         {
             return true;
@@ -340,7 +343,7 @@ internal sealed class LaneDelays(
                     ref _spill,
                     () => new(partition, function, enqueue, hasBacklog, Untrack, parts)
                 )
-                .Deliver(due, isHalfFull: Count >= _deliveredMax / 2 || Bytes >= _bytesMax / 2);
+                .Deliver(due, isHalfFull: Count >= DeliveredMax / 2 || Bytes >= _bytesMax / 2);
         }
     }
 }

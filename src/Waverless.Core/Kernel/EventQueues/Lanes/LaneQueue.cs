@@ -45,6 +45,7 @@ internal sealed class LaneQueue(
     {
         pending.Share = share;
         Tracked.Add(pending);
+        Charge(pending, pending.Bytes);
         schedule.Add(share, 1);
     }
 
@@ -55,30 +56,24 @@ internal sealed class LaneQueue(
         {
             pending.Share = null;
             Tracked.Remove(pending);
+            Charge(pending, 0);
             schedule.Add(share, -1);
             index.RemoveIfEmpty(share);
         }
+    }
+
+    /// <summary>Leaves the payload of a tracked event on disk. The event must not be queued.</summary>
+    public void Shrink(PendingEvent pending)
+    {
+        pending.Shrink();
+        Charge(pending, pending.Bytes);
     }
 
     /// <summary>Queues a new event. Its payload stays on disk if the lane has no room for it.</summary>
     public void Add(PendingEvent pending, LaneShare share)
     {
         // Only the stored record contains the old value of a key.
-        var bytes = pending.Record.Payload.Length;
-        if (
-            pending.State == EventState.Ready
-            && (
-                (pending.Record.Flags & EventFlags.WantsOldValue) != 0
-                || (
-                    bytes > 0
-                    && _payloadBytes + bytes > bytesMax / 4 * 3
-                    && (
-                        _payloadBytes + bytes > bytesMax
-                        || Keys.Find(pending) is not { IsWatched: true }
-                    )
-                )
-            )
-        )
+        if ((pending.Record.Flags & EventFlags.WantsOldValue) != 0 || !HasRoomForPayload(pending))
         {
             pending.DropPayload();
         }
@@ -312,6 +307,25 @@ internal sealed class LaneQueue(
         {
             schedule.Urgent.Enqueue(pending);
         }
+    }
+
+    /// <summary>A quarter of the room is reserved for the messages to running receivers.</summary>
+    private bool HasRoomForPayload(PendingEvent pending)
+    {
+        var bytes = pending.Record.Payload.Length;
+        var room =
+            bytes <= EventMemory.SmallPayloadBytes
+                ? bytesMax
+                : Math.Min(bytesMax, index.Memory.Node.LaneBytes / 2);
+        return bytes == 0
+            || _payloadBytes + bytes <= room / 4 * 3
+            || (_payloadBytes + bytes <= room && Keys.Find(pending) is { IsWatched: true });
+    }
+
+    private void Charge(PendingEvent pending, int bytes)
+    {
+        index.Memory.Add(bytes - pending.ChargedBytes);
+        pending.ChargedBytes = bytes;
     }
 
     private void Measure(PendingEvent pending, int sign)

@@ -33,11 +33,11 @@ internal sealed class LaneState : IDisposable
         Number = number;
         Partition = partition;
         _schedule = schedule;
-        Index = new(number, schedule, bounds);
+        Index = new(number, schedule, bounds, new(parts.Memory));
         Events = new(Index, schedule, bounds.LaneBytesMax, parts.EventRules);
         Spill = new(partition, address, Index, Events, schedule, policy, parts);
         Scan = new(Index, Events, Spill);
-        _postponed = new(Events, bounds.LanePostponedMax, bounds.LaneBytesMax);
+        _postponed = new(Events, bounds, parts.Memory);
         Batch = new(address, parts, policy, Index, Events, _postponed, windowElapsed);
     }
 
@@ -78,6 +78,18 @@ internal sealed class LaneState : IDisposable
 
     /// <summary>Whether the lane can start events.</summary>
     public bool IsOpen => !Partition.IsHeld && !IsSuspended && Batch.IsOpen;
+
+    public bool HasPostponed => _postponed.Count > 0;
+
+    /// <summary>Whether events could start if the retries had room.</summary>
+    public bool WaitsForRetries =>
+        IsOpen
+        && (
+            (HasUnreadRetries && !_postponed.HasRoomToRead)
+            || _withdrawn.Any(share =>
+                share is { ReadyCount: > 0, Account.Wait: null } && !_postponed.Allows(share)
+            )
+        );
 
     /// <summary>Adds a committed event. Returns true for a retry that must wait until it is due.</summary>
     public bool Add(PendingEvent pending)
@@ -121,6 +133,9 @@ internal sealed class LaneState : IDisposable
             _wasClosed = false;
         }
     }
+
+    /// <summary>Makes <see cref="Reopen"/> check the shares, because other lanes can free memory.</summary>
+    public void Review() => _wasClosed |= _withdrawn.Count > 0;
 
     /// <summary>Returns whether a share can start an event, or withdraws it.</summary>
     public bool KeepsEligible(LaneShare share)
@@ -382,6 +397,7 @@ internal sealed class LaneState : IDisposable
     {
         IsDisposed = true;
         Batch.Dispose();
+        Index.Memory.Dispose();
         foreach (var share in Index.Bands.SelectMany(band => band.Shares.Values))
         {
             _schedule.Close(share);

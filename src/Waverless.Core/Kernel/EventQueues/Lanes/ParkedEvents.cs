@@ -39,6 +39,14 @@ internal sealed class ParkedEvents(int countMax)
         return found;
     }
 
+    /// <summary>Returns a parked event with its payload. Null if there is none.</summary>
+    /// <exception cref="Kv.StorageException">The store is closed or failed.</exception>
+    public async ValueTask<DeadLetter?> ReadAsync(DeadLetterId id, CancellationToken ct) =>
+        TryFind(id, out var lane, out var pending)
+        && await lane.Reader.ReadRecordAsync(pending, ct) is { } record
+            ? new(id, record, IsParked: true)
+            : null;
+
     public void Remove(DeadLetterId id) => _parked.TryRemove(id, out _);
 
     /// <summary>Removes the parked events of a partition.</summary>

@@ -14,6 +14,7 @@ internal sealed class PendingEvent
 {
     // Estimated size of the record, position, key, and entries in queues and indexes.
     private const int OverheadBytes = 512;
+    private const int ErrorOverheadChars = 32;
 
     private readonly PartitionId _home;
     private EventRecord _record;
@@ -90,12 +91,32 @@ internal sealed class PendingEvent
     /// <summary>Size of the payload, also while it is only on disk.</summary>
     public int StoredBytes { get; }
 
+    /// <summary>Size with which the event counts in the memory of its lane.</summary>
+    public int ChargedBytes { get; set; }
+
+    /// <summary>Leaves the payload and the stack trace on disk until the event runs.</summary>
     public void DropPayload()
     {
-        Record = Record with { Payload = default };
+        Record = Record with { Payload = default, StackTrace = null };
         LacksPayload = true;
         Bytes = BytesOf(Record);
     }
+
+    /// <summary>Calls <see cref="DropPayload"/> if that saves memory, and the disk has the payload.</summary>
+    public void Shrink()
+    {
+        if (
+            !IsMerged
+            && Record.Payload.Length + (Record.StackTrace?.Length ?? 0)
+                > EventMemory.SmallPayloadBytes
+        )
+        {
+            DropPayload();
+        }
+    }
+
+    /// <summary>Whether the record is that of a later event, which has replaced the stored one.</summary>
+    public bool IsMerged { get; set; }
 
     /// <summary>Sets the whole record. Null means that a duplicate run has completed the event.</summary>
     public void Restore(EventRecord? stored)
@@ -189,6 +210,27 @@ internal sealed class PendingEvent
         set => RareFor(value)?.Progress = value;
     }
 
+    /// <summary>The processes that have ended while they ran this event.</summary>
+    public Suspicion Suspicion
+    {
+        get => _rare?.Suspicion ?? default;
+        set => (value == default ? _rare : Rare)?.Suspicion = value;
+    }
+
+    /// <summary>Null unless the event is running in the <see cref="Isolation"/>.</summary>
+    public SuspectRun? SuspectRun
+    {
+        get => _rare?.SuspectRun;
+        set => RareFor(value)?.SuspectRun = value;
+    }
+
+    /// <summary>The consecutive runs that have used no attempt. Null if there is none.</summary>
+    public Reruns? Reruns
+    {
+        get => _rare?.Reruns;
+        set => RareFor(value)?.Reruns = value;
+    }
+
     /// <summary>Whether the record's key can have the mark of an <see cref="IEventOwner"/>.</summary>
     public bool MayHaveOwner =>
         Record is { Kind: EventKind.Timer } or { Kind: EventKind.Message, Key.IsEmpty: false };
@@ -254,7 +296,19 @@ internal sealed class PendingEvent
         + record.Context.Baggage.MemoryBytes
         + record.Key.Length
         + record.Payload.Length
-        + record.OrderingKey.Length;
+        + record.OrderingKey.Length
+        + ErrorBytesOf(record);
+
+    private static int ErrorBytesOf(EventRecord record)
+    {
+        var chars = (record.LastError?.Length ?? 0) + (record.StackTrace?.Length ?? 0);
+        foreach (var error in record.Errors)
+        {
+            chars += ErrorOverheadChars + error.Text.Length;
+        }
+
+        return chars * sizeof(char);
+    }
 
     /// <summary>The state that most events never have.</summary>
     private sealed class RareState
@@ -264,6 +318,9 @@ internal sealed class PendingEvent
         public object? Progress;
         public object? Tag;
         public IEventAttempt? Run;
+        public Suspicion Suspicion;
+        public SuspectRun? SuspectRun;
+        public Reruns? Reruns;
     }
 }
 

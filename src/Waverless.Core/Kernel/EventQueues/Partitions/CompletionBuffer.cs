@@ -398,6 +398,11 @@ internal sealed class CompletionBuffer(OwnedPartition partition, EventParts part
 
     private void Track(PendingEvent pending)
     {
+        if (pending.StoredBytes >= EventMemory.LargePayloadBytes)
+        {
+            pending.DropPayload();
+        }
+
         if (_waiting.Count == 0)
         {
             _since = parts.Tasks.Timestamp;

@@ -27,6 +27,8 @@ internal sealed class EventQueues(
 
     public FlowRules Rules => parts.Rules;
 
+    public EventMemory Memory => parts.Memory;
+
     public IEnumerable<PartitionInbox> Inboxes => _inboxes.Values;
 
     /// <summary>Events that are parked until a user replays or drops them.</summary>

@@ -36,6 +36,20 @@ internal sealed class EventRecords(
     public async ValueTask<string?> CommitOrExplainAsync(PartitionId partition, Commit commit) =>
         (await SendAsync(partition, commit)).Failure;
 
+    /// <summary>Commits records that the events do not depend on. A failure is not logged.</summary>
+    public async ValueTask<bool> CommitQuietlyAsync(PartitionId partition, Commit commit)
+    {
+        commit.Stamp(default, tasks.NowMs, catalog.Current.Version);
+        try
+        {
+            return (await engine.CommitAsync(partition, commit, default)).IsCommitted;
+        }
+        catch (Exception)
+        {
+            return false;
+        }
+    }
+
     private async ValueTask<(CommitStatus Status, string? Failure)> SendAsync(
         PartitionId partition,
         Commit commit
@@ -129,7 +143,7 @@ internal sealed class EventRecords(
     {
         var query = new EventQuery(lane.Function, lane.State);
         var shown = _unreadable[lane];
-        var before = CommitOrder.Of(shown).Before(shown.Priority) with { DueMs = shown.DueMs };
+        var before = CommitOrder.Before(shown);
         var positions = UnreadableEvents
             .FindAsync(engine, lane.Partition, query, before)
             .Concat(UnreadableEvents.FindAsync(engine, lane.Partition, query));

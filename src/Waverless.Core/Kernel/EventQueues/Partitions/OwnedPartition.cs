@@ -4,22 +4,34 @@ using Waverless.Kv;
 namespace Waverless.Events;
 
 /// <summary>A partition whose events this node runs, with its part of the backlog. Thread-safe.</summary>
-internal sealed class OwnedPartition(PartitionId id, EventParts parts)
+internal sealed class OwnedPartition
 {
-    private readonly LayoutGate _layout = parts.Catalog.GateOf(id.App);
+    private readonly EventParts _parts;
+    private readonly LayoutGate _layout;
     private readonly Lock _countLock = new();
     private long _count;
     private volatile bool _isHeld;
     private ulong _firstLiveRevision = ulong.MaxValue;
     private ulong _lastRecovered;
 
-    public PartitionId Id { get; } = id with { Epoch = 0 };
+    public OwnedPartition(PartitionId id, EventParts parts)
+    {
+        _parts = parts;
+        _layout = parts.Catalog.GateOf(id.App);
+        Id = id with { Epoch = 0 };
+        Ownership = new(parts.Stopping);
+        Marks = new(this, parts);
+    }
+
+    public PartitionId Id { get; }
+
+    public RunMarks Marks { get; }
 
     /// <summary>Whether the node is stopping or has lost the partition.</summary>
-    public bool IsStopped => parts.Tasks.IsStopping || Ownership.HasEnded;
+    public bool IsStopped => _parts.Tasks.IsStopping || Ownership.HasEnded;
 
     /// <summary>Period in which this node owns the partition and may run its events.</summary>
-    public PartitionOwnership Ownership { get; } = new(parts.Stopping);
+    public PartitionOwnership Ownership { get; }
 
     /// <summary>
     /// Whether new events may not start, because another node is taking over the partition.
@@ -61,7 +73,7 @@ internal sealed class OwnedPartition(PartitionId id, EventParts parts)
             if (!Ownership.HasEnded)
             {
                 _count += change;
-                parts.Backlog.Add(Id.App, change);
+                _parts.Backlog.Add(Id.App, change);
             }
         }
     }
@@ -97,7 +109,7 @@ internal sealed class OwnedPartition(PartitionId id, EventParts parts)
         lock (_countLock)
         {
             Ownership.End();
-            parts.Backlog.Add(Id.App, -_count);
+            _parts.Backlog.Add(Id.App, -_count);
         }
 
         Ownership.Cancel();

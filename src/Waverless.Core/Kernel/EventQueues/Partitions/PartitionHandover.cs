@@ -8,9 +8,10 @@ namespace Waverless.Events;
 /// Loads the events of partitions when the node starts or takes over a partition. Removes the
 /// events from memory when another node takes over the partition. The records stay in the store.
 /// </summary>
-internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
+internal sealed class PartitionHandover(EventParts parts, EventQueues queues, Isolation isolation)
 {
     private static readonly TimeSpan IdlePollInterval = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Raised before the events of a partition are loaded.</summary>
     public event Action<PartitionId>? Opening;
@@ -48,11 +49,16 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
     /// Returns the lane (event queue) of each function that has stored events in a partition. New
     /// events are queued after the stored ones.
     /// </summary>
+    /// <param name="engine">The store.</param>
+    /// <param name="partition">The partition.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    /// <param name="wasOwned">Whether this process has just dropped the partition itself.</param>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
     public async Task<List<FunctionLane>> BeginAsync(
         IStorageEngine engine,
         PartitionId partition,
-        CancellationToken ct
+        CancellationToken ct,
+        bool wasOwned = false
     )
     {
         Opening?.Invoke(partition);
@@ -87,7 +93,27 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
             }
         }
 
+        if (lanes is [var any, ..])
+        {
+            Suspect(partition, await any.Partition.Marks.OpenAsync(engine, mayHaveRun: !wasOwned));
+        }
+
         return lanes;
+    }
+
+    /// <summary>Records that the node is stopping, so that the next owners suspect no event.</summary>
+    public async Task ReleaseAllAsync()
+    {
+        var inboxes = queues
+            .Inboxes.OrderBy(inbox => inbox.Id.App, StringComparer.Ordinal)
+            .ThenBy(inbox => inbox.Id.Number);
+
+        // A store that does not respond must not prolong the stop.
+        await inboxes
+            .Select(ReleaseAsync)
+            .ToList()
+            .AllEndedAsync()
+            .EndsWithinAsync(ReleaseTimeout, parts.Tasks.Delays);
     }
 
     /// <summary>Runs the stored events of a partition that this node has taken over.</summary>
@@ -115,6 +141,7 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
             inbox.IsIdle || parts.Tasks.Elapsed(since) >= longest
         );
         await inbox.Completions.FlushAllAsync();
+        await ReleaseAsync(inbox);
     }
 
     /// <summary>
@@ -138,6 +165,21 @@ internal sealed class PartitionHandover(EventParts parts, EventQueues queues)
     /// commits are still being written.
     /// </summary>
     public void End() => parts.Switch.End();
+
+    private static async Task<bool> ReleaseAsync(PartitionInbox inbox)
+    {
+        await inbox.Partition.Marks.ReleaseAsync(inbox.Lanes.Any(lane => lane.HasEvents));
+        return true;
+    }
+
+    private void Suspect(PartitionId partition, List<RunMark> suspects)
+    {
+        foreach (var (function, count) in suspects.CountBy(mark => mark.Function))
+        {
+            Log.Suspected(parts.Logger, new(partition.App, function), count);
+            isolation.Expect();
+        }
+    }
 
     private async Task RunAsync(List<FunctionLane> lanes, CancellationToken ct)
     {

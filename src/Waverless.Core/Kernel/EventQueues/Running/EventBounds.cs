@@ -1,6 +1,7 @@
 namespace Waverless.Events;
 
 /// <summary>Limits for the events that a node keeps in memory.</summary>
+/// <remarks><see cref="EventMemory"/> lowers the limits of a lane when the node's memory runs out.</remarks>
 internal sealed record EventBounds
 {
     /// <summary>

@@ -10,6 +10,7 @@ internal sealed class EventMetrics
 {
     private readonly MetricLabels _labels;
     private readonly Counter<long> _failures;
+    private readonly Counter<long> _reruns;
     private readonly Counter<long> _absorbed;
     private readonly Counter<long> _unordered;
     private readonly Counter<long> _deadLetters;
@@ -24,6 +25,11 @@ internal sealed class EventMetrics
             WaverlessTelemetry.EventFailures,
             "{attempt}",
             "Failed attempts to run events."
+        );
+        _reruns = meter.CreateCounter<long>(
+            WaverlessTelemetry.EventReruns,
+            "{run}",
+            "Runs of events that are repeated without using an attempt."
         );
         _absorbed = meter.CreateCounter<long>(
             WaverlessTelemetry.EventsAbsorbed,
@@ -54,6 +60,17 @@ internal sealed class EventMetrics
 
     public void Failed(FunctionAddress function, ErrorClass error) =>
         _failures.Add(1, Tags(function, error));
+
+    public void Rerun(FunctionAddress function, string reason)
+    {
+        var labels = _labels.Function(function);
+        _reruns.Add(
+            1,
+            new("app", labels.App),
+            new("function", labels.Function),
+            new("reason", reason)
+        );
+    }
 
     public void Absorbed(FunctionAddress function, int count)
     {

@@ -48,6 +48,8 @@ internal sealed record EventParts
 
     public required EventBounds Bounds { get; init; }
 
+    public required EventMemory Memory { get; init; }
+
     /// <summary>Maximum numbers of timers and delayed messages per partition.</summary>
     public DeferredBounds Deferred { get; init; } = new();
 

@@ -161,6 +161,14 @@ internal static partial class Log
     )]
     public static partial void OrderNotKept(ILogger logger, PartitionId partition);
 
+    [LoggerMessage(
+        1130,
+        LogLevel.Warning,
+        "A process has ended repeatedly while it ran events of function {Function} ({Count} in all). Each "
+            + "of them runs alone, and becomes a dead letter if it keeps ending the process."
+    )]
+    public static partial void Suspected(ILogger logger, FunctionAddress function, int count);
+
     [LoggerMessage(1114, LogLevel.Information, "Dropped {Count} dead letters of app {App}.")]
     public static partial void DeadLettersDropped(ILogger logger, string app, int count);
 

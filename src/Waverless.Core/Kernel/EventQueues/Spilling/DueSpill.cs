@@ -22,9 +22,12 @@ internal sealed class DueSpill(
 
     private readonly Lock _lock = new();
     private readonly Queue<PendingEvent[]> _chunks = new();
-    private bool _isWriting;
+    private TaskCompletionSource? _writing;
     private bool _hasSeenKey;
     private bool _isSpilling;
+
+    /// <summary>Completes when no message waits to be stored again.</summary>
+    public Task Written => Volatile.Read(ref _writing)?.Task ?? Task.CompletedTask;
 
     public void Deliver(List<PendingEvent> due, bool isHalfFull)
     {
@@ -35,14 +38,19 @@ internal sealed class DueSpill(
             // Later messages must not overtake those that were stored again.
             _hasSeenKey |= due.Exists(pending => pending.Record.FairnessKey is not null);
             isSpilling = _isSpilling =
-                (isHalfFull && _hasSeenKey) || _isWriting || (_isSpilling && hasBacklog());
+                (isHalfFull && _hasSeenKey)
+                || _writing is not null
+                || (_isSpilling && hasBacklog());
             foreach (var chunk in isSpilling ? due.Chunk(PerCommit) : [])
             {
                 _chunks.Enqueue(chunk);
             }
 
-            mustStart = isSpilling && !_isWriting;
-            _isWriting |= mustStart;
+            mustStart = isSpilling && _writing is null;
+            if (mustStart)
+            {
+                _writing = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            }
         }
 
         if (mustStart)
@@ -59,7 +67,12 @@ internal sealed class DueSpill(
     {
         lock (_lock)
         {
-            _isWriting = _chunks.TryDequeue(out var chunk);
+            if (!_chunks.TryDequeue(out var chunk))
+            {
+                _writing!.SetResult();
+                _writing = null;
+            }
+
             return chunk;
         }
     }

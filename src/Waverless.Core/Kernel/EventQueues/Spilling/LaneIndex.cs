@@ -1,9 +1,19 @@
 namespace Waverless.Events;
 
 /// <summary>The bands and shares of a lane, and their ranges on disk. Not thread-safe.</summary>
-internal sealed class LaneIndex(int lane, FairSchedule schedule, EventBounds bounds)
+internal sealed class LaneIndex(
+    int lane,
+    FairSchedule schedule,
+    EventBounds bounds,
+    LaneMemory memory
+)
 {
-    public LaneRoom Room { get; } = new(bounds, schedule);
+    /// <summary>Estimated size of a share with its account and its range on disk.</summary>
+    private const int ShareBytes = 512;
+
+    public LaneMemory Memory => memory;
+
+    public LaneRoom Room { get; } = new(bounds, schedule, memory.Node);
 
     public SpilledOrder Order => field ??= new(Ranges);
 
@@ -53,6 +63,7 @@ internal sealed class LaneIndex(int lane, FairSchedule schedule, EventBounds bou
         {
             share.Band.Shares.Remove(share.Account.Key ?? "");
             Room.ShareCount--;
+            memory.Add(-ShareBytes);
             schedule.Close(share);
         }
     }
@@ -84,6 +95,7 @@ internal sealed class LaneIndex(int lane, FairSchedule schedule, EventBounds bou
     public LaneShare AddShare(LaneBand band, string? key)
     {
         Room.ShareCount++;
+        memory.Add(ShareBytes);
         return band.Shares[key ?? ""] = new LaneShare(lane, band, schedule.Open(key))
         {
             Priority = band.Priority,

@@ -47,7 +47,14 @@ internal sealed class LaneReader(FunctionLane lane, EventParts parts)
         var missing = new Queue<PendingEvent>(
             events
                 .Where(pending => pending.LacksPayload)
-                .OrderBy(pending => (pending.Position.Priority, pending.Order))
+                .OrderBy(pending =>
+                    (
+                        pending.State,
+                        pending.Position.DueMs,
+                        pending.Position.Priority,
+                        pending.Order
+                    )
+                )
         );
         await RetryAsync(async () =>
         {
@@ -62,14 +69,30 @@ internal sealed class LaneReader(FunctionLane lane, EventParts parts)
         return !IsStopped;
     }
 
+    /// <summary>Returns the whole record of a waiting event. Null if the event has ended.</summary>
+    /// <exception cref="StorageException">The store is closed or failed.</exception>
+    public async ValueTask<EventRecord?> ReadRecordAsync(PendingEvent pending, CancellationToken ct)
+    {
+        if (!pending.LacksPayload)
+        {
+            return pending.Record;
+        }
+
+        var after = CommitOrder.Before(pending.Position);
+        var page = await ReadPageAsync(pending.State, after, OneEvent, ct);
+        return page.Events is [var stored] && stored.Position == pending.Position
+            ? stored.Record
+            : null;
+    }
+
     /// <summary>Restores the first of the events, and the further events on the same page.</summary>
     private async Task LoadPageAsync(Queue<PendingEvent> missing, int count)
     {
         var first = missing.Peek();
         var page = await ReadPageAsync(
-            EventState.Ready,
-            first.Order.Before(first.Position.Priority),
-            new(count, Math.Max(1, parts.Bounds.LaneBytesMax / 4)),
+            first.State,
+            CommitOrder.Before(first.Position),
+            new(count, parts.Memory.PageBytes(parts.Bounds)),
             CancellationToken.None
         );
         if (page.Events is [] || page.Events[0].Position != first.Position)
@@ -79,7 +102,11 @@ internal sealed class LaneReader(FunctionLane lane, EventParts parts)
 
         foreach (var stored in page.Events)
         {
-            if (missing.TryPeek(out var next) && next.Position == stored.Position)
+            if (
+                missing.TryPeek(out var next)
+                && next.State == stored.State
+                && next.Position == stored.Position
+            )
             {
                 missing.Dequeue().Restore(stored.Record);
             }
@@ -127,8 +154,8 @@ internal sealed class LaneReader(FunctionLane lane, EventParts parts)
         }
 
         var room = new LaneReadLimit(
-            lane.State.Index.Room.BandMin,
-            Math.Max(1, parts.Bounds.LaneBytesMax / 4)
+            lane.State.Index.Room.PageEvents,
+            parts.Memory.PageBytes(parts.Bounds)
         );
         var page = await ReadPageAsync(
             EventState.Ready,

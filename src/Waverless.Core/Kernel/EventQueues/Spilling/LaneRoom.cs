@@ -3,7 +3,7 @@ namespace Waverless.Events;
 /// <summary>
 /// Divides the memory of a lane among its shares, and that of a share among its ordering keys.
 /// </summary>
-internal sealed class LaneRoom(EventBounds bounds, FairSchedule schedule)
+internal sealed class LaneRoom(EventBounds bounds, FairSchedule schedule, EventMemory memory)
 {
     private const int ManyShares = 64;
 
@@ -11,21 +11,34 @@ internal sealed class LaneRoom(EventBounds bounds, FairSchedule schedule)
     public int ShareCount { get; set; }
 
     /// <summary>Number of events that each band can load, however many keys the function has.</summary>
-    public int BandMin => Math.Max(1, bounds.LaneMemoryMax / 8);
+    public int BandMin => memory.LaneEvents(PageEvents);
 
-    public bool HasRoomForManyKeys => schedule.ShareCount <= bounds.FairKeysMax / 4 * 3;
+    /// <summary>Number of events in one read from disk.</summary>
+    public int PageEvents => Math.Max(1, bounds.LaneMemoryMax / 8);
+
+    public bool HasRoomForManyKeys =>
+        schedule.ShareCount <= bounds.FairKeysMax / 4 * 3 && memory.HasRoomForKeys;
 
     // Interleaved shares are read together, which is efficient only if each takes several events.
-    private int PerShare =>
-        ShareCount <= 1
-            ? bounds.LaneMemoryMax
-            : Math.Max(
-                Math.Max(1, bounds.LaneMemoryMax / ShareCount),
+    private int PerShare
+    {
+        get
+        {
+            if (ShareCount <= 1)
+            {
+                return memory.LaneEvents(bounds.LaneMemoryMax);
+            }
+
+            var wanted = Math.Max(
+                bounds.LaneMemoryMax / ShareCount,
                 Math.Min(bounds.LaneMemoryMax / 64, 4 * bounds.FairKeysMax / schedule.ShareCount)
             );
+            return Math.Max(1, Math.Min(wanted, memory.LaneEvents(int.MaxValue) / ShareCount));
+        }
+    }
 
     public bool HasRoomForKey(LaneBand band) =>
-        schedule.ShareCount < bounds.FairKeysMax || band.Count < BandMin;
+        (schedule.ShareCount < bounds.FairKeysMax && !memory.IsExhausted) || band.Count < BandMin;
 
     public bool NeedsUnseen(LaneBand band) =>
         band.HasUnseen && (HasRoomForManyKeys || band.Count <= BandMin / 4);

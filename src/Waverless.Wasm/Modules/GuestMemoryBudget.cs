@@ -12,11 +12,11 @@ internal enum HeapUse
 
 /// <summary>Divides <c>limits: memory</c> between the memories of an instance and its heap.</summary>
 /// <remarks>The shares are fixed, because Wasmtime's C API does not report the size of the heap.</remarks>
-internal readonly record struct MemoryBudget(long MemoryBytes, long HeapBytes)
+internal readonly record struct GuestMemoryBudget(long MemoryBytes, long HeapBytes)
 {
     private const long ExceptionBytesMax = 1 << 20;
 
-    internal static MemoryBudget Of(HeapUse use, long limit)
+    internal static GuestMemoryBudget Of(HeapUse use, long limit)
     {
         var heap = use switch
         {

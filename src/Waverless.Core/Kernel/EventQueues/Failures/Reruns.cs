@@ -1,0 +1,52 @@
+namespace Waverless.Events;
+
+/// <summary>Why an event runs again without using an attempt.</summary>
+/// <param name="Name">Value of the metric label <c>reason</c>.</param>
+/// <param name="FirstDelay">Null for the node's first retry delay.</param>
+/// <param name="LongestDelay">Limit of the delays, which double.</param>
+/// <param name="Remedy">Advice for health.</param>
+internal sealed record RerunReason(
+    string Name,
+    TimeSpan? FirstDelay,
+    TimeSpan LongestDelay,
+    string Remedy
+)
+{
+    // A function that has not run repeats no effects, and should start soon after the obstacle is gone.
+    private static readonly TimeSpan WithoutRun = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan AfterRun = TimeSpan.FromSeconds(30);
+
+    public static RerunReason NotStarted { get; } =
+        new("not_started", null, WithoutRun, "Look for warnings about the function in the log.");
+
+    public static RerunReason Overload { get; } =
+        new("overload", null, WithoutRun, "Lower the load, or add a node.");
+
+    public static RerunReason Unavailable { get; } =
+        new("unavailable", null, WithoutRun, "Check the nodes and the database.");
+
+    public static RerunReason Undeployed { get; } =
+        new("undeployed", AwaitedFunctions.RetryDelay, WithoutRun, "Deploy the function.");
+
+    public static RerunReason Conflict { get; } =
+        new("conflict", null, AfterRun, "Find the other writer, or read fewer keys.");
+
+    public static RerunReason Store { get; } =
+        new("store", null, AfterRun, "Check the disk or the database.");
+
+    public static RerunReason Outcome { get; } =
+        Store with
+        {
+            FirstDelay = TimeSpan.FromSeconds(1),
+        };
+}
+
+/// <summary>The consecutive runs of an event that have used no attempt.</summary>
+/// <param name="Count">Number of the runs.</param>
+/// <param name="Reason">Reason of the last run.</param>
+/// <param name="Error">Error of the last run. Null if there is none.</param>
+internal sealed record Reruns(long Count, RerunReason Reason, string? Error)
+{
+    /// <summary>Number from which the event counts as making no progress.</summary>
+    public const int ReportedCount = 4;
+}
