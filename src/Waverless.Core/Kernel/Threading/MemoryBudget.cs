@@ -14,8 +14,8 @@ internal sealed record MemoryBudget(long HeapBytes)
     /// <summary>Events that wait in lanes, for their turn or for a retry.</summary>
     public long EventBytes => HeapBytes / 6;
 
-    /// <summary>Large payloads of running events.</summary>
-    public long RunningBytes => HeapBytes / 8;
+    /// <summary>Payloads of running events. Functions copy them, for example into strings.</summary>
+    public long RunningBytes => HeapBytes / 16;
 
     /// <summary>Workflows that stay in memory while they wait.</summary>
     public long WorkflowBytes => HeapBytes / 16;

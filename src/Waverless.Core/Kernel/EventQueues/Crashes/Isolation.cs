@@ -8,18 +8,28 @@ namespace Waverless.Events;
 /// </summary>
 /// <remarks>
 /// Each turn is limited, because a suspect can take hours, or wait for another event. Once a limit has
-/// elapsed, the other events continue, and the remaining suspects still start one at a time.
+/// elapsed, the other events continue, and the remaining suspects still start in turns. Many suspects share
+/// their turns. If the process ends in such a turn, its suspects come first after the restart.
 /// </remarks>
 internal sealed class Isolation(BackgroundTasks tasks, FunctionQueues queues, Func<Task> flush)
 {
+    /// <summary>Number of turns among which many suspects of one rank are divided.</summary>
+    public const int TurnsPerRank = 16;
+
     /// <summary>Time in which the suspects of an opened partition arrive, and the log is written.</summary>
     private static readonly TimeSpan ArrivalDelay = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan StopCheckInterval = TimeSpan.FromMilliseconds(500);
+
+    private static readonly Backoff PollDelays = new(
+        TimeSpan.FromMilliseconds(1),
+        TimeSpan.FromMilliseconds(50)
+    );
 
     private readonly Lock _lock = new();
     private readonly List<IsolationTurn> _turns = [];
     private TaskCompletionSource? _hold;
+    private int _groupSize = 1;
     private bool _isLooping;
     private bool _expectsSuspects;
 
@@ -109,6 +119,14 @@ internal sealed class Isolation(BackgroundTasks tasks, FunctionQueues queues, Fu
     /// <summary>A combinator would continue a signal outside the node's scheduler.</summary>
     private static async Task OnSchedulerAsync(Task signal) => await signal;
 
+    private static async Task AllEndedAsync(List<IsolationTurn> group)
+    {
+        foreach (var turn in group)
+        {
+            await turn.Ended;
+        }
+    }
+
     private void Add(IsolationTurn turn)
     {
         _turns.Add(turn);
@@ -155,7 +173,7 @@ internal sealed class Isolation(BackgroundTasks tasks, FunctionQueues queues, Fu
         var signalled = OnSchedulerAsync(signal);
         while (partition is { IsStopped: false, IsHeld: false })
         {
-            if (await signalled.EndsWithinAsync(10 * PollInterval, tasks.Delays))
+            if (await signalled.EndsWithinAsync(StopCheckInterval, tasks.Delays))
             {
                 return partition is { IsStopped: false, IsHeld: false };
             }
@@ -183,49 +201,67 @@ internal sealed class Isolation(BackgroundTasks tasks, FunctionQueues queues, Fu
         return expects;
     }
 
-    /// <summary>Gives the most likely culprit its turn. Returns false if no suspect is left.</summary>
+    /// <summary>Gives the most likely culprits their turn. Returns false if no suspect is left.</summary>
     private async Task<bool> RunNextAsync()
     {
-        IsolationTurn turn;
-        lock (_lock)
+        if (TakeGroup(out var isLooping) is not [var first, ..] group)
         {
-            _turns.RemoveAll(one => one.Ended.IsCompleted);
-            if (_turns.Count == 0)
-            {
-                _isLooping = _expectsSuspects;
-                if (!_isLooping)
-                {
-                    EndHold();
-                }
-
-                return _isLooping;
-            }
-
-            turn = _turns.MinBy(one => one.Rank)!;
-            _turns.Remove(turn);
+            return isLooping;
         }
 
-        var isAlone = IsHolding && await WaitForOthersAsync(turn);
-        if (!isAlone)
+        var ended = AllEndedAsync(group);
+        var isHeld = IsHolding && await WaitForOthersAsync(ended, first.Limit);
+        if (!isHeld)
         {
             StopHolding();
         }
 
-        turn.Begin(isAlone);
-        var limit = isAlone ? turn.Limit : Suspicion.FirstTurn;
-        if (!await WithinAsync(turn.Ended, limit))
+        group.ForEach(turn => turn.Begin(isAlone: isHeld && group.Count == 1));
+        if (!await WithinAsync(ended, isHeld ? first.Limit : Suspicion.FirstTurn))
         {
-            await turn.Expire();
+            foreach (var expired in group.ConvertAll(turn => turn.Expire()))
+            {
+                await expired;
+            }
+
             StopHolding();
         }
 
         return true;
     }
 
-    private async Task<bool> WaitForOthersAsync(IsolationTurn turn)
+    /// <summary>Takes suspects of the same rank. Ends the isolation if none is left or expected.</summary>
+    private List<IsolationTurn> TakeGroup(out bool isLooping)
     {
-        var poll = new Poll(tasks.Delays, PollInterval) { Timeout = turn.Limit };
-        await poll.UntilAsync(() => tasks.IsStopping || turn.Ended.IsCompleted || IsEmpty());
+        using var locked = _lock.EnterScope();
+        _turns.RemoveAll(turn => turn.Ended.IsCompleted);
+        isLooping = _isLooping = _turns.Count > 0 || _expectsSuspects;
+        if (!isLooping)
+        {
+            _groupSize = 1;
+            EndHold();
+        }
+
+        if (_turns.Count == 0)
+        {
+            return [];
+        }
+
+        var ordered = _turns.OrderBy(turn => turn.Rank).ToList();
+        var (deathsAlone, diedInTurn, _) = ordered[0].Rank;
+        var equals = ordered.FindAll(turn =>
+            turn.Rank is var (alone, inTurn, _) && alone == deathsAlone && inTurn == diedInTurn
+        );
+        _groupSize = Math.Max(_groupSize, (equals.Count + TurnsPerRank - 1) / TurnsPerRank);
+        var group = equals.Take(_groupSize).ToList();
+        _turns.RemoveAll(group.ToHashSet().Contains);
+        return group;
+    }
+
+    private async Task<bool> WaitForOthersAsync(Task ended, TimeSpan limit)
+    {
+        var poll = new Poll(tasks.Delays, PollDelays) { Timeout = limit };
+        await poll.UntilAsync(() => tasks.IsStopping || ended.IsCompleted || IsEmpty());
 
         // Events that have ended must not run again if the suspect ends the process.
         await flush();
@@ -235,10 +271,9 @@ internal sealed class Isolation(BackgroundTasks tasks, FunctionQueues queues, Fu
     private async Task<bool> WithinAsync(Task ended, TimeSpan limit)
     {
         var since = tasks.Delays.GetTimestamp();
-        ended = OnSchedulerAsync(ended);
         while (!tasks.IsStopping && tasks.Delays.GetElapsedTime(since) < limit)
         {
-            if (await ended.EndsWithinAsync(ArrivalDelay, tasks.Delays))
+            if (await ended.EndsWithinAsync(StopCheckInterval, tasks.Delays))
             {
                 return true;
             }
@@ -256,42 +291,4 @@ internal sealed class Isolation(BackgroundTasks tasks, FunctionQueues queues, Fu
         using var locked = _lock.EnterScope();
         EndHold();
     }
-}
-
-/// <summary>The place of one suspect in the <see cref="Isolation"/>.</summary>
-/// <param name="rank">See <see cref="Suspicion.Rank"/>.</param>
-/// <param name="limit">Returns the <see cref="Limit"/>. Called once, when the suspect is next.</param>
-internal sealed class IsolationTurn((int, bool, int) rank, Func<TimeSpan> limit)
-{
-    private readonly Lazy<TimeSpan> _limit = new(limit);
-    private readonly TaskCompletionSource<bool> _began = new(
-        TaskCreationOptions.RunContinuationsAsynchronously
-    );
-    private readonly TaskCompletionSource _ended = new(
-        TaskCreationOptions.RunContinuationsAsynchronously
-    );
-
-    /// <summary>Longest wait for other events to end, and longest run alone.</summary>
-    public TimeSpan Limit => _limit.Value;
-
-    public (int, bool, int) Rank => rank;
-
-    /// <summary>Completes when the suspect may run, with whether no other event is running.</summary>
-    public Task<bool> Began => _began.Task;
-
-    public Task Ended => _ended.Task;
-
-    /// <summary>Called if the run outlasts its turn, before other events start.</summary>
-    public Func<Task> Expire { get; set; } = static () => Task.CompletedTask;
-
-    /// <summary>Creates the turn of another node's suspect, which precedes all others.</summary>
-    public static IsolationTurn OfGuest(long limitMs) =>
-        new(
-            (int.MinValue, false, 0),
-            () => TimeSpan.FromMilliseconds(Math.Min(limitMs, int.MaxValue))
-        );
-
-    public void Begin(bool isAlone) => _began.SetResult(isAlone);
-
-    public void End() => _ended.TrySetResult();
 }

@@ -40,6 +40,31 @@ public sealed class CulpritTests
         });
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(100)]
+    [ExpectsLog(LogId.DeadLetter)]
+    public void A_culprit_among_many_suspects_costs_few_deaths_and_turns(int seconds)
+    {
+        Declare(f => f.Timeout(TimeSpan.FromHours(1)));
+        _sim.Run(async () =>
+        {
+            await BootAsync();
+            var started = _sim.Time.GetUtcNow();
+            await SendAsync([.. Enumerable.Repeat($"wait {seconds}", 200), "exit 1"]);
+            await SuperviseAsync();
+
+            Assert.Equal("exit 1", TextOf(Assert.Single(await _node.DeadAsync("app", "work"))));
+            Assert.Equal(200, _done.Count);
+            Assert.InRange(_deaths, 5, 6);
+            Assert.InRange(
+                (_sim.Time.GetUtcNow() - started).TotalSeconds,
+                0,
+                40 * Math.Min(seconds, 20)
+            );
+        });
+    }
+
     [Fact]
     [ExpectsLog(LogId.DeadLetter)]
     public void One_event_of_a_batch_becomes_the_dead_letter()
