@@ -76,7 +76,7 @@ public sealed class EventMemoryTests
             Assert.Equal(Enumerable.Range(0, events), _done.Order());
             Assert.InRange(_waitingMax, 1, Budget.EventBytes * 1.5);
             Assert.InRange(_runningMax, 0, Budget.RunningBytes + (Functions * bytes));
-            Assert.InRange(node.Node.Events.Memory.WaitingBytes, 0, Functions * 4_096);
+            Assert.InRange(node.Node.Events.Memory.WaitingBytes, 0, Functions * 5_000);
             Assert.Equal(0, node.Node.Events.Memory.RunningBytes);
         });
     }

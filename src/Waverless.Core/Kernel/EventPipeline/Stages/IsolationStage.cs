@@ -95,7 +95,7 @@ internal sealed partial class IsolationStage(
 
         TimeSpan GetLimit()
         {
-            if (isolation.HasFoundCulprit && pending.Suspicion is { DiedInTurn: false } own)
+            if (isolation.HasFoundCulprit && pending.Suspicion is { DeathsAlone: 0 } own)
             {
                 pending.Suspicion = own with { Deaths = Suspicion.SuspectDeaths };
             }
