@@ -142,7 +142,7 @@ internal sealed class ContextTransaction(
                 writes.ClearMessages();
             }
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             Fail(
                 Classify(failure)
@@ -170,7 +170,7 @@ internal sealed class ContextTransaction(
             Failpoints.Hit(Failpoint.RowsCommitted);
             scope.LeaveQueue();
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             Fail(
                 _on.Connection.State != ConnectionState.Open

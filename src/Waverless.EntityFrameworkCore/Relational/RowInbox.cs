@@ -36,7 +36,7 @@ internal sealed class RowInbox(
         {
             found = await FindAsync(call, NamesOf(run, call.Batch?.Only), ct);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             return InvocationResult.Fail(
                 ct.IsCancellationRequested

@@ -174,7 +174,7 @@ internal sealed class DatabaseCommit(
         {
             await idle;
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception)
         {
             // Ignored, because the database transaction has already reported this failure.
         }

@@ -164,7 +164,7 @@ internal sealed class Debouncer(
                 await RunRoundAsync(claims);
             }
         }
-        catch (Exception error) when (error is not OutOfMemoryException)
+        catch (Exception error)
         {
             _isRecovered = false;
             WakeIn(OwnershipPollInterval);

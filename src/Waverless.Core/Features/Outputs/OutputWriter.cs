@@ -98,7 +98,7 @@ internal sealed class OutputWriter(
         {
             await commits.AppendAsync([], 0);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception)
         {
             // The first item of the next attempt then stores the reset, as after a crash.
         }
@@ -125,7 +125,7 @@ internal sealed class OutputWriter(
                 metrics.RecordStored(run.Call.Address.App, bytes);
                 _ = run.TryHold(-bytes);
             }
-            catch (Exception failure) when (failure is not OutOfMemoryException)
+            catch (Exception failure)
             {
                 lock (_lock)
                 {

@@ -176,7 +176,7 @@ internal sealed class FunctionRunner(
                     ? host.InvokeAsync()
                     : RunWithFault(fault, call, host);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             running = new ValueTask<InvocationResult>(RuntimeFailed(function, failure));
         }
@@ -254,7 +254,7 @@ internal sealed class FunctionRunner(
         {
             result = await running;
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             result = RuntimeFailed(function, failure);
         }
@@ -304,7 +304,7 @@ internal sealed class GuestRerun(
         {
             TrySetResult(runner.RerunInline(first, function, call));
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             TrySetException(failure);
         }

@@ -90,11 +90,11 @@ internal sealed class BackgroundTasks(
         {
             await work();
         }
-        catch (Exception failure) when (_isStopping && failure is not OutOfMemoryException)
+        catch (Exception failure) when (_isStopping)
         {
             health.Interrupt(failure);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             health.Crash("events or the cluster", failure);
         }

@@ -191,7 +191,7 @@ internal sealed class QueuedTransaction : ISharedTransaction, IPrecedingTransact
             (_own.IsIndependent, _own.OnStaged) = (IsIndependent, OnStaged);
             await _own.CompleteAsync();
         }
-        catch (Exception e) when (e is not OutOfMemoryException)
+        catch (Exception e)
         {
             _failure = FailureOf(e);
         }

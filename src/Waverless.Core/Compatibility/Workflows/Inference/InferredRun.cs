@@ -387,7 +387,7 @@ internal sealed class InferredRun : WorkflowRun
 
             result = returned;
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             error = Record(failure);
         }
@@ -407,7 +407,7 @@ internal sealed class InferredRun : WorkflowRun
             {
                 await undo();
             }
-            catch (Exception failure) when (failure is not OutOfMemoryException)
+            catch (Exception failure)
             {
                 error += $" A compensation failed: {Record(failure)}";
             }

@@ -85,7 +85,7 @@ internal static class FunctionAccess
         {
             await InvocationResources.DisposeScopeAsync(scope);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             context.Resources.Environment.Log.ReleaseFailed(
                 failure,

@@ -47,7 +47,7 @@ internal sealed class Splitter(RunStore store, MessageOptions options)
                 return run;
             }
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             await TryFailAsync(
                 run,

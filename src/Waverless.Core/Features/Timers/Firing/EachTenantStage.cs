@@ -68,8 +68,7 @@ internal sealed class EachTenantStage(
         {
             return EarlyEnd.Later;
         }
-        catch (Exception failure)
-            when (failure is not OutOfMemoryException && !work.Lane.Partition.IsStopped)
+        catch (Exception failure) when (!work.Lane.Partition.IsStopped)
         {
             return Fail(
                 InvocationStatus.Failed,

@@ -74,7 +74,7 @@ internal sealed class EarlierJobs(DeadlineParts parts) : IDisposable
 
             parts.Tasks.Health.Clear(TimerWork.EarlierJobs, partition);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             parts.Tasks.Health.Fail(TimerWork.EarlierJobs, partition, failure.Message);
             Plan(partition, TimeSpan.FromMinutes(1));

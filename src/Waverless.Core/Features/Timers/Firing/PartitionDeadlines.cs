@@ -247,7 +247,7 @@ internal sealed class PartitionDeadlines : IDisposable
 
             return long.MaxValue;
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             if (IsRunning && !_disposed)
             {

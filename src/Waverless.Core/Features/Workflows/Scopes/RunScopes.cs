@@ -31,7 +31,7 @@ internal sealed class RunScopes(WorkflowRun run)
             return code()
                 ?? throw new InvalidOperationException("The code returned null; expected a task.");
         }
-        catch (Exception thrown) when (thrown is not OutOfMemoryException)
+        catch (Exception thrown)
         {
             return Task.FromException(thrown);
         }

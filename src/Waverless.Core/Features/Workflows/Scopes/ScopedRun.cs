@@ -226,7 +226,7 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
         {
             Scheduler.Run(code);
         }
-        catch (Exception thrown) when (thrown is not OutOfMemoryException)
+        catch (Exception thrown)
         {
             // An async void method has thrown.
             RunAfterEvents(() => OnUnawaited(thrown, IsCancelled));
@@ -414,7 +414,7 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
                 result = await (Task<InvocationResult>)code;
             }
         }
-        catch (Exception thrown) when (thrown is not OutOfMemoryException)
+        catch (Exception thrown)
         {
             if (TryHold(thrown, IsCancelled))
             {
@@ -435,7 +435,7 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
             {
                 await RunCleanup(undo);
             }
-            catch (Exception thrown) when (thrown is not OutOfMemoryException)
+            catch (Exception thrown)
             {
                 if (TryHold(thrown, isCancelled: false))
                 {

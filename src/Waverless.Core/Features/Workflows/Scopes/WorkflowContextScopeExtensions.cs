@@ -89,7 +89,7 @@ public static class WorkflowContextScopeExtensions
             );
             return task;
         }
-        catch (Exception thrown) when (thrown is not OutOfMemoryException)
+        catch (Exception thrown)
         {
             _ = Holds(thrown);
             throw;

@@ -187,7 +187,7 @@ internal sealed class StepRunner(
                 && later.Delay > Throttle.Default.Delay;
             outcome = Deferral(step, queues ? Throttle.Default : later, "");
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             (outcome, thrown, commits) = (OutcomeOf(step, scope, attempt, failure), failure, false);
         }

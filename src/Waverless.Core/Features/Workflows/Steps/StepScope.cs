@@ -184,7 +184,7 @@ internal sealed class StepScope(
         {
             return _scope?.ServiceProvider.GetService<ScopeReuse>()?.TryReset() != false;
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception)
         {
             // The host or a service is disposed.
             return false;

@@ -40,7 +40,7 @@ internal sealed class GuestCall(DeployedFunction function, FunctionCall call, Fu
         {
             TrySetResult(runner.Run(function, call, now).Result);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             TrySetResult(InvocationResult.Fail(InvocationStatus.Failed, failure.Message));
         }
