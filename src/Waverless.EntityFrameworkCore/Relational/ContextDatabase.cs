@@ -200,10 +200,14 @@ internal sealed class ContextDatabase(
     private async Task<DbTransaction> BeginAsync(CancellationToken ct)
     {
         Concurrency.CallerContext.Leave();
+        using var late = BoundLateWait();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(
-            Context.CancellationToken,
+            late?.Token ?? Context.CancellationToken,
             ct
         );
+
+        // A request that is already cancelled does not show an outage, so the run uses its attempt.
+        either.Token.ThrowIfCancellationRequested();
         _isOpening = true;
         await HoldEventsDuringAsync(EnterQueueAsync(either.Token)).ConfigureAwait(false);
         try

@@ -304,8 +304,9 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
         var (context, slot) = (Context, _used);
         if (slot is null)
         {
+            using var late = BoundLateWait();
             using var either = CancellationTokenSource.CreateLinkedTokenSource(
-                _hasEnded ? default : context.CancellationToken,
+                _hasEnded ? default : late?.Token ?? context.CancellationToken,
                 ct
             );
             slot = await OpenAsync(connection, either.Token).ConfigureAwait(false);
@@ -315,7 +316,7 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
         if (_queued is not null)
         {
             await _queued
-                .SendAsync(transaction, ct.CanBeCanceled ? ct : context.Resources.InterruptToken)
+                .SendAsync(transaction, ct.CanBeCanceled ? ct : context.Resources.SaveToken)
                 .ConfigureAwait(false);
         }
 

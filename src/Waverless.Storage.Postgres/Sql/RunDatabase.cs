@@ -251,6 +251,10 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
 
     protected abstract void Fail(TransactionFailure failure);
 
+    /// <inheritdoc cref="InvocationResources.BoundLateWait"/>
+    protected WaitCancellation? BoundLateWait() =>
+        Context.Gate.IsClosed ? null : Context.Resources.BoundLateWait();
+
     /// <summary>Counts a wait for the database, so that a backlog does not start and time out.</summary>
     protected async ValueTask HoldEventsDuringAsync(ValueTask waiting)
     {

@@ -183,7 +183,8 @@ internal sealed class QueuedTransaction : ISharedTransaction, IPrecedingTransact
         }
 
         var database = Owner.Database;
-        using var bound = Run.Attempt.BoundWait(Run.Time);
+        using var bound =
+            Owner.Context.Resources.BoundLateWait() ?? Run.Attempt.BoundWait(Run.Time);
         try
         {
             await database.BeginAfterEndAsync(bound.Token);

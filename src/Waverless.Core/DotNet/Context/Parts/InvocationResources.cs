@@ -58,6 +58,12 @@ internal struct InvocationResources(
     /// <summary>Whether the deadline token was created and has been cancelled.</summary>
     public bool DeadlineFired => _deadline is { } present && present.Token.IsCancellationRequested;
 
+    /// <summary>Whether the deadline has passed. The function can write until its invocation ends.</summary>
+    public readonly bool IsLate => call.Deadline.Remaining(environment.Time) == TimeSpan.Zero;
+
+    /// <summary>Token for SQL that the node sends for the function. Ignores a passed deadline.</summary>
+    public CancellationToken SaveToken => IsLate ? caller : InterruptToken;
+
     // Token for store calls. It needs no deadline, because the invocation host limits the duration of
     // these calls. A cancelled function can still read and write, for example to undo its changes.
     public CancellationToken WaitToken
@@ -191,6 +197,17 @@ internal struct InvocationResources(
     /// <summary>Uses the scope of another context of the run, which also disposes the scope.</summary>
     public void Borrow(IServiceScope scope) => (_scope, _isBorrowed) = (scope, true);
 
+    /// <summary>Ends a wait for a connection that begins after the deadline after another timeout.</summary>
+    /// <returns>Null before the deadline.</returns>
+    public readonly WaitCancellation? BoundLateWait() =>
+        IsLate
+            ? WaitCancellation.Of(
+                Invocations.Deadline.After(environment.Time, call.Function.Limits.Timeout),
+                environment.Time,
+                caller
+            )
+            : null;
+
     /// <summary>Connects to the database before the function requests its transaction.</summary>
     public ValueTask ConnectAsync(FunctionContext context) =>
         TransactionsOf(GetScope(context)).ConnectAsync(Deadline.Token);
@@ -206,7 +223,7 @@ internal struct InvocationResources(
 
     /// <inheritdoc cref="ITransactionScope.SaveAsync"/>
     public ValueTask SaveAsync(bool isError = false) =>
-        NeedsSave ? Transactions!.SaveAsync(isError, InterruptToken) : default;
+        NeedsSave ? Transactions!.SaveAsync(isError, SaveToken) : default;
 
     /// <inheritdoc cref="ITransactionScope.ObserveAmbient"/>
     public void ObserveAmbient() => Transactions?.ObserveAmbient();

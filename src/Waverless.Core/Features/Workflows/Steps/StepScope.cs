@@ -166,7 +166,8 @@ internal sealed class StepScope(
             var result = await code;
             if (!_isClosed && _database is { NeedsSave: true })
             {
-                await _database.SaveAsync(isError: false, ct);
+                var token = context.Resources.IsLate ? context.Resources.CallerToken : ct;
+                await _database.SaveAsync(isError: false, token);
             }
 
             return result;
