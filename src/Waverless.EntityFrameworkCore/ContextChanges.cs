@@ -70,7 +70,9 @@ internal sealed class ContextChanges : IUnsavedChanges
     {
         if (_unfinished > 0)
         {
-            _database.OnRollback("A save was cancelled, or rejected by an interceptor.");
+            _database.OnRollback(
+                "A save was cancelled, or rejected by an interceptor, or was not awaited."
+            );
         }
 
         return _transactions.IsDisposed

@@ -101,6 +101,7 @@ internal sealed class FirstUseInterceptor : IDbConnectionInterceptor, ISaveChang
             return null;
         }
 
+        database.DemandRunning();
         return
             transactions.CurrentAmbientTransaction is not null
             && save.Context!.ChangeTracker.HasChanges()

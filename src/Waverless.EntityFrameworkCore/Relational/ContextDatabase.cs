@@ -3,6 +3,8 @@ using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
+using Npgsql;
+using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Kv.Logs;
 using Waverless.Runtime;
@@ -28,10 +30,13 @@ internal sealed class ContextDatabase(
     // A context that is being disposed no longer resolves its services.
     private static readonly ConditionalWeakTable<DbConnection, ContextDatabase> Begun = [];
 
+    private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(10);
+
     private readonly Lock _lock = new();
 
     // Owns the connection, because the code can dispose its own contexts before the commit.
     private DbContext? _owner;
+    private DbConnection? _connection;
     private string? _connectionString;
     private Task<DbTransaction>? _beginning;
     private Action<DbTransaction>? _onBegun;
@@ -84,7 +89,8 @@ internal sealed class ContextDatabase(
                 return false;
             }
 
-            context.Database.SetDbConnection(_owner.Database.GetDbConnection());
+            _connection = _owner.Database.GetDbConnection();
+            context.Database.SetDbConnection(_connection);
             return true;
         }
     }
@@ -130,6 +136,20 @@ internal sealed class ContextDatabase(
 
     // A step that blocks for the lock must not keep its workflow from committing the step that holds it.
     public override async ValueTask ConnectAsync(CancellationToken ct) => await Task.Yield();
+
+    // Other providers refuse or serialize a concurrent use. A pooler would hide the server's process.
+    public override async Task EndStatementAsync()
+    {
+        if (
+            !_isDisposed
+            && _connection is NpgsqlConnection connection
+            && ConnectionSlot.IsBusy(connection)
+        )
+        {
+            var poll = new Poll(TimeProvider.System, BusyInterval) { Timeout = CloseTimeout };
+            await poll.UntilAsync(() => !ConnectionSlot.IsBusy(connection));
+        }
+    }
 
     public override bool KeepConnectionIfUsed() => false;
 
@@ -181,8 +201,7 @@ internal sealed class ContextDatabase(
         );
         try
         {
-            await using var owner = _owner;
-            await (Current?.Inner.DisposeAsync() ?? default);
+            await CloseAsync(_owner).WaitAsync(CloseTimeout);
         }
         finally
         {
@@ -197,9 +216,17 @@ internal sealed class ContextDatabase(
 
     protected override void Fail(TransactionFailure failure) => Current!.Fail(failure);
 
+    private async Task CloseAsync(DbContext owner)
+    {
+        await using (owner)
+        {
+            await (Current?.Inner.DisposeAsync() ?? default);
+        }
+    }
+
     private async Task<DbTransaction> BeginAsync(CancellationToken ct)
     {
-        Concurrency.CallerContext.Leave();
+        CallerContext.Leave();
         using var late = BoundLateWait();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(
             late?.Token ?? Context.CancellationToken,

@@ -36,7 +36,7 @@ internal sealed class ConnectionSlot(ShareKey key, InvocationRun? run = null)
     public bool IsAbandoned =>
         Termination is not null || (Holder is Invocation && run!.HasEnded && !IsCommitting);
 
-    /// <summary>Completes when the server's process was ended. Null unless a step has timed out.</summary>
+    /// <summary>Completes when the server's process was ended. Null unless that was requested.</summary>
     public TaskCompletionSource? Termination { get; set; }
 
     /// <summary>Null until the connection is open.</summary>
@@ -75,7 +75,7 @@ internal sealed class ConnectionSlot(ShareKey key, InvocationRun? run = null)
     public int Number { get; set; }
 
     /// <summary>Whether the connection has broken, so that the server can still have its label.</summary>
-    public bool IsLost { get; private set; }
+    public bool IsLost { get; set; }
 
     /// <summary>Identifies the transaction among the node's published waits. 0 if it has no alias.</summary>
     public ulong AliasNumber { get; set; }
@@ -85,6 +85,23 @@ internal sealed class ConnectionSlot(ShareKey key, InvocationRun? run = null)
 
     /// <summary>Why the node has cancelled a statement. Null if it has not.</summary>
     public TransactionFailure? Cancellation { get; set; }
+
+    /// <summary>Returns whether a connection runs a statement or has an open reader.</summary>
+    public static bool IsBusy(
+        NpgsqlConnection? connection,
+        ConnectionState states = ConnectionState.Executing | ConnectionState.Fetching
+    )
+    {
+        try
+        {
+            return connection is not null && (connection.FullState & states) != 0;
+        }
+        catch (Exception e) when (e is NullReferenceException or InvalidOperationException)
+        {
+            // Npgsql reads its state in two steps, between which the function can close the connection.
+            return false;
+        }
+    }
 
     /// <summary>Called before the connection is closed.</summary>
     public void End() =>

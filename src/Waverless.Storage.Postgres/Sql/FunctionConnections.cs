@@ -144,6 +144,13 @@ internal sealed class FunctionConnections : IDisposable
         }
     }
 
+    /// <summary>Lets the monitor end the server's process, which releases its locks.</summary>
+    public static Task<bool> TerminateAsync(ConnectionSlot slot)
+    {
+        slot.Termination = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        return EndsInTimeAsync(slot.Termination.Task);
+    }
+
     public void Close(ConnectionSlot slot)
     {
         try
@@ -161,8 +168,27 @@ internal sealed class FunctionConnections : IDisposable
     {
         try
         {
+            if (ConnectionSlot.IsBusy(slot.Connection))
+            {
+                await TerminateAsync(slot).ConfigureAwait(false);
+            }
+
             slot.End();
-            await slot.Connection!.DisposeAsync();
+            var closing = slot.Connection!.DisposeAsync().AsTask();
+            if (!closing.IsCompleted && !await EndsInTimeAsync(closing).ConfigureAwait(false))
+            {
+                // The pool now refuses the connection, so no other run can get the server's process.
+                Node.Sources.Functions.Clear();
+                slot.HasEnded = closing.IsCompleted;
+                await TerminateAsync(slot).ConfigureAwait(false);
+                slot.IsLost = true;
+                throw new TimeoutException(
+                    $"The function's connection did not close within {RunDatabase.CloseTimeout}, and was "
+                        + "discarded. Await all tasks that use it."
+                );
+            }
+
+            await closing.ConfigureAwait(false);
         }
         finally
         {
@@ -211,6 +237,9 @@ internal sealed class FunctionConnections : IDisposable
     }
 
     public void Dispose() => Monitor.Dispose();
+
+    private static Task<bool> EndsInTimeAsync(Task task) =>
+        task.EndsWithinAsync(RunDatabase.CloseTimeout, TimeProvider.System);
 
     /// <summary>Returns false if the server has no free connection.</summary>
     private async ValueTask<bool> TryOpenAsync(

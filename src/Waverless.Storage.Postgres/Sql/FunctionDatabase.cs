@@ -155,6 +155,13 @@ internal sealed class FunctionDatabase(ApplicationDatabase database, IContextCom
             )
             : Task.CompletedTask;
 
+    public override Task EndStatementAsync() =>
+        _used is { HasEnded: false } slot
+        && _transaction is { WhenIdle.IsCompleted: true }
+        && ConnectionSlot.IsBusy(slot.Connection)
+            ? FunctionConnections.TerminateAsync(slot)
+            : Task.CompletedTask;
+
     public override bool KeepConnectionIfUsed()
     {
         if (Interlocked.Exchange(ref _spare, null) is { } unused)

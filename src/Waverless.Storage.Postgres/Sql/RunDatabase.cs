@@ -17,6 +17,9 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
     /// <summary>Most rounds of saves, whose interceptors can make further changes.</summary>
     private const int SaveRoundsMax = 16;
 
+    /// <summary>Longest wait for a foreign statement after a run, and for closing the connection.</summary>
+    public static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
+
     private readonly Lock _lock = new();
     private List<IUnsavedChanges>? _unsaved;
     private System.Transactions.Transaction? _ambient;
@@ -101,11 +104,25 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
 
     public virtual Task AbandonAsync(Task running) => Task.CompletedTask;
 
+    public abstract Task EndStatementAsync();
+
     public abstract bool KeepConnectionIfUsed();
 
     public abstract TransactionFailure? FailureOf(Exception exception);
 
     public abstract ValueTask DisposeAsync();
+
+    /// <summary>Refuses a task that the function has left behind, before it can disturb the commit.</summary>
+    public void DemandRunning()
+    {
+        if (Context.Gate.IsClosed)
+        {
+            throw new InvalidOperationException(
+                $"'{Context.Address}' has ended, so its DbContext can no longer save. Await the task that "
+                    + "saves, or enqueue a job for it."
+            );
+        }
+    }
 
     public void SaveBeforeCommit(IUnsavedChanges changes)
     {

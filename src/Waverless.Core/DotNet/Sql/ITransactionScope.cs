@@ -38,6 +38,9 @@ internal interface ITransactionScope : IAsyncDisposable
     /// <summary>Ends the transaction of code that still runs. Completes when disposal is safe.</summary>
     Task AbandonAsync(Task running);
 
+    /// <summary>Ends a statement that a leftover task still runs, so that disposal is safe.</summary>
+    Task EndStatementAsync();
+
     /// <summary>Frees an unused connection. Returns whether synchronous code has needed one.</summary>
     bool KeepConnectionIfUsed();
 

@@ -57,22 +57,6 @@ internal sealed class WaitMonitor(
             && (slot.ProcessId == 0 ? slot.Label == process.Name : slot.ProcessId == process.Id)
         );
 
-    private static bool IsExecuting(
-        ConnectionSlot slot,
-        ConnectionState states = ConnectionState.Executing | ConnectionState.Fetching
-    )
-    {
-        try
-        {
-            return slot.Connection is { } open && (open.FullState & states) != 0;
-        }
-        catch (Exception e) when (e is NullReferenceException or InvalidOperationException)
-        {
-            // Npgsql reads its state in two steps, between which the function can close the connection.
-            return false;
-        }
-    }
-
     private async Task RunAsync()
     {
         try
@@ -132,7 +116,7 @@ internal sealed class WaitMonitor(
             );
         var left = held.FindAll(slot => slot.Termination is not null);
         var isDue = held.Exists(slot =>
-            (IsOld(slot) && IsExecuting(slot))
+            (IsOld(slot) && ConnectionSlot.IsBusy(slot.Connection))
             || slot.IsAbandoned
             || Stopwatch.GetElapsedTime(slot.RequestedAt) >= RowHolder.StallDelay
         );
@@ -157,7 +141,7 @@ internal sealed class WaitMonitor(
         }
 
         // An open reader does not notice the end of its process.
-        left.FindAll(slot => !IsExecuting(slot, ConnectionState.Executing))
+        left.FindAll(slot => !ConnectionSlot.IsBusy(slot.Connection, ConnectionState.Executing))
             .ForEach(slot => slot.Termination!.TrySetResult());
         await EndLostAsync(holders);
         return hasResolved;

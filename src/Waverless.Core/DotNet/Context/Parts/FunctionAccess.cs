@@ -83,7 +83,7 @@ internal static class FunctionAccess
     {
         try
         {
-            await InvocationResources.DisposeScopeAsync(scope);
+            await ScopeDisposal.RunAsync(scope, context.Resources.Environment, context.Call);
         }
         catch (Exception failure)
         {

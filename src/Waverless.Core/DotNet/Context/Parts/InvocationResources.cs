@@ -248,34 +248,9 @@ internal struct InvocationResources(
             environment.Deadlines.Return(rented);
         }
 
-        return _scope is null || _isBorrowed ? default
-            : environment.HasTransactions ? DisposeScopeAsync(new(_scope))
-            : new AsyncServiceScope(_scope).DisposeAsync();
-    }
-
-    /// <summary>Disposes a scope, and closes its database connection even if a service throws.</summary>
-    /// <remarks>After an exception, the container skips the remaining services.</remarks>
-    public static async ValueTask DisposeScopeAsync(AsyncServiceScope scope)
-    {
-        ITransactionScope? database = null;
-        try
-        {
-            database = scope.ServiceProvider.GetService<ITransactionScope>();
-        }
-        catch (ObjectDisposedException)
-        {
-            // The function has outlived its host.
-        }
-
-        try
-        {
-            await scope.DisposeAsync();
-        }
-        catch when (database is not null)
-        {
-            await database.DisposeAsync();
-            throw;
-        }
+        return _scope is null || _isBorrowed
+            ? default
+            : ScopeDisposal.RunAsync(new(_scope), environment, call);
     }
 
     /// <summary>
