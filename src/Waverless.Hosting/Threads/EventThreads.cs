@@ -193,6 +193,7 @@ internal sealed partial class EventThreads(int threadsMax, int processors, ILogg
                 }
             }
 
+            ReportOverdueRuns();
             WarnIfPoolIsFixed();
         } while (EndRound() || WaitForWork());
     }
@@ -251,6 +252,22 @@ internal sealed partial class EventThreads(int threadsMax, int processors, ILogg
         ComputingFunctions = computing;
         _functions.RemoveWhere(static function => function is { Count: 0, IsHolding: false });
         return isGrowing;
+    }
+
+    private void ReportOverdueRuns()
+    {
+        foreach (var thread in PoolThread.All)
+        {
+            if (
+                thread is { Since: < 0, Run: { } run }
+                && run.Function.Node == this
+                && run.TakeOverdue() is { } overdue
+            )
+            {
+                // A logger can block or throw.
+                _ = Task.Run(overdue.ReportOverdue);
+            }
+        }
     }
 
     private void WarnIfPoolIsFixed()

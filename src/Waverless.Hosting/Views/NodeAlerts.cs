@@ -129,7 +129,8 @@ internal sealed class NodeAlerts(Node node, NodeDetails facts, StoreHealth store
             yield return new Alert(
                 false,
                 "overdue",
-                $"{function.Key} is still running after its timeout, so its events are waiting."
+                $"{function.Key} is still running after its timeout, so its events are waiting. "
+                    + "Observe the CancellationToken, or increase 'timeout'. A restart ends the run."
             )
             {
                 App = function.Key.App,

@@ -33,7 +33,7 @@ namespace Waverless.Runtime;
 /// With <c>Commit(CommitMode.Immediate)</c>, each write is committed immediately.
 /// </para>
 /// </remarks>
-public sealed class FunctionContext : IInputErrors
+public sealed class FunctionContext : IInputErrors, Concurrency.IBlockingRun
 {
     private InvocationResources _resources;
     private CallGate _gate;
@@ -493,6 +493,17 @@ public sealed class FunctionContext : IInputErrors
         finally
         {
             _gate.End();
+        }
+    }
+
+    bool Concurrency.IBlockingRun.IsOverdue => _resources.Environment.Overdue.IsOverdue(Call);
+
+    void Concurrency.IBlockingRun.ReportOverdue()
+    {
+        _resources.Environment.Overdue.Add(Call);
+        if (_gate.IsClosed)
+        {
+            _resources.Environment.Overdue.Remove(Call);
         }
     }
 }

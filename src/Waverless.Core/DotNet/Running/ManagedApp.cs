@@ -151,6 +151,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
             )
             {
                 watched = threads.CreateRun(ct);
+                watched.Event = call.IsEventTriggered ? context : null;
                 watched.Begin();
             }
 
@@ -224,6 +225,11 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         await context.Gate.CloseAsync(
             result.Status == InvocationStatus.Cancelled && !context.Behaviors.TreatCancelledAsEnded
         );
+        if (call.IsEventTriggered && watched is { Event: null })
+        {
+            environment.Overdue.Remove(call);
+        }
+
         if (context.Middleware?.Abandoned is not null)
         {
             leftBehind = Task.WhenAll(

@@ -19,6 +19,15 @@ internal interface IFunctionThreads
     void EndConnectionWait();
 }
 
+/// <summary>An invocation whose thread can block before a timer watches its deadline. Thread-safe.</summary>
+internal interface IBlockingRun
+{
+    /// <summary>Whether the deadline and its grace period have passed. Runs no code of users.</summary>
+    bool IsOverdue { get; }
+
+    void ReportOverdue();
+}
+
 /// <summary>An invocation that is notified whenever a thread starts or stops running its code.</summary>
 /// <remarks>
 /// The notifications follow the execution context. Unlike a scheduler or a synchronization context, they
@@ -28,8 +37,21 @@ internal abstract class WatchedRun
 {
     private static readonly AsyncLocal<WatchedRun?> Running = new(OnChanged);
 
+    private IBlockingRun? _event;
+
     /// <summary>The invocation of the calling code. Null if there is none.</summary>
     public static WatchedRun? Current => Running.Value;
+
+    /// <summary>Null without an event, and after <see cref="TakeOverdue"/> has returned it.</summary>
+    public IBlockingRun? Event
+    {
+        get => Volatile.Read(ref _event);
+        set => _event = value;
+    }
+
+    /// <summary>Returns the invocation once, when it has become overdue. Otherwise null.</summary>
+    public IBlockingRun? TakeOverdue() =>
+        Event is { IsOverdue: true } ? Interlocked.Exchange(ref _event, null) : null;
 
     /// <summary>
     /// Separates the rest of an <c>async</c> method from the invocation that has called the method. Loops

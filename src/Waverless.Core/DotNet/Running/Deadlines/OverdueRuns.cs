@@ -25,6 +25,22 @@ internal sealed class OverdueRuns(TimeProvider time, ILogger log)
     /// <summary>Addresses of the overdue functions, with one entry per invocation.</summary>
     public IReadOnlyCollection<FunctionAddress> Functions => [.. _runs.Values];
 
+    /// <summary>Returns whether the deadline of an invocation and its grace period have passed.</summary>
+    public bool IsOverdue(Invocation call) =>
+        time.GetElapsedTime(call.Deadline.Timestamp, PausableClock.For(time).GetTimestamp())
+        >= GracePeriod;
+
+    /// <summary>Lists an invocation and logs it, unless it is listed.</summary>
+    public void Add(Invocation call)
+    {
+        if (_runs.TryAdd(call.Id, call.Address))
+        {
+            log.FunctionOverdue(call.Address, call.Id, call.Function.Limits.Timeout);
+        }
+    }
+
+    public void Remove(Invocation call) => _runs.TryRemove(call.Id, out _);
+
     /// <summary>
     /// Waits for a function whose token was cancelled. Reports the function as overdue if
     /// it is still running <see cref="GracePeriod"/> after its deadline.
@@ -54,8 +70,7 @@ internal sealed class OverdueRuns(TimeProvider time, ILogger log)
             return;
         }
 
-        _runs[call.Id] = call.Address;
-        log.FunctionOverdue(call.Address, call.Id, call.Function.Limits.Timeout);
+        Add(call);
         try
         {
             await running.OrCancelledAsync(ct);
@@ -66,7 +81,7 @@ internal sealed class OverdueRuns(TimeProvider time, ILogger log)
             // when it awaits the function.
         }
 
-        _runs.TryRemove(call.Id, out _);
+        Remove(call);
     }
 
     /// <summary>
