@@ -66,7 +66,9 @@ internal static class NodeFactory
 
         var probe = services.GetService<NodeProbe>();
         var time = NodeClock.Of(services);
-        var memory = new MemoryBudget(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        var memory =
+            services.GetService<MemoryBudget>()
+            ?? new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
         // NodeDetails reports the mean processor usage since the previous reading of this meter. Start
         // the meter now, so that the first reading has a value.

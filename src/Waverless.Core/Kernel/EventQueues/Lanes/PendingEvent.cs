@@ -197,6 +197,9 @@ internal sealed class PendingEvent
     /// </remarks>
     public bool MayHaveDuplicate { get; set; }
 
+    /// <summary>Number of consecutive conflicts that have ended long runs of this attempt.</summary>
+    public byte LongConflicts { get; set; }
+
     /// <summary>Whether the run of an earlier event has processed and completed this event.</summary>
     public bool IsConsumed { get; set; }
 
