@@ -66,6 +66,9 @@ internal sealed class OpenStep(HistoryItem item)
     /// <summary>Number of retries that did not count as attempts.</summary>
     public int Deferrals { get; set; }
 
+    /// <summary>Counts the conflicts after which the step was repeated beside other steps.</summary>
+    public Transactions.Rerun Rerun => field ??= new();
+
     /// <summary>Ends the step when its branch has lost a race, or when its token is cancelled.</summary>
     public CancellationTokenRegistration Registration { get; set; }
 

@@ -159,7 +159,7 @@ internal sealed class StepLoop(
         if (end.Writes?.Store is { IsConflicted: true })
         {
             await end.DiscardAsync(InvocationStatus.Conflict);
-            return RetryConflicted(end.Outcome.Step, canContinue: CanRepeatAlone);
+            return await RetryConflictedAsync(end.Outcome.Step, canContinue: CanRepeatAlone);
         }
 
         var outcome = end.Outcome;
@@ -216,13 +216,13 @@ internal sealed class StepLoop(
         catch (InvocationRefusedException) when (end.Writes?.Store is { IsConflicted: true })
         {
             status = InvocationStatus.Conflict;
-            return RetryConflicted(outcome.Step, isParallel);
+            return await RetryConflictedAsync(outcome.Step, isParallel);
         }
         catch (InvocationRefusedException)
             when (end.Writes?.ChangedRows is { IsQueued: true, Failure: not null } queued)
         {
             new UnsentStep(outcome, queued).KeepFor(turn.Identity);
-            return RetryConflicted(outcome.Step, isParallel);
+            return await RetryConflictedAsync(outcome.Step, isParallel);
         }
         catch (Exception failure) when (end.Middleware is { } middleware)
         {
@@ -239,7 +239,7 @@ internal sealed class StepLoop(
     }
 
     /// <summary>Repeats only the step while other steps run, and otherwise the whole turn.</summary>
-    private bool RetryConflicted(long step, bool canContinue)
+    private async ValueTask<bool> RetryConflictedAsync(long step, bool canContinue)
     {
         if (!canContinue)
         {
@@ -249,7 +249,10 @@ internal sealed class StepLoop(
         journal.Records.RemoveWaiting();
         journal.Records.WriteTo(turn.Outbox.Batch.Commit);
         journal.MustSave = true;
-        run.Open.Retry(run.Open.Find(step)!);
+        var open = run.Open.Find(step)!;
+        run.Open.Retry(open);
+        var contention = ((InvocationHost)turn.Function.Host).Run.Contention;
+        await contention.PrepareStepAsync(open.Rerun, turn.Call.Address);
         return true;
     }
 

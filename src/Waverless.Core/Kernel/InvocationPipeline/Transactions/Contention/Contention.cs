@@ -93,6 +93,16 @@ internal sealed class Contention(
         return !IsCancelledOrExpired(call);
     }
 
+    /// <summary>Counts the conflict of a step that repeats within its run, and backs off.</summary>
+    public Task PrepareStepAsync(Rerun rerun, FunctionAddress function)
+    {
+        rerun.Conflicts++;
+        metrics.RecordConflict(function);
+        return rerun.Conflicts < TransactionLimits.ConflictsMax
+            ? Task.CompletedTask
+            : Task.Delay(rerun.GetRetryDelay(), delays);
+    }
+
     /// <summary>
     /// Whether the run may have to queue. A workflow commits during its run, a dry run never commits, and
     /// the holders of keys wait for a run that has the commit right.
@@ -160,7 +170,11 @@ internal sealed class Contention(
     private void Record(InvocationRun run, KeyScope scope, HoldMode? mode)
     {
         var call = run.Call;
-        call.LongConflicts = (byte)(run.IsLong ? call.LongConflicts + 1 : 0);
+
+        // The count outlasts the invocation, whose timeout can be too short for several long runs.
+        var earlier = Math.Max(call.LongConflicts, run.Attempt.Pending?.LongConflicts ?? 0);
+        call.LongConflicts = (byte)(run.IsLong ? earlier + 1 : 0);
+        run.Attempt.Pending?.LongConflicts = call.LongConflicts;
         Hot.RecordConflict(call.Home, scope, call.Address.Function, mode, run.RunTime);
         run.Attempt.Rerun?.Contested = scope;
     }
