@@ -196,6 +196,7 @@ internal sealed class NodeExecution
         plugins.Add(
             new JobResults(writes.Jobs, events.Jobs) { Queue = writes.JobQueue },
             new KeptScopes(node.Tasks),
+            new WorkflowCache(parts.Settings.Memory.WorkflowBytes),
             new WorkflowHosts(
                 (run, hosts) =>
                     new WorkflowHost(run, hosts)

@@ -277,7 +277,17 @@ internal sealed class FunctionRunner(
         FunctionCall call
     )
     {
-        var outcome = await ending;
+        FunctionOutcome outcome;
+        try
+        {
+            outcome = await ending;
+        }
+        catch
+        {
+            host.Close();
+            throw;
+        }
+
         host.End(outcome);
         var isFirst = call.Rerun is null && !function.App.Traits.RunsSynchronously;
         return outcome.IsConflict && isFirst

@@ -85,12 +85,13 @@ public sealed class LongWorkflowTests
         Assert.Equal([true, true], used.Distinct().Select(service => service.IsDisposed));
     }
 
-    [DeepRunTheory]
-    [InlineData(1_001, 0)]
-    [InlineData(5, 200_000)]
+    [FullRunTheory]
+    [InlineData(40, 0, 8)]
+    [InlineData(5, 20_000, 128)]
     public async Task The_oldest_workflow_is_evicted_from_memory_and_resumes_from_the_store(
         int workflows,
-        int bytesPerStep
+        int bytesPerStep,
+        int heapMebibytes
     )
     {
         await using var flow = await FlowHost.StartAsync(
@@ -100,14 +101,15 @@ public sealed class LongWorkflowTests
                 await FillAsync(context, new string('x', bytesPerStep));
                 await context.WaitForEvent("go");
                 return "";
-            }
+            },
+            waverless => waverless.WithHeap(heapMebibytes)
         );
         for (var i = 0; i < workflows; i++)
         {
             await flow.BeginAsync(id: $"{i}");
         }
 
-        await flow.RaiseAsync("1", "go");
+        await flow.RaiseAsync($"{workflows - 1}", "go");
         Assert.Equal(workflows, _runs);
         await flow.RaiseAsync("0", "go");
         Assert.Equal(workflows + 1, _runs);

@@ -14,7 +14,8 @@ internal sealed class StepLoop(
     WorkflowJournal journal,
     WorkflowTimers timers,
     WorkflowRun run,
-    TurnProgress progress
+    TurnProgress progress,
+    TurnMemory memory
 )
 {
     /// <summary>Room in the history below which each message needs its own turn.</summary>
@@ -23,24 +24,27 @@ internal sealed class StepLoop(
     private bool _hasWaitingCancellation;
     private bool _hasWaitingRestart;
     private bool _hasLateCancellation;
+    private bool _hasStartedSteps;
 
     private RunningSteps Running => progress.Running;
 
-    private bool IsHistoryFull =>
-        Math.Max(run.Cursor.Bytes, journal.Records.Bytes) >= journal.StoredBytesMax - ReserveBytes;
+    private bool IsHistoryFull => HistoryBytes >= journal.StoredBytesMax - ReserveBytes;
+
+    private long HistoryBytes => Math.Max(run.Cursor.Bytes, journal.Records.Bytes);
 
     /// <summary>Whether other steps run, and no held input is stored where a result would wait.</summary>
     private bool CanRepeatAlone => Running.Count > 0 && run.HeldFrom is null;
 
     /// <summary>
     /// Whether further steps must begin in another invocation, because this invocation has used half of its
-    /// timeout, the workflow is paused, or the node is stopping.
+    /// timeout, the workflow is paused or must wait for memory, or the node is stopping.
     /// </summary>
     private bool ShouldYield =>
         turn.StoppingToken.IsCancellationRequested
         || turn.IsPaused
         || turn.Host.Time.GetElapsedTime(turn.Call.StartTimestamp)
-            > turn.Call.Function.Limits.Timeout / 2;
+            > turn.Call.Function.Limits.Timeout / 2
+        || (_hasStartedSteps && !memory.TryGrow(HistoryBytes));
 
     /// <summary>
     /// Runs steps until none is left. Returns false if the workflow must continue in another invocation.
@@ -76,12 +80,18 @@ internal sealed class StepLoop(
 
                 if (mayStart)
                 {
+                    if (Running.Count == 0 && !await memory.WaitForCommitsAsync())
+                    {
+                        return false;
+                    }
+
                     if (_hasWaitingCancellation)
                     {
                         turn.InterruptRules.OnLateStep(turn);
                     }
 
                     runner.StartSteps();
+                    _hasStartedSteps = true;
                 }
 
                 if (Running.Count == 0)

@@ -14,8 +14,8 @@ internal delegate Task<InvocationResult> WorkflowCode(
 
 /// <summary>The code of a workflow, and the state that all its runs on a node share. Thread-safe.</summary>
 /// <param name="code">Code of the workflow.</param>
-/// <param name="cache">Workflows that are in memory.</param>
-internal sealed class WorkflowDefinition(WorkflowCode code, WorkflowCache cache)
+/// <param name="cachedFrom">Number of items that a history must have to stay in memory.</param>
+internal sealed class WorkflowDefinition(WorkflowCode code, int cachedFrom)
 {
     /// <summary>
     /// Maximum size of the set that records which steps have used SQL. The set is cleared when it
@@ -30,7 +30,7 @@ internal sealed class WorkflowDefinition(WorkflowCode code, WorkflowCache cache)
 
     public WorkflowCode Code => code;
 
-    public WorkflowCache Cache => cache;
+    public int CachedFrom => cachedFrom;
 
     /// <summary>Returns the limits that attributes declare for the code of a step.</summary>
     public List<LimitUse> LimitsOf(Delegate step) =>

@@ -100,7 +100,7 @@ internal static class WorkflowFunction
         JsonTypeInfo? inputType = null
     )
     {
-        var definition = new WorkflowDefinition(code, new WorkflowCache(cachedFrom));
+        var definition = new WorkflowDefinition(code, cachedFrom);
         var settings = WorkflowSettings.Default;
         return FunctionRegistration.ForContext(
             address,

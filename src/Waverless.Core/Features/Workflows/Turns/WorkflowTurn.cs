@@ -15,7 +15,8 @@ internal sealed class WorkflowTurn(
     WorkflowDefinition definition,
     WorkflowJournal journal,
     WorkflowTimers timers,
-    WorkflowLifecycle lifecycle
+    WorkflowLifecycle lifecycle,
+    TurnMemory memory
 )
 {
     private bool EndsBeforeStart =>
@@ -30,9 +31,8 @@ internal sealed class WorkflowTurn(
         WorkflowDefinition definition
     )
     {
-        definition.Cache.Watch(turn.Host.Rules.Lockouts);
         RequestAdmission.Watch(turn);
-        var memory = new TurnMemory(turn, definition.Cache);
+        var memory = new TurnMemory(turn, definition);
         WorkflowJournal? journal = null;
         try
         {
@@ -138,7 +138,7 @@ internal sealed class WorkflowTurn(
                 return await memory.CommitAsync(loaded);
             }
 
-            var next = new WorkflowTurn(turn, definition, journal, timers, lifecycle);
+            var next = new WorkflowTurn(turn, definition, journal, timers, lifecycle, memory);
             var earlier = turn.Host.Catalog.Plugins.Find<IEarlierRuns>()!;
             loaded = await earlier.ContinueAsync(turn, journal, () => next.ContinueAsync(loaded));
             await (lifecycle.Unanswered?.FailAsync(turn, journal) ?? default);
@@ -170,8 +170,9 @@ internal sealed class WorkflowTurn(
             if (journal is not null)
             {
                 turn.Host.MaskLines(journal.Secrets);
-                memory.Return();
             }
+
+            memory.Return();
         }
     }
 
@@ -304,9 +305,12 @@ internal sealed class WorkflowTurn(
                 progress.Running,
                 journal.Status.CreatedAt
             );
-            isPaused = !await new StepLoop(turn, journal, timers, run, progress).RunAsync(runner);
+            isPaused = !await new StepLoop(turn, journal, timers, run, progress, memory).RunAsync(
+                runner
+            );
         }
 
+        memory.BeginCommit(run.Cursor.Bytes);
         await progress.SaveAllAsync();
         if (progress.Termination is { } reason)
         {

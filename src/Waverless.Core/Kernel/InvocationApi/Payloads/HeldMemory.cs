@@ -72,3 +72,9 @@ internal struct HeldMemory
         }
     }
 }
+
+/// <summary>Memory that a feature counts until a run and its commit have ended.</summary>
+internal interface IRunMemory
+{
+    void Release();
+}

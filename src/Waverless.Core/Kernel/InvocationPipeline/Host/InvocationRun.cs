@@ -481,6 +481,7 @@ internal sealed class InvocationRun : IFetchMeter, IDisposable
         Transaction?.Dispose();
         Transaction = null;
         _held.Close(Contention.Memory, Call.Address.App);
+        Detach<IRunMemory>()?.Release();
     }
 
     private static T Publish<T>(ref T? slot, T created)

@@ -137,18 +137,20 @@ public sealed class KeptScopeTests
         Assert.Equal([1, 1], Disposals);
     }
 
-    [DeepRunTheory]
-    [InlineData(1_001, 0)]
-    [InlineData(9, 980_000)]
-    public async Task An_eviction_disposes_the_scope(int workflows, int bytesPerStep)
+    [Fact]
+    public async Task An_eviction_disposes_the_scope()
     {
-        await using var host = await StartAsync(_ => Task.CompletedTask);
-        for (var number = 0; number < workflows; number++)
+        // The share of workflows has room for two of these histories.
+        await using var host = await StartAsync(
+            _ => Task.CompletedTask,
+            waverless => waverless.WithHeap(32)
+        );
+        for (var number = 0; number < 3; number++)
         {
-            await host.BeginAsync(new string('x', bytesPerStep));
+            await host.BeginAsync(new string('x', 12_000));
         }
 
-        Assert.Equal([1, .. new int[workflows - 1]], Disposals);
+        Assert.Equal([1, 0, 0], Disposals);
     }
 
     private Task<FlowHost> StartAsync(

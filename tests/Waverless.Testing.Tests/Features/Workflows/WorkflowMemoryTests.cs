@@ -1,0 +1,152 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Workflows;
+
+namespace Waverless.Testing.Workflows;
+
+/// <summary>Workflows on a node whose memory is scarce.</summary>
+public sealed class WorkflowMemoryTests
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("1.2", false)]
+    [InlineData("1.3", false)]
+    [InlineData("1.3", true)]
+    [ExpectsLog(LogId.StepRetried, LogId.WorkflowFailed)]
+    public async Task A_step_that_runs_out_of_memory_fails_after_its_attempts(
+        string level,
+        bool awaits
+    )
+    {
+        var runs = 0;
+        await using var flow = await FlowHost.StartAsync(
+            (context, _) =>
+                context.Step(
+                    "read",
+                    async () =>
+                    {
+                        runs++;
+                        if (awaits)
+                        {
+                            await Task.Yield();
+                        }
+
+                        return Allocate(int.MaxValue);
+                    }
+                ),
+            waverless => waverless.UseDefaults(level)
+        );
+
+        var id = await flow.BeginAsync();
+        await flow.AdvanceAsync(TimeSpan.FromHours(1));
+
+        var workflow = await flow.FindAsync(id);
+        Assert.Equal((WorkflowState.Failed, 3), (workflow.State, runs));
+        Assert.Contains(nameof(OutOfMemoryException), workflow.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("1.2", WorkflowState.Failed)]
+    [InlineData("1.3", WorkflowState.NeedsAttention)]
+    [ExpectsLog(LogId.WorkflowFailed, LogId.WorkflowStuck)]
+    public async Task Workflow_code_that_runs_out_of_memory_ends_as_after_any_exception(
+        string level,
+        WorkflowState state
+    )
+    {
+        await using var flow = await FlowHost.StartAsync(
+            (_, _) => Task.FromResult(Allocate(int.MaxValue)),
+            waverless => waverless.UseDefaults(level)
+        );
+
+        var workflow = await flow.FindAsync(await flow.BeginAsync());
+
+        Assert.Equal(state, workflow.State);
+        Assert.Contains(nameof(OutOfMemoryException), workflow.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("1.2", true)]
+    [InlineData("1.3", true)]
+    [InlineData("1.3", false)]
+    public async Task Large_workflows_take_turns_and_leave_room_for_small_ones_and_other_functions(
+        string level,
+        bool isInput
+    )
+    {
+        const int Count = 12;
+        var large = new string('x', 100_000);
+        var release = new TaskCompletionSource();
+        var (results, entered) = (0, 0);
+        await using var flow = await FlowHost.StartAsync(
+            async (context, input) =>
+            {
+                if (input == "small")
+                {
+                    return "";
+                }
+
+                await context.Step(
+                    "result",
+                    () =>
+                    {
+                        Interlocked.Increment(ref results);
+                        return Task.FromResult(isInput ? "" : large);
+                    }
+                );
+                await context.Step(
+                    "slow",
+                    () =>
+                    {
+                        Interlocked.Increment(ref entered);
+                        return release.Task;
+                    }
+                );
+                return "";
+            },
+            waverless =>
+                waverless
+                    .UseDefaults(level)
+                    .AddWorkflow(
+                        "app/other",
+                        (WorkflowContext context, string input) => Task.CompletedTask
+                    )
+                    // The share of workflows has room for two of the large ones.
+                    .WithHeap(16)
+        );
+
+        for (var number = 0; number < Count; number++)
+        {
+            await flow.Workflows.StartAsync(
+                FlowHost.Function,
+                isInput ? large : "",
+                new WorkflowOptions { Id = $"{number}" },
+                Ct
+            );
+        }
+
+        await Eventually.HoldsAsync(() => entered >= 2);
+        await RunAsync(FlowHost.Function, "small");
+        await RunAsync("app/other", large);
+        Assert.Equal(2, entered);
+        release.SetResult();
+        await flow.AdvanceAsync(TimeSpan.FromSeconds(1));
+
+        Assert.Equal((Count, Count), (results, entered));
+        for (var number = 0; number < Count; number++)
+        {
+            await flow.ResultAsync($"{number}");
+        }
+
+        async Task RunAsync(string function, string input)
+        {
+            var id = await flow.Workflows.StartAsync(function, input, new WorkflowOptions(), Ct);
+            await Eventually.HoldsAsync(async () =>
+                await flow.Workflows.FindAsync(function, id, Ct)
+                    is { State: WorkflowState.Succeeded }
+            );
+        }
+    }
+
+    private static string Allocate(int length) => $"{new byte[length].Length}";
+}
