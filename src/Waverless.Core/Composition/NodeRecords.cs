@@ -33,7 +33,11 @@ internal static class NodeRecords
             new JobAdoption(),
             new OutputKind(),
             new OutputLeases(writes.Commits, writes.Jobs),
-            new OutputWriters(writes.Jobs, new(parts.Meters, parts.Labels)),
+            new OutputWriters(
+                writes.Jobs,
+                new(parts.Meters, parts.Labels),
+                parts.Settings.Memory.OutputBytes
+            ),
             new OutputChanges(parts.Engine, node.Tasks),
             new SearchKind(),
             new BulkKind(),

@@ -11,7 +11,8 @@ internal sealed class OutputWriter(
     OutputCommits commits,
     Func<string, string> withoutSecrets,
     BackgroundTasks tasks,
-    OutputMetrics metrics
+    OutputMetrics metrics,
+    OutputBacklog backlog
 ) : IRunBuffer
 {
     public const int ItemBytesMax = 64 * 1024;
@@ -25,6 +26,7 @@ internal sealed class OutputWriter(
     private TaskCompletionSource? _writing;
     private InvocationRefusedException? _failure;
     private long _bytes;
+    private long _waitingBytes;
     private bool _isClosed;
 
     public static InvocationRefusedException Full(InvocationRun run) =>
@@ -42,6 +44,7 @@ internal sealed class OutputWriter(
 
     public void Append(OutputText item)
     {
+        WaitForRoom();
         var text = item.Mask(run.Function.Sensitive, withoutSecrets);
         var length = Encoding.UTF8.GetByteCount(text);
         var bytes = length + ItemOverheadBytes;
@@ -69,6 +72,8 @@ internal sealed class OutputWriter(
             }
 
             _waiting.Enqueue((text, bytes));
+            _waitingBytes += bytes;
+            backlog.Add(bytes);
             if (_writing is not null)
             {
                 return;
@@ -104,6 +109,21 @@ internal sealed class OutputWriter(
         }
     }
 
+    /// <summary>Slows code that appends faster than the store writes, while memory is scarce.</summary>
+    /// <remarks>A refusal would repeat the attempt without end. Sandboxes have their own budget.</remarks>
+    private void WaitForRoom()
+    {
+        if (
+            backlog.IsFull
+            && Volatile.Read(ref _waitingBytes) >= ItemBytesMax / 4
+            && !run.Function.App.Traits.IsSandboxed
+            && _writing is { } writing
+        )
+        {
+            run.Node.Waiter.Wait(new ValueTask(writing.Task));
+        }
+    }
+
     private InvocationRefusedException? Counted(InvocationRefusedException? failure)
     {
         if (failure is { Status: InvocationStatus.TooLarge })
@@ -130,6 +150,8 @@ internal sealed class OutputWriter(
                 lock (_lock)
                 {
                     _waiting.Clear();
+                    backlog.Add(-_waitingBytes);
+                    _waitingBytes = 0;
                     _failure ??=
                         Counted(failure as InvocationRefusedException)
                         ?? new(
@@ -138,6 +160,8 @@ internal sealed class OutputWriter(
                         );
                 }
             }
+
+            backlog.Add(-bytes);
         }
 
         writing.SetResult();
@@ -154,6 +178,7 @@ internal sealed class OutputWriter(
                 bytes += item.Bytes;
             }
 
+            _waitingBytes -= bytes;
             _writing = texts is [] ? null : _writing;
         }
 

@@ -6,8 +6,10 @@ using Waverless.Workflows;
 namespace Waverless.Outputs;
 
 /// <summary>Gives an attempt its writer at the first item.</summary>
-internal sealed class OutputWriters(JobRuns jobs, OutputMetrics metrics) : IPlugin
+internal sealed class OutputWriters(JobRuns jobs, OutputMetrics metrics, long bytesMax) : IPlugin
 {
+    private readonly OutputBacklog _backlog = new(bytesMax);
+
     /// <summary>Returns null unless the invocation runs a job.</summary>
     public static OutputWriter? Of(IInvocationHost host)
     {
@@ -94,7 +96,19 @@ internal sealed class OutputWriters(JobRuns jobs, OutputMetrics metrics) : IPlug
             new(run, jobs, address, step, writer.Value),
             withoutSecrets,
             jobs.Tasks,
-            metrics
+            metrics,
+            _backlog
         );
     }
+}
+
+/// <summary>Counts the memory of the items that a node has not stored yet. Thread-safe.</summary>
+internal sealed class OutputBacklog(long bytesMax)
+{
+    private long _bytes;
+
+    public bool IsFull => Volatile.Read(ref _bytes) > bytesMax;
+
+    /// <summary>Adds or removes items by their stored size. Strings need up to twice as much.</summary>
+    public void Add(long storedBytes) => Interlocked.Add(ref _bytes, 2 * storedBytes);
 }
