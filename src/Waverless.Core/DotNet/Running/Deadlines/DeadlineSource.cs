@@ -36,6 +36,9 @@ internal sealed class DeadlineSource : IDisposable
     {
         _time = time;
         _log = log;
+
+        // The pooled timer would keep the first invocation in memory, with its payload and history.
+        using var detached = ExecutionContext.SuppressFlow();
         _timer = time.CreateTimer(
             static self => ((DeadlineSource)self!).OnTimer(),
             this,
