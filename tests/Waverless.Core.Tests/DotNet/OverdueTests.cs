@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Waverless.Events;
 using Waverless.Invocations;
 
@@ -102,6 +103,22 @@ public sealed class OverdueTests
         await bench.App.DrainAsync(default);
     }
 
+    [Fact]
+    public async Task A_run_ends_although_the_disposal_of_its_services_hangs()
+    {
+        var bench = new ManagedBench();
+        bench.Services.AddScoped<HangingService>();
+        await using var loaded = await bench.Add((HangingService _) => "done", Limited).LoadAsync();
+        var pending = bench.InvokeAsync(trigger: TriggerKind.Message, cause: Cause).AsTask();
+        Assert.False(pending.IsCompleted);
+
+        bench.Time.Advance(ScopeDisposal.Timeout);
+
+        Assert.Equal("done", (await pending).Text);
+        await bench.Log.WaitForAsync(1403);
+        await bench.App.DrainAsync(default);
+    }
+
     /// <summary>Advances the clock until the function is reported as overdue.</summary>
     private static async Task PassLimitAsync(ManagedBench bench)
     {
@@ -114,5 +131,10 @@ public sealed class OverdueTests
         }
 
         await reported;
+    }
+
+    private sealed class HangingService : IAsyncDisposable
+    {
+        public ValueTask DisposeAsync() => new(new TaskCompletionSource().Task);
     }
 }

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Hosting.Support;
 using Waverless.Kv;
 using Waverless.Runtime;
+using Waverless.Runtime.Managed;
 using Waverless.Workflows;
 
 namespace Waverless.Hosting.Threads;
@@ -157,6 +158,55 @@ public sealed class BlockingEventsTests
         await Eventually.HoldsAsync(() =>
             node.Node.Backlog.Of("app") == 0 && threads.Reserved == 0
         );
+    }
+
+    [FullRunFact]
+    [ExpectsLog(LogId.FunctionOverdue)]
+    public async Task Runs_that_block_before_their_first_await_are_overdue_until_they_end()
+    {
+        static void Limit(FunctionBuilder f) => f.Timeout(TimeSpan.FromSeconds(2));
+        await using var node = await TestNode.StartAsync(waverless =>
+            waverless
+                .AddFunction("app/job", Block, f => Limit(f.OnMessage()))
+                .AddFunction(
+                    "app/batch",
+                    Block,
+                    f => Limit(f.OnMessage().Batch(10, TimeSpan.FromMilliseconds(1)))
+                )
+                .AddWorkflow(
+                    "app/step",
+                    (WorkflowContext flow, string input) => flow.Step("block", BlockAsync),
+                    Limit
+                )
+                .AddWorkflow(
+                    "app/code",
+                    (WorkflowContext flow, string input) => BlockAsync(),
+                    Limit
+                )
+                .Configure(options => options.DataFolder = null)
+        );
+        var jobs = node.Services.GetRequiredService<Jobs.IJobs>();
+        var flows = node.Services.GetRequiredService<IWorkflows>();
+
+        try
+        {
+            await jobs.EnqueueAsync("app/job");
+            await node.Store("app").EnqueueTextAsync("batch", "x");
+            await flows.StartAsync("app/step", "");
+            await flows.StartAsync("app/code", "");
+            await Eventually.HoldsAsync(() => node.Node.Overdue.Count() == 4);
+
+            Assert.Equal(
+                ["batch", "code", "job", "step"],
+                node.Node.Overdue.Select(one => one.Function).Order()
+            );
+        }
+        finally
+        {
+            _release.SetResult();
+        }
+
+        await Eventually.HoldsAsync(() => !node.Node.Overdue.Any());
     }
 
     private void Block()

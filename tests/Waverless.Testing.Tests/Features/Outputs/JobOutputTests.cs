@@ -13,6 +13,45 @@ namespace Waverless.Testing.Outputs;
 public sealed class JobOutputTests : OutputHost
 {
     [Fact]
+    public async Task A_job_waits_for_the_store_while_the_memory_for_output_is_used()
+    {
+        const int Items = 20;
+        var (appended, stored) = (0, new TaskCompletionSource());
+        Thread? appending = null;
+        await StartAsync(w =>
+            w.AddFunction(
+                    "app/work",
+                    (FunctionContext job) =>
+                    {
+                        appending = Thread.CurrentThread;
+                        for (; appended < Items; appended++)
+                        {
+                            job.AppendOutput(new string('x', 40_000));
+                        }
+                    },
+                    f => f.OnMessage()
+                )
+                .WithHeap(4)
+        );
+        Store.CanAppend = stored.Task;
+
+        var id = await Jobs.EnqueueAsync("app/work", ct: Ct);
+        await Eventually.HoldsAsync(() =>
+            Store.Appends > 0 && appending!.ThreadState.HasFlag(ThreadState.WaitSleepJoin)
+        );
+        Assert.InRange(appended, 0, 3);
+        stored.SetResult();
+
+        Assert.Equal(
+            Items,
+            await Outputs
+                .OfJob(id)
+                .FollowAsync(ct: Ct)
+                .CountAsync(one => one.Text?.Length == 40_000, Ct)
+        );
+    }
+
+    [Fact]
     public async Task A_reader_gets_items_while_the_job_runs_and_the_end_after_a_cancellation()
     {
         await StartAsync(w =>

@@ -161,6 +161,40 @@ public sealed class LongRunTests
         string Key() => $"k_{(shortRuns == 0 ? 0 : _runs)}";
     }
 
+    [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
+    public void Long_runs_that_outlast_their_timeout_use_an_attempt_after_five_conflicts()
+    {
+        var store = default(IKvStore);
+        _sim.App("app")
+            .Function(
+                "slow",
+                f =>
+                    f.OnMessage()
+                        .Reads("k")
+                        .Writes("k")
+                        .Timeout(TimeSpan.FromSeconds(2))
+                        .Retry(attempts: 1),
+                async call =>
+                {
+                    _runs++;
+                    await call.GetAsync("k");
+                    await store!.SetTextAsync("k", "changed");
+                    await call.SetAsync("k", "last");
+                    await _sim.DelayAsync(3_000);
+                }
+            );
+
+        Run(async node =>
+        {
+            store = node.Store("app");
+            await store.CommitAsync(new KvBatch().Enqueue("slow", "x"u8.ToArray()));
+            await _sim.DelayAsync(600_000);
+
+            Assert.Equal(TransactionLimits.ConflictsMax, _runs);
+        });
+    }
+
     [Theory]
     [InlineData("in", true, InvocationStatus.Completed)]
     [InlineData("own", false, InvocationStatus.Completed)]
