@@ -28,6 +28,7 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
         IStoreMaintenance,
         ITriggerPause,
         ITokenSecret,
+        IStoreRoom,
         ICoreEngine
 {
     private RocksDatabase? _database;
@@ -64,6 +65,9 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
     /// <inheritdoc />
     public bool TriggersPaused => Core.TriggersPaused;
 
+    /// <summary>Whether the engine is open, and accepts no writes until it is opened again.</summary>
+    internal bool HasStopped => _core?.Health == StorageHealth.Stopped;
+
     /// <summary>Waits for another process that has the folder open. Null to fail at once.</summary>
     internal FolderWait? FolderWait { get; set; }
 
@@ -71,6 +75,8 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
         _core ?? throw new InvalidOperationException("The storage engine has not been opened.");
 
     EngineCore ICoreEngine.Core => Core;
+
+    string? IStoreRoom.FindObstacle() => Core.FindObstacle();
 
     /// <inheritdoc />
     public ValueTask OpenAsync(ICommitListener listener, TimeProvider time, CancellationToken ct)
@@ -90,6 +96,11 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
 
     private void Open(FolderClaim claim, ICommitListener listener, TimeProvider time)
     {
+        var reserve = options.DiskReserveBytes ?? DiskSpace.Reserve(options);
+
+        // A copy of a shared log is deleted after a crash, which frees its space.
+        var ballast = _log is null ? new DiskBallast(options.Folder, reserve) : null;
+        ballast?.ReleaseIfFull();
         var database = _database = RocksFolder.Open(options, claim);
         try
         {
@@ -101,10 +112,7 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
             var keyspace = new RocksKeyspace(
                 database,
                 options.Folder,
-                new DiskGuard(
-                    options.DiskReserveBytes ?? DiskSpace.Reserve(options),
-                    () => DiskSpace.FreeBytes(options.Folder)
-                )
+                new DiskGuard(reserve, () => DiskSpace.FreeBytes(options.Folder), ballast)
             );
             _reclaimer = keyspace.Reclaimer;
             _backup = new EngineBackup(database, options.Folder, time);

@@ -53,8 +53,8 @@ public sealed record RocksDbStorageOptions
     public long LogBytesMax { get; init; } = 256L * 1024 * 1024;
 
     /// <summary>
-    /// Free disk space in bytes below which writes are rejected with <c>StorageFull</c>. Deletions
-    /// are still accepted.
+    /// Free disk space in bytes below which writes are rejected with <c>StorageFull</c>. Deletions,
+    /// cancellations and the commits of waiting work are still accepted.
     /// </summary>
     /// <remarks>
     /// The reserve leaves room to flush accepted writes, and lets writes resume as soon as space is

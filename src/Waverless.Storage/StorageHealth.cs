@@ -13,7 +13,7 @@ public enum StorageHealth
     Serving,
 
     /// <summary>
-    /// The disk is full and writes are rejected. The engine accepts writes again a few seconds
+    /// The disk is full and new writes are rejected. The engine accepts writes again a few seconds
     /// after there is room for a write buffer
     /// (<see cref="RocksDbStorageOptions.WriteBufferBytes"/>).
     /// </summary>

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using Waverless.Kv;
+using Waverless.Storage.Logs;
 using Waverless.Testing.Contracts.Storage;
 
 namespace Waverless.Storage;
@@ -58,6 +59,83 @@ public sealed class DiskFullTests
 
         await using var again = await OpenAsync(options);
         await AssertAllReadAsync(again, acknowledged);
+    }
+
+    [Fact]
+    public async Task A_store_with_a_long_log_opens_on_a_disk_without_a_free_byte()
+    {
+        using var disk = TmpfsMount.OrSkip(mebibytes: 128);
+        var options = new RocksDbStorageOptions
+        {
+            Folder = Path.Combine(disk.Folder, "data"),
+            WriteBufferBytes = 8 << 20,
+        };
+        await using (var engine = await OpenAsync(options))
+        {
+            for (var i = 0; i < 750; i++)
+            {
+                Assert.True((await PutAsync(engine, i)).IsCommitted);
+            }
+        }
+
+        var free = new DriveInfo(disk.Folder).AvailableFreeSpace;
+        await File.WriteAllBytesAsync(Path.Combine(disk.Folder, "other"), new byte[free], Ct);
+        await using var again = await OpenAsync(options);
+
+        await AssertAllReadAsync(again, 750);
+        var deletion = new Commit();
+        deletion.Delete(Key(0));
+        Assert.True((await again.CommitAsync(P, deletion, Ct)).IsCommitted);
+    }
+
+    [FullRunFact]
+    public async Task A_store_that_has_run_out_of_space_finds_freed_space_without_a_commit()
+    {
+        using var disk = TmpfsMount.OrSkip(mebibytes: 48);
+        var other = Path.Combine(disk.Folder, "other");
+        await File.WriteAllBytesAsync(other, new byte[36 << 20], Ct);
+        await using var engine = await OpenAsync(
+            new()
+            {
+                Folder = Path.Combine(disk.Folder, "data"),
+                WriteBufferBytes = 16 << 20,
+                DiskReserveBytes = 0,
+            }
+        );
+        var (count, _) = await FillAsync(engine);
+        Assert.Contains(
+            "disk is full",
+            ((IStoreRoom)engine).FindObstacle(),
+            StringComparison.Ordinal
+        );
+
+        File.Delete(other);
+
+        await Eventually.HoldsAsync(() => ((IStoreRoom)engine).FindObstacle() is null);
+        Assert.Equal(StorageHealth.Serving, engine.Health);
+        await AssertAllReadAsync(engine, count);
+        Assert.True((await engine.VerifyAsync(Ct)).IsSound);
+    }
+
+    [Fact]
+    public async Task A_full_local_copy_rejects_a_commit_before_the_shared_log_has_it()
+    {
+        using var disk = TmpfsMount.OrSkip(mebibytes: 48);
+        var log = new TestLog();
+        await using var engine = await LoadedPartition.OpenAsync(
+            new RocksDbStorageEngine(new() { Folder = disk.Folder, DiskReserveBytes = 40 << 20 }),
+            log
+        );
+
+        var (count, refusal) = await FillAsync(engine);
+        Assert.Equal(CommitRejection.StorageFull, refusal.Rejection);
+        Assert.Equal(StorageHealth.Full, engine.Health);
+        Assert.Equal(count, log.Entries);
+
+        var end = new Commit { MayUseReserve = true };
+        end.Put("result"u8, new byte[40_000]);
+        Assert.True((await engine.CommitAsync(P, end, Ct)).IsCommitted);
+        await AssertAllReadAsync(engine, count);
     }
 
     private static async Task<RocksDbStorageEngine> OpenAsync(RocksDbStorageOptions options)

@@ -67,6 +67,24 @@ public sealed class FaultTests
             Of(await PutAsync("c"))
         );
         Assert.True(await HasAsync("a"));
+        Assert.Contains("restart", _engine.FindObstacle(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_exceeded_disk_quota_stops_the_store()
+    {
+        await CommittedAsync("a");
+        _keyspace.NextWrite = Full with { HasExceededQuota = true };
+        Assert.Equal((CommitStatus.Rejected, CommitRejection.StorageFull), Of(await PutAsync("b")));
+        Assert.Equal(StorageHealth.Stopped, _engine.Health);
+    }
+
+    [Fact]
+    public void A_failed_write_outside_a_commit_stops_the_store()
+    {
+        _keyspace.NextWrite = Broken;
+        Assert.Throws<StorageException>(() => _engine.Remember("note"u8));
+        Assert.Equal(StorageHealth.Stopped, _engine.Health);
     }
 
     [Fact]

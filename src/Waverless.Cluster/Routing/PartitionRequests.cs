@@ -241,6 +241,7 @@ internal sealed class PartitionRequests(
 
                 HoldOpenSends(request, commit);
                 commit.FollowsEvent = request.FollowsEvent;
+                commit.MayUseReserve = request.MayUseReserve;
                 commit.WriterGeneration = request.Target.Generation;
                 var within =
                     request.Transaction == 0

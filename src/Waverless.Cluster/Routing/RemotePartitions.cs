@@ -176,6 +176,7 @@ internal sealed class RemotePartitions(OwnerClient client, ValueCache cache)
                 Version = version,
                 IsRoot = isRoot,
                 FollowsEvent = commit.FollowsEvent,
+                MayUseReserve = commit.MayUseReserve,
                 Transaction = transaction,
                 OpenSends = { commit.OpenSends ?? Enumerable.Empty<ulong>() },
             },

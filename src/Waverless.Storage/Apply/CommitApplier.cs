@@ -118,6 +118,9 @@ internal sealed class CommitApplier
             return new ApplyDecision(ApplyOutcome.Applied, default);
         }
 
+        // A staged commit is already durable in its database transaction.
+        var mayUseReserve = commit.MayUseReserve || mode == ApplyMode.Staged;
+        _batch.MayUseReserve = mayUseReserve && (_batch.MayUseReserve || _batch.Count == 0);
         var revision = Fence.Apply(state, commit);
         var records = _batch.Count;
         _changes.Begin(storeTimeMs);

@@ -12,6 +12,12 @@ namespace Waverless.Storage.Engine;
 /// <summary>Settings and state that all partitions of an engine share.</summary>
 internal sealed class EngineContext
 {
+    private static readonly WriteOutcome Stopped = new(
+        Kv.CommitStatus.Rejected,
+        Kv.CommitRejection.StorageFailed,
+        "storage: the store stopped after a disk failure; restart the node"
+    );
+
     private volatile StorageHealth _health;
     private volatile bool _triggersPaused;
     private int _writes;
@@ -108,24 +114,40 @@ internal sealed class EngineContext
     /// </summary>
     public WriteOutcome Write(RecordBatch batch)
     {
-        if (_health == StorageHealth.Stopped)
-        {
-            return new WriteOutcome(
-                Kv.CommitStatus.Rejected,
-                Kv.CommitRejection.StorageFailed,
-                "storage: the store stopped after a disk failure; restart the node"
-            );
-        }
-
         var began = Metrics?.Begin() ?? 0;
         var outcome = WriteCounted(batch);
         Metrics?.RecordWrite(began, batch.Bytes, outcome.IsWritten);
-        if (!outcome.IsWritten || (_health == StorageHealth.Full && !outcome.HasUsedReserve))
+        return outcome;
+    }
+
+    /// <summary>
+    /// Returns whether the local copy has room for commits that the shared log is about to receive.
+    /// </summary>
+    public WriteOutcome Admit(RecordBatch batch)
+    {
+        // Only a write proves that the disk has recovered.
+        var room = _health == StorageHealth.Stopped ? Stopped : Keyspace.Admit(batch);
+        return room.IsWritten ? room : Track(room);
+    }
+
+    /// <summary>Writes commits to the local copy after the shared log has received them.</summary>
+    public WriteOutcome WriteCopy(RecordBatch batch)
+    {
+        batch.MayUseReserve = true;
+        return WriteTracked(batch, sync: false);
+    }
+
+    /// <inheritdoc cref="Kv.IStoreRoom.FindObstacle"/>
+    /// <remarks>Updates the store's health, so that a host without writes also recovers.</remarks>
+    public string? FindObstacle()
+    {
+        if (_health == StorageHealth.Serving)
         {
-            ChangeHealth(outcome);
+            return null;
         }
 
-        return outcome;
+        var room = _health == StorageHealth.Stopped ? Stopped : Track(Keyspace.Probe());
+        return room.IsWritten ? null : room.Reason;
     }
 
     /// <summary>Writes records that are not part of a commit.</summary>
@@ -137,7 +159,7 @@ internal sealed class EngineContext
     /// <exception cref="Kv.StorageException">The write failed.</exception>
     public void WriteOrThrow(RecordBatch batch, bool sync)
     {
-        var outcome = Keyspace.Write(batch, sync && SharedLog is null);
+        var outcome = WriteTracked(batch, sync && SharedLog is null);
         if (!outcome.IsWritten)
         {
             throw new Kv.StorageException(
@@ -171,7 +193,7 @@ internal sealed class EngineContext
         Interlocked.Increment(ref _writes);
         try
         {
-            return Keyspace.Write(batch, Sync);
+            return WriteTracked(batch, Sync);
         }
         finally
         {
@@ -179,26 +201,34 @@ internal sealed class EngineContext
         }
     }
 
-    private void ChangeHealth(in WriteOutcome outcome)
+    private WriteOutcome WriteTracked(RecordBatch batch, bool sync) =>
+        _health == StorageHealth.Stopped ? Stopped : Track(Keyspace.Write(batch, sync));
+
+    /// <summary>Updates the store's health from an outcome, and returns the outcome.</summary>
+    private WriteOutcome Track(in WriteOutcome outcome)
     {
-        var before = _health;
-        if (outcome.IsWritten)
+        if (outcome.IsFatal)
         {
-            _health = StorageHealth.Serving;
-            Log.Serving(Logger);
+            if (Interlocked.Exchange(ref _health, StorageHealth.Stopped) != StorageHealth.Stopped)
+            {
+                Log.Stopped(Logger, outcome.Reason);
+            }
         }
-        else if (outcome.Rejection == Kv.CommitRejection.StorageFull)
+        else if (outcome.HasUsedReserve || outcome.Rejection == Kv.CommitRejection.StorageFull)
         {
-            _health = StorageHealth.Full;
-            if (before == StorageHealth.Serving)
+            if (TryChange(StorageHealth.Serving, StorageHealth.Full))
             {
                 Log.Full(Logger, outcome.Reason);
             }
         }
-        else if (outcome.Rejection == Kv.CommitRejection.StorageFailed)
+        else if (outcome.IsWritten && TryChange(StorageHealth.Full, StorageHealth.Serving))
         {
-            _health = StorageHealth.Stopped;
-            Log.Stopped(Logger, outcome.Reason);
+            Log.Serving(Logger);
         }
+
+        return outcome;
     }
+
+    private bool TryChange(StorageHealth from, StorageHealth to) =>
+        _health == from && Interlocked.CompareExchange(ref _health, to, from) == from;
 }

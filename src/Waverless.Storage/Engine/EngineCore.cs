@@ -55,6 +55,9 @@ internal sealed class EngineCore
     /// <summary>Health of the store, which determines whether it accepts writes.</summary>
     public StorageHealth Health => _context.Health;
 
+    /// <inheritdoc cref="EngineContext.FindObstacle"/>
+    public string? FindObstacle() => _context.FindObstacle();
+
     /// <summary>See <see cref="IStorageEngine.Incarnation"/>.</summary>
     public uint Incarnation => _context.Incarnation;
 

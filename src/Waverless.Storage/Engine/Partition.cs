@@ -231,9 +231,8 @@ internal sealed partial class Partition
                 return i;
             }
 
-            if (i > first && _context.Health == StorageHealth.Full)
+            if (i > first && MustWriteApart(group[first].Commit, pending.Commit))
             {
-                // A full disk accepts deletions, but not in a batch with other writes.
                 return i;
             }
 
@@ -256,6 +255,11 @@ internal sealed partial class Partition
 
         return group.Count;
     }
+
+    /// <summary>A full disk accepts some commits, but not in a batch with other writes.</summary>
+    private bool MustWriteApart(Commit first, Commit next) =>
+        _context.Health == StorageHealth.Full
+        || (first.MayUseReserve != next.MayUseReserve && _context.Keyspace.WasNearlyFull);
 
     /// <summary>
     /// Returns the result of each commit to its caller, after the batch has been written or has failed.

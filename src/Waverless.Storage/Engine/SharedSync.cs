@@ -85,7 +85,7 @@ internal sealed class SharedSync(EngineContext context) : IThreadPoolWorkItem
 
         foreach (var write in _taken)
         {
-            // A full disk accepts deletions, but not in a batch with other writes.
+            // A full disk accepts some commits, but not in a batch with other writes.
             write.Outcome = shared is { Rejection: not CommitRejection.StorageFull } outcome
                 ? outcome
                 : context.Write(write.Batch);

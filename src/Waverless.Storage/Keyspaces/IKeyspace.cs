@@ -14,6 +14,18 @@ internal interface IKeyspace : IKeyspaceView
     /// <param name="sync">Whether to sync the records to disk before returning.</param>
     WriteOutcome Write(RecordBatch batch, bool sync);
 
+    /// <summary>Whether the disk has been so full that a write may soon be rejected.</summary>
+    bool WasNearlyFull => false;
+
+    /// <summary>Returns whether the disk has room for a batch, without writing the batch.</summary>
+    WriteOutcome Admit(RecordBatch batch) => WriteOutcome.Written;
+
+    /// <summary>
+    /// Returns whether a disk that was full has room for the end of a run that starts now. The outcome has
+    /// used the reserve if the disk is still too full for other writes.
+    /// </summary>
+    WriteOutcome Probe() => WriteOutcome.Written;
+
     /// <summary>
     /// Starts a bulk load of records in key order. Null if a bulk load is no faster than batches in
     /// this keyspace.

@@ -22,6 +22,9 @@ internal sealed class RecordBatch
     /// <summary>Number of records.</summary>
     public int Count { get; private set; }
 
+    /// <summary>Whether the batch can use the reserve of a full disk, whatever its records are.</summary>
+    public bool MayUseReserve { get; set; }
+
     /// <summary>Size of the encoded batch in bytes.</summary>
     public int Bytes => _length;
 
@@ -73,6 +76,7 @@ internal sealed class RecordBatch
 
         _length = HeaderBytes;
         Count = 0;
+        MayUseReserve = false;
     }
 
     /// <summary>
@@ -105,6 +109,7 @@ internal sealed class RecordBatch
     /// <summary>Adds all records of another batch.</summary>
     public void Add(RecordBatch other)
     {
+        MayUseReserve = other.MayUseReserve && (MayUseReserve || Count == 0);
         var records = other.Encoded[HeaderBytes..];
         Reserve(records.Length);
         records.CopyTo(_buffer.AsSpan(_length));

@@ -13,8 +13,14 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
 {
     private readonly RocksView _currentView = new(database, snapshot: null);
 
+    // Whether RocksDB itself has rejected the last write.
+    private volatile bool _hasFailed;
+
     /// <summary>Frees the space of deleted records when the disk is full.</summary>
     public SpaceReclaimer Reclaimer { get; } = new(database);
+
+    /// <inheritdoc />
+    public bool WasNearlyFull => guard is { WasNearlyFull: true };
 
     /// <summary>Null if the store has no index.</summary>
     public IndexTails? Tails { get; set; }
@@ -43,18 +49,53 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
     }
 
     /// <inheritdoc />
-    public WriteOutcome Write(RecordBatch batch, bool sync)
+    public WriteOutcome Admit(RecordBatch batch) =>
+        guard?.CheckWrite(batch.Bytes) is { } full
+            ? UseReserve(
+                full,
+                (batch.MayUseReserve || SpaceReclaimer.IsDeletion(batch))
+                    && guard.FitsReserve(batch.Bytes)
+            )
+            : WriteOutcome.Written;
+
+    /// <inheritdoc />
+    public WriteOutcome Probe()
     {
-        var full = guard?.CheckWrite(batch.Bytes);
-        if (
-            full is not null
-            && !(SpaceReclaimer.IsDeletion(batch) && guard!.FitsReserve(batch.Bytes))
-        )
+        var room = guard?.CheckAgain() is { } full
+            ? UseReserve(full, guard.HasRoomForWork())
+            : WriteOutcome.Written;
+        if (!room.IsWritten || !_hasFailed)
         {
-            Reclaimer.Start();
-            return new WriteOutcome(CommitStatus.Rejected, CommitRejection.StorageFull, full);
+            return room;
         }
 
+        // Only a write shows whether RocksDB has resumed. No record has this key.
+        var batch = new RecordBatch();
+        batch.Delete(sizeof(uint)).Clear();
+        return WriteAdmitted(batch, sync: false, room);
+    }
+
+    /// <inheritdoc />
+    public WriteOutcome Write(RecordBatch batch, bool sync)
+    {
+        var room = Admit(batch);
+        return room.IsWritten ? WriteAdmitted(batch, sync, room) : room;
+    }
+
+    private WriteOutcome UseReserve(string reason, bool isAllowed)
+    {
+        Reclaimer.Start();
+        return isAllowed
+            ? WriteOutcome.Written with
+            {
+                Reason = reason,
+                HasUsedReserve = true,
+            }
+            : new WriteOutcome(CommitStatus.Rejected, CommitRejection.StorageFull, reason);
+    }
+
+    private WriteOutcome WriteAdmitted(RecordBatch batch, bool sync, WriteOutcome room)
+    {
         RocksDbException? failure;
         var (tails, isWritten) = (Tails, false);
         tails?.BeginWrite(batch);
@@ -76,23 +117,27 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
             tails?.EndWrite(batch, isWritten);
         }
 
+        if (_hasFailed != (failure is not null))
+        {
+            _hasFailed = failure is not null;
+        }
+
         if (failure is not null)
         {
             return Failure(failure);
         }
 
-        if (guard is { WasNearlyFull: true })
+        if (WasNearlyFull)
         {
             Reclaimer.Track(batch);
         }
 
-        if (full is null)
+        if (room.HasUsedReserve)
         {
-            return WriteOutcome.Written;
+            Reclaimer.Start();
         }
 
-        Reclaimer.Start();
-        return WriteOutcome.Written with { HasUsedReserve = true };
+        return room;
     }
 
     /// <inheritdoc />
@@ -186,12 +231,15 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
     /// the outcome is unknown until the store is reopened.
     /// </summary>
     private static WriteOutcome Failure(RocksDbException e) =>
-        e.Kind == NativeErrorKind.OutOfSpace
+        e.Kind is NativeErrorKind.OutOfSpace or NativeErrorKind.QuotaExceeded
             ? new WriteOutcome(
                 CommitStatus.Rejected,
                 CommitRejection.StorageFull,
-                $"storage: the disk is full: {e.Message}"
+                $"storage: the disk is full: {e.Message}. Free up space, or enlarge the disk"
             )
+            {
+                HasExceededQuota = e.Kind == NativeErrorKind.QuotaExceeded,
+            }
             : new WriteOutcome(
                 CommitStatus.Unknown,
                 CommitRejection.StorageFailed,

@@ -137,7 +137,11 @@ internal sealed class TableLoad(
     private static StorageException Failure(Exception e) =>
         new(
             StorageError.Failed,
-            e is RocksDbException { Kind: NativeErrorKind.OutOfSpace }
+            e
+                is RocksDbException
+                {
+                    Kind: NativeErrorKind.OutOfSpace or NativeErrorKind.QuotaExceeded
+                }
                 ? $"storage: the disk is full: {e.Message}"
                 : $"storage: writing failed: {e.Message}",
             e

@@ -101,13 +101,18 @@ internal sealed class LogQueue(
     /// </summary>
     public WriteOutcome Write(LoggedGroup group, RecordBatch batch)
     {
+        if (TicketsOf([group]) is null && context.Admit(batch) is { IsWritten: false } refusal)
+        {
+            return refusal;
+        }
+
         group.Records = batch.Encoded.ToArray();
         var isFirst = Begin(group);
 
         // Send the commits to the shared log first, so that the database writes them while this node
         // writes its local copy.
         var sending = isFirst ? SendAsync([group]) : default;
-        var written = context.Keyspace.Write(batch, sync: false);
+        var written = context.WriteCopy(batch);
         if (!written.IsWritten)
         {
             if (!isFirst && written.Status == CommitStatus.Rejected && TicketsOf([group]) is null)

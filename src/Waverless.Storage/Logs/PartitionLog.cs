@@ -155,6 +155,11 @@ internal sealed class PartitionLog
             return Unavailable();
         }
 
+        if (_context.Admit(batch) is { IsWritten: false } refusal)
+        {
+            return refusal;
+        }
+
         var outcome = await AppendAsync(before, revision, batch.Memory, within)
             .ConfigureAwait(KeepsScheduler);
         if (outcome is not (LogOutcome.Written or LogOutcome.TransactionFailed))
@@ -169,7 +174,7 @@ internal sealed class PartitionLog
             return OutcomeOf(outcome);
         }
 
-        if (!_context.Keyspace.Write(batch, sync: false).IsWritten)
+        if (!_context.WriteCopy(batch).IsWritten)
         {
             // The commit is durable in the log, but missing from the local copy of the partition.
             MarkLost(LogOutcome.Unknown);

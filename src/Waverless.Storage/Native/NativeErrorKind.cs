@@ -6,8 +6,11 @@ internal enum NativeErrorKind
     /// <summary>Reading or writing a file failed.</summary>
     InputOutput,
 
-    /// <summary>The disk is full or a quota is used up.</summary>
+    /// <summary>The disk is full.</summary>
     OutOfSpace,
+
+    /// <summary>The user's quota of the disk is used up.</summary>
+    QuotaExceeded,
 
     /// <summary>Another database object, in this or another process, has the folder open.</summary>
     Locked,

@@ -43,17 +43,20 @@ internal static class NativeFailure
     {
         bool Has(string text) => message.Contains($": {text}", StringComparison.OrdinalIgnoreCase);
 
+        if (Has("No space left on device") || Has("Space limit reached"))
+        {
+            return NativeErrorKind.OutOfSpace;
+        }
+
         if (
-            Has("No space left on device")
-            || Has("Space limit reached")
-            || Has("Disk quota exceeded")
+            Has("Disk quota exceeded")
             || (
                 !OperatingSystem.IsWindows()
                 && Has(Marshal.GetPInvokeErrorMessage(Posix.QuotaExceeded))
             )
         )
         {
-            return NativeErrorKind.OutOfSpace;
+            return NativeErrorKind.QuotaExceeded;
         }
 
         // This kind only selects a message. FolderClaim decides whether a store is in use.

@@ -102,22 +102,24 @@ internal static class RocksOptions
             DeletionsTrigger
         );
         AddTable(options, tuning);
-        AddInsertHints(options);
+
+        // By default, each log and each new table file occupies 70 MiB at once, which is half of the
+        // reserve of a full disk.
+        Set(options, "allow_fallocate=false");
+
+        // Starts each insert at the previous one of the same partition and key space. The change log and
+        // the events grow at their ends, so their inserts need no search.
+        Set(
+            options,
+            $"memtable_insert_with_hint_prefix_extractor=fixed:{Apply.PartitionKeys.PrefixBytes}"
+        );
         return options;
     }
 
-    /// <summary>
-    /// Starts each insert at the previous one of the same partition and key space. The change log and the
-    /// events grow at their ends, so their inserts need no search. The C API has no setter for this.
-    /// </summary>
-    private static void AddInsertHints(nint options)
+    /// <summary>Sets an option for which the C API has no setter.</summary>
+    private static void Set(nint options, string setting)
     {
-        RocksDbNative.rocksdb_get_options_from_string(
-            options,
-            $"memtable_insert_with_hint_prefix_extractor=fixed:{Apply.PartitionKeys.PrefixBytes}",
-            options,
-            out var error
-        );
+        RocksDbNative.rocksdb_get_options_from_string(options, setting, options, out var error);
         NativeFailure.ThrowIfAny(error);
     }
 

@@ -4,7 +4,7 @@ public sealed class NativeFailureTests
 {
     [Theory]
     [InlineData("IO error: No space left on device: While appending to file: x", "OutOfSpace")]
-    [InlineData("IO error: Disk quota exceeded: While appending to file: x", "OutOfSpace")]
+    [InlineData("IO error: Disk quota exceeded: While appending to file: x", "QuotaExceeded")]
     [InlineData("IO error: While lock file: x: Resource temporarily unavailable", "Locked")]
     [InlineData("IO error: lock hold by current process, acquire time 1", "Locked")]
     [InlineData("Corruption: checksum mismatch", "Corrupt")]

@@ -264,6 +264,7 @@ internal sealed class CommitPipeline(
         commit.Stamp(default, Math.Max(nowMs, commit.StoreTimeMs), snapshot.Version);
         commit.IsRoot = origin.IsRoot;
         commit.FollowsEvent = origin.Context.FollowsEvent;
+        commit.MayUseReserve |= commit.FollowsEvent && origin.Function is not null;
         var hasRoom = HasRoomToSpare(commit, origin);
         origin.Guard?.AppendTo(commit, partition);
         ICompletions? finished = null;

@@ -233,7 +233,7 @@ internal sealed class JobRuns(
         CancellationToken ct
     )
     {
-        var commit = new Commit();
+        var commit = new Commit { MayUseReserve = job.IsCancelling || job.HasEnded };
         Require(commit, id.Key, number);
 
         // Even a cancelled job must keep its status while its event exists.

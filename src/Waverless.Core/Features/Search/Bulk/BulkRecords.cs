@@ -96,6 +96,10 @@ internal sealed class BulkRecords(CommitPipeline commits)
     public static byte[] ReceiptKey(BulkPlan plan, int number) =>
         Encoding.UTF8.GetBytes($"bulk/sent/{plan.Key}/{number:x8}");
 
+    /// <summary>Returns whether an action ends work, so that it can use the reserve of a full disk.</summary>
+    public static bool FreesSpace(BulkPlan plan) =>
+        plan.Operation.Action is BulkAction.Cancel or BulkAction.Terminate;
+
     public static BulkPlan PlanOf(KvEntry record) =>
         JsonSerializer.Deserialize(record.Value.Span, BulkJson.Default.BulkPlan)!;
 
@@ -120,7 +124,7 @@ internal sealed class BulkRecords(CommitPipeline commits)
     /// <summary>Stores a plan, unless the record that it replaces has changed.</summary>
     public ValueTask PutAsync(string app, BulkPlan plan, KvEntry[] replaced)
     {
-        var commit = new Commit();
+        var commit = new Commit { MayUseReserve = FreesSpace(plan) };
         var value = JsonSerializer.SerializeToUtf8Bytes(plan, BulkJson.Default.BulkPlan);
         commit.PutUntil(PlanKey(plan.Key), value, plan.DeadlineMs, KeyArea.System);
         return CommitAsync(app, commit, replaced);
@@ -129,7 +133,7 @@ internal sealed class BulkRecords(CommitPipeline commits)
     /// <summary>Stores items of one app, unless a record that they replace has changed.</summary>
     public ValueTask PutAsync(BulkPlan plan, BulkItem[] items, KvEntry[] replaced)
     {
-        var commit = new Commit();
+        var commit = new Commit { MayUseReserve = FreesSpace(plan) };
         foreach (var item in items)
         {
             var value = JsonSerializer.SerializeToUtf8Bytes(item, BulkJson.Default.BulkItem);

@@ -57,7 +57,7 @@ internal sealed class BulkWorkflows(CommitPipeline commits, NodeWorkflows workfl
                 return BulkOutcome.Skipped;
             }
 
-            var commit = new Commit();
+            var commit = new Commit { MayUseReserve = BulkRecords.FreesSpace(plan) };
             commit.RequireAbsent(receipt, KeyArea.System);
             commit.PutUntil(receipt, [], plan.DeadlineMs, KeyArea.System);
             var outcome = hadFailed

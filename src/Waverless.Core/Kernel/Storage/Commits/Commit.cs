@@ -75,6 +75,12 @@ public sealed class Commit
     internal bool FollowsEvent { get; set; }
 
     /// <summary>
+    /// Whether the commit advances, ends or cancels work that the store has already accepted. Such a commit
+    /// can use the reserve of a full disk. Not encoded.
+    /// </summary>
+    internal bool MayUseReserve { get; set; }
+
+    /// <summary>
     /// This node's ownership of the partition, used as a fence when the node processes events. The
     /// commit is rejected if the ownership has ended, for example after a partition move. Null if no
     /// check is needed. Not encoded.
@@ -174,7 +180,7 @@ public sealed class Commit
         (Ownership, Transaction, Early, GuestThreads) = (null, null, null, null);
         (Basis, OnApplied, MovableFunction, OpenSends) = (null, null, null, null);
         Generation = WriterGeneration = 0;
-        IsRoot = FollowsEvent = MayBlock = IsAwaited = false;
+        IsRoot = FollowsEvent = MayUseReserve = MayBlock = IsAwaited = false;
     }
 
     /// <summary>Sets the command id, store time and catalog version.</summary>
@@ -200,6 +206,7 @@ public sealed class Commit
         ArgumentNullException.ThrowIfNull(other);
         _buffer.Append(other._buffer);
         Ownership ??= other.Ownership;
+        MayUseReserve |= other.MayUseReserve;
     }
 
     /// <summary>
@@ -440,7 +447,11 @@ public sealed class Commit
         EventState state,
         EventPosition position,
         EventRecord record
-    ) => _buffer.BeginAt(CommitTag.Bury, function, state, position).Record(record);
+    )
+    {
+        _buffer.BeginAt(CommitTag.Bury, function, state, position).Record(record);
+        MayUseReserve = true;
+    }
 
     /// <summary>Removes an event from the outbox after its target accepted it.</summary>
     public void Sent(EventPosition position) =>
