@@ -273,7 +273,7 @@ internal sealed class NodeWorkflows(
     public ValueTask<bool> CancelAsync(string function, string id, CancellationToken ct = default)
     {
         using var outside = CallerContext.Suspend();
-        return SendAsync(Control(function, id, WorkflowInputKind.Cancel), ct);
+        return SendAsync(Control(function, id, WorkflowInputKind.Cancel), ct, isStop: true);
     }
 
     public ValueTask<ReadOnlyMemory<byte>> RequestReplyAsync(
@@ -299,7 +299,11 @@ internal sealed class NodeWorkflows(
     {
         using var outside = CallerContext.Suspend();
         var text = Encoding.UTF8.GetBytes(WorkflowLimits.Truncate(reason ?? ""));
-        return SendAsync(Control(function, id, WorkflowInputKind.Terminate, 0, text), ct);
+        return SendAsync(
+            Control(function, id, WorkflowInputKind.Terminate, 0, text),
+            ct,
+            isStop: true
+        );
     }
 
     public async ValueTask<bool> RetryAsync(
@@ -425,11 +429,16 @@ internal sealed class NodeWorkflows(
         );
     }
 
-    private async ValueTask<bool> SendAsync(Message message, CancellationToken ct)
+    private async ValueTask<bool> SendAsync(
+        Message message,
+        CancellationToken ct,
+        bool isStop = false
+    )
     {
         var id = message.Options.OrderingKey!;
         var workflow = await FindAsync(message.Target.ToString(), id, ct);
-        return workflow is { HasEnded: false } && await TrySendAsync(workflow, message, new(), ct);
+        var commit = new Commit { MayUseReserve = isStop };
+        return workflow is { HasEnded: false } && await TrySendAsync(workflow, message, commit, ct);
     }
 
     /// <summary>Commits a message in the directory of a run. Returns false if a condition failed.</summary>

@@ -110,6 +110,7 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node)
     {
         run.ThrowIfDryRun("records a step");
         run.RequireOpen(commit);
+        commit.MayUseReserve = true;
         var result = await run.Commits.CommitQuietlyAsync(
             partition,
             commit,
