@@ -6,6 +6,7 @@ using Waverless.History;
 using Waverless.Invocations;
 using Waverless.Invocations.Idempotency;
 using Waverless.Jobs;
+using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Splitting;
 using Waverless.Tenancy;
@@ -117,6 +118,7 @@ internal sealed class NodeExecution
             new FlushStage(),
             new DurabilityStage(parts.Engine, parts.Middleware is not null),
             new ExpiryStage(events.Parts),
+            new RoomStage(node.LocalEngine.As<IStoreRoom>(), node.Tasks),
             new EveryNodeStage(events.Parts, node.Connection?.Placer),
             new RemoteStage(events.Parts, owners, starts, node.Connection?.Placer),
             new IsolationStage(events.Parts, events.Isolation, settlement),

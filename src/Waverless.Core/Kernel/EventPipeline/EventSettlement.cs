@@ -180,13 +180,15 @@ internal sealed class EventSettlement(
         FunctionLane lane,
         PendingEvent pending,
         RerunReason reason,
-        string? error = null
+        string? error = null,
+        long notBeforeMs = 0
     )
     {
         var reruns = new Reruns((pending.Reruns?.Count ?? 0) + 1, reason, error);
         pending.Reruns = reruns;
         parts.Metrics.Rerun(lane.Address, reason.Name);
-        lane.Postpone(pending, parts.NowMs + (long)retries.GetDelay(reruns).TotalMilliseconds);
+        var dueMs = parts.NowMs + (long)retries.GetDelay(reruns).TotalMilliseconds;
+        lane.Postpone(pending, Math.Max(dueMs, notBeforeMs));
     }
 
     /// <summary>Ends an event that has ended the process repeatedly, whatever attempts are left.</summary>
@@ -252,7 +254,7 @@ internal sealed class EventSettlement(
         InvocationResult result
     )
     {
-        var commit = new Commit { Ownership = lane.Partition.Ownership };
+        var commit = new Commit { Ownership = lane.Partition.Ownership, MayUseReserve = true };
         await (pending.MayHaveDuplicate ? owner.RefreshAsync(lane, pending) : default);
         if (owner.Complete(new(commit, lane, pending), function.Address, result) is { } refusal)
         {
@@ -456,7 +458,9 @@ internal sealed class EventSettlement(
             owner?.Bury(new(commit, lane, pending), letter);
         }
 
-        if (!await CommitAsync(lane, pending, commit))
+        var isParked = (record.Flags & EventFlags.Parked) != 0;
+        commit.MayUseReserve = isParked;
+        if (!await CommitAsync(lane, pending, commit, isParked ? 0 : dueMs))
         {
             return;
         }
@@ -475,12 +479,13 @@ internal sealed class EventSettlement(
     /// <summary>
     /// Commits the new state of an event. Returns false if another run has already recorded the
     /// event's outcome. Also returns false if the commit failed, in which case the event runs again
-    /// after a pause.
+    /// after a pause, and not before <paramref name="dueMs"/>.
     /// </summary>
     private async ValueTask<bool> CommitAsync(
         FunctionLane lane,
         PendingEvent pending,
-        Commit commit
+        Commit commit,
+        long dueMs = 0
     )
     {
         parts.GuardErased(lane.Address.App, pending);
@@ -489,7 +494,8 @@ internal sealed class EventSettlement(
             commit.RequireEvent(lane.Utf8Function, pending.State, pending.Position);
         }
 
-        switch (await parts.Records.TryCommitAsync(lane.Partition.Id, commit))
+        var (status, failure) = await parts.Records.SendAsync(lane.Partition.Id, commit);
+        switch (status)
         {
             case CommitStatus.Committed:
                 return true;
@@ -500,7 +506,7 @@ internal sealed class EventSettlement(
                 return false;
             default:
                 // The commit failed and left the event's record unchanged, so the event must run again.
-                Postpone(lane, pending, RerunReason.Outcome);
+                Postpone(lane, pending, RerunReason.Outcome, failure, dueMs);
                 return false;
         }
     }

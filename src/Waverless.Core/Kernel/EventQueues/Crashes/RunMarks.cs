@@ -237,7 +237,7 @@ internal sealed class RunMarks(OwnedPartition partition, EventParts parts)
     /// <summary>A failure is ignored. The events must run, and their own commits report the store.</summary>
     private async Task StoreAsync(RunMarksRecord? record)
     {
-        var commit = new Commit { Ownership = partition.Ownership };
+        var commit = new Commit { Ownership = partition.Ownership, MayUseReserve = true };
         if (record is null)
         {
             commit.Delete(Key, KeyArea.System);

@@ -33,6 +33,7 @@ internal sealed class EventOwners(Plugins plugins)
             ? null
             : await owner.FindEndAsync(lane, pending);
         commit?.Ownership = lane.Partition.Ownership;
+        commit?.MayUseReserve = true;
         commit?.RequireEvent(lane.Utf8Function, pending.State, pending.Position);
         commit?.Complete(lane.Utf8Function, pending.State, pending.Position);
         return commit;

@@ -50,7 +50,8 @@ internal sealed class EventRecords(
         }
     }
 
-    private async ValueTask<(CommitStatus Status, string? Failure)> SendAsync(
+    /// <summary>Commits changes to event records. Returns the status, and the reason of a failure.</summary>
+    public async ValueTask<(CommitStatus Status, string? Failure)> SendAsync(
         PartitionId partition,
         Commit commit
     )
