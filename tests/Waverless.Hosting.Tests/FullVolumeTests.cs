@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Waverless.Hosting.Support;
 using Waverless.Kv;
 
@@ -67,9 +68,36 @@ public sealed class FullVolumeTests
         Assert.Null(await store.GetTextAsync("b"));
     }
 
+    [Fact]
+    [ExpectsLog(LogId.DiskFailed)]
+    public async Task A_store_that_needs_a_restart_fails_the_liveness_check()
+    {
+        using var volume = TmpfsMount.OrSkip(mebibytes: 128);
+        await using var node = await StartAsync(volume);
+        var checks = node.Services.GetRequiredService<HealthCheckService>();
+        Task<HealthReport> LiveAsync() =>
+            checks.CheckHealthAsync(check => check.Tags.Contains("live"));
+        Assert.Equal(HealthStatus.Healthy, (await LiveAsync()).Status);
+
+        // The store cannot create its next file.
+        var mark = Directory
+            .GetFiles(volume.Folder, "LASTWRITE", SearchOption.AllDirectories)
+            .Single();
+        Directory.Move(Path.GetDirectoryName(mark)!, Path.Combine(volume.Folder, "moved"));
+        var count = 0;
+        while ((await node.Store("shop").SetAsync(Key(count), Value(count))).IsCommitted)
+        {
+            count++;
+        }
+
+        var live = Assert.Single((await LiveAsync()).Entries).Value;
+        Assert.Equal(HealthStatus.Unhealthy, live.Status);
+        Assert.Contains("Restart the node", live.Description, StringComparison.Ordinal);
+    }
+
     /// <summary>
     /// Writes values until the store rejects one, and returns their number. Another file then takes the
-    /// volume below its reserve of 16 MiB, because an open store preallocates more than 4 MiB.
+    /// volume below its reserve of 16 MiB.
     /// </summary>
     private static async Task<int> FillAsync(TmpfsMount volume, int countMax)
     {
@@ -87,7 +115,7 @@ public sealed class FullVolumeTests
 
         var free = new DriveInfo(volume.Folder).AvailableFreeSpace;
         var other = Path.Combine(volume.Folder, "other");
-        await File.WriteAllBytesAsync(other, new byte[Math.Max(0, free - (18 << 20))]);
+        await File.WriteAllBytesAsync(other, new byte[Math.Max(0, free - (14 << 20))]);
         return count;
     }
 

@@ -184,7 +184,7 @@ public sealed class PeerTests
     internal static async Task<string?> WaitUntilNotLiveAsync(PostgresHost host)
     {
         Task<HealthCheckResult> CheckAsync() =>
-            new NodeLiveCheck(host.Node).CheckHealthAsync(new(), Ct);
+            new NodeLiveCheck(host.Node, new(null)).CheckHealthAsync(new(), Ct);
         await Eventually.HoldsAsync(async () =>
             (await CheckAsync()).Status == HealthStatus.Unhealthy
         );
