@@ -213,9 +213,10 @@ internal sealed class PostgresRegistry(
                 .. isPublished
                     ? []
                     : new[] { own.IfOwn(RegistryStatements.PutDetails).With(details) },
-                ReadNodes(known),
-                Statement.Of(RegistryStatements.ReadVersion),
-                Statement.Of(RegistryStatements.ReadShards).With(known.View.Version),
+                Statement
+                    .Of(RegistryStatements.ReadView)
+                    .With(known.Details.Keys.ToArray())
+                    .With(known.View.Version),
             ]
         );
         return renew.RecordsAffected == 1
@@ -232,26 +233,22 @@ internal sealed class PostgresRegistry(
         CancellationToken ct
     )
     {
-        Dictionary<string, byte[]> details = [];
-        var nodes = await Session.RowsAsync(reader, row => NodeOf(row, known, details), ct);
-        await reader.NextResultAsync(ct);
         if (!await reader.ReadAsync(ct))
         {
             throw new TablesLostException();
         }
 
-        var (version, server, process) = (
-            reader.GetInt64(0),
-            reader.GetString(1),
-            reader.GetInt32(2)
-        );
-        await reader.NextResultAsync(ct);
-        var shards = await Session.RowsAsync(
-            reader,
-            static row => new ShardOwner(new NodeId((uint)row.GetInt32(0)), row.GetInt64(1)),
-            ct
-        );
-        ImmutableArray<ShardOwner> owners = shards.Count > 0 ? [.. shards] : known.View.Shards;
+        var version = reader.GetInt64(13);
+        var server = reader.GetString(14);
+        var process = reader.GetInt32(15);
+        var owners = reader.IsDBNull(16) ? known.View.Shards : OwnersOf(reader);
+        Dictionary<string, byte[]> details = [];
+        List<RegisteredNode> nodes = [];
+        for (var hasNode = !reader.IsDBNull(0); hasNode; hasNode = await reader.ReadAsync(ct))
+        {
+            nodes.Add(NodeOf(reader, known, details));
+        }
+
         return new Known(
             new RegistryView(version, server, [.. nodes], owners),
             details,
@@ -259,6 +256,15 @@ internal sealed class PostgresRegistry(
             process
         );
     }
+
+    private static ImmutableArray<ShardOwner> OwnersOf(NpgsqlDataReader row) =>
+        [
+            .. row.GetFieldValue<int[]>(16)
+                .Zip(
+                    row.GetFieldValue<long[]>(17),
+                    static (node, epoch) => new ShardOwner(new NodeId((uint)node), epoch)
+                ),
+        ];
 
     /// <param name="View">The registry.</param>
     /// <param name="Details">The details of the nodes, by their versions.</param>

@@ -100,19 +100,19 @@ internal static class RegistryStatements
         """;
 
     /// <summary>
-    /// Returns the version of the shard assignment, the start time of the database server, and the
-    /// process of the session.
+    /// Returns the rows of <see cref="ReadNodes"/>, or one row of nulls. Each row also has the version of the
+    /// shard assignment, the start time of the database server, the process of the session, and the nodes
+    /// and epochs of all shards. The shards are null if their assignment still has version $2.
     /// </summary>
-    public const string ReadVersion = """
-        SELECT version, extract(epoch FROM pg_postmaster_start_time())::text, pg_backend_pid() FROM wv_cluster
-        """;
-
-    /// <summary>
-    /// Returns the owner of each shard. Returns no rows if the shard assignment still has version $1.
-    /// </summary>
-    public const string ReadShards = """
-        SELECT node, epoch FROM wv_shard
-        WHERE (SELECT version FROM wv_cluster) <> $1 ORDER BY shard
+    public const string ReadView = $"""
+        SELECT n.*, c.version, extract(epoch FROM pg_postmaster_start_time())::text, pg_backend_pid(), s.*
+        FROM wv_cluster c
+        CROSS JOIN (
+            SELECT array_agg(node ORDER BY shard), array_agg(epoch ORDER BY shard) FROM wv_shard
+            WHERE (SELECT version FROM wv_cluster) <> $2
+        ) AS s (nodes, epochs)
+        LEFT JOIN ({ReadNodes}) AS n ON true
+        ORDER BY n.node
         """;
 
     /// <summary>

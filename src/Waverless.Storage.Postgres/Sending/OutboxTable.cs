@@ -110,6 +110,35 @@ internal sealed class OutboxTable(ApplicationDatabase database)
         return Node.QueryAsync(row => row.GetInt64(0), ct, Statement.Of(Sql).With(transactions));
     }
 
+    /// <summary>Returns false if one statement has shown that the outbox is empty.</summary>
+    /// <remarks>
+    /// Only the connections for commits and leases keep their settings. On other connections, each query
+    /// needs four more statements.
+    /// </remarks>
+    public async Task<bool> MayHaveRowsAsync(CancellationToken ct)
+    {
+        if (database.IsOfTest || Node.Commits is not { HasSessions: true, Size: > 1 } kept)
+        {
+            return true;
+        }
+
+        var first = Statement.Of($"SELECT FROM {Rows} ORDER BY key LIMIT 1");
+        try
+        {
+            var found = await kept.RunAsync(
+                (session, ct) => session.QueryAsync(static _ => true, ct, first),
+                Node.Deadlines.ControlTimeout,
+                ct
+            );
+            return found.Count > 0;
+        }
+        catch (Kv.StorageException e) when (e.InnerException is not TimeoutException)
+        {
+            // The connection may have broken while it was idle. The caller's query reports other errors.
+            return true;
+        }
+    }
+
     /// <summary>Returns the oldest rows, except those of some orders.</summary>
     /// <remarks>There is no cursor, because a transaction can commit rows before it.</remarks>
     public Task<List<OutboxRow>> ReadAsync(long[] skipped, CancellationToken ct)

@@ -116,7 +116,10 @@ internal sealed class PostgresSends(
         }
 
         List<long> ended = watched is [] ? [] : await table.FindEndedAsync(watched, ct);
-        if (isRequested || ended.Count > 0)
+        if (
+            ended.Count > 0
+            || (isRequested && (_held.Count > 0 || await table.MayHaveRowsAsync(ct)))
+        )
         {
             await DeliverPagesAsync(retries, ct);
         }
