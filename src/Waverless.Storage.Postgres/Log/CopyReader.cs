@@ -17,7 +17,11 @@ internal static class CopyReader
     /// <summary>
     /// Maximum number of received bytes that have not yet been passed to the log reader.
     /// </summary>
-    private const int AheadBytesMax = 8 * SegmentBytes;
+    private static readonly long AheadBytesMax = Math.Clamp(
+        StoreMemory.Bytes / 32,
+        2 * SegmentBytes,
+        8 * SegmentBytes
+    );
 
     private const int FlushBytes = SegmentBytes / 8;
 

@@ -65,6 +65,14 @@ internal sealed class CommitApplier
         _group.Clear();
     }
 
+    /// <summary>Frees the memory of the last group. Called when the partition becomes idle.</summary>
+    public void Release()
+    {
+        _batch.Release();
+        _changes.Release();
+        _group.Release();
+    }
+
     /// <summary>
     /// Accepts or rejects the next commit of the group. An accepted commit advances
     /// <paramref name="state"/>.

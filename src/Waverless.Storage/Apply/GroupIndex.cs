@@ -8,6 +8,8 @@ namespace Waverless.Storage.Apply;
 /// </summary>
 internal sealed class GroupIndex(RecordBatch batch)
 {
+    private const int KeptKeysMax = 256;
+
     private readonly Dictionary<byte[], int> _offsets = new(SpanKeyComparer.Instance);
     private int _indexedTo;
 
@@ -23,6 +25,16 @@ internal sealed class GroupIndex(RecordBatch batch)
         _offsets.Clear();
         _indexedTo = 0;
         Boundary = 0;
+    }
+
+    /// <summary>Clears the index, and frees the memory of a large group.</summary>
+    public void Release()
+    {
+        Clear();
+        if (_offsets.Capacity > KeptKeysMax)
+        {
+            _offsets.TrimExcess();
+        }
     }
 
     /// <summary>

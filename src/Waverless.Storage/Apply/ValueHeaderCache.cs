@@ -11,14 +11,19 @@ namespace Waverless.Storage.Apply;
 /// The cache always matches the store, because only commits change values. After a failed write, the
 /// cache is discarded together with the <see cref="PartitionState"/>.
 /// </remarks>
-internal sealed class ValueHeaderCache
+/// <param name="shared">Memory for the keys of all partitions.</param>
+internal sealed class ValueHeaderCache(SharedBytes shared)
 {
     /// <summary>
     /// Maximum number of cached keys. Adding a key to a full cache clears the cache first.
     /// </summary>
     public const int KeysMax = 4_096;
 
+    /// <summary>Approximate size of an array's header and its entry, including unused entries.</summary>
+    private const int OverheadBytes = 128;
+
     private readonly Dictionary<byte[], OldValue?> _values = new(SpanKeyComparer.Instance);
+    private long _bytes;
 
     /// <summary>Number of keys.</summary>
     public int Count => _values.Count;
@@ -36,10 +41,29 @@ internal sealed class ValueHeaderCache
         if (_values.Count == KeysMax)
         {
             _values.Clear();
+            ReturnBytes();
         }
 
+        if (!shared.TryTake(key.Length + OverheadBytes))
+        {
+            Clear();
+            return;
+        }
+
+        _bytes += key.Length + OverheadBytes;
         _values.GetAlternateLookup<ReadOnlySpan<byte>>()[key] = header;
     }
+
+    /// <summary>Removes all keys, and frees their memory.</summary>
+    public void Clear()
+    {
+        _values.Clear();
+        _values.TrimExcess();
+        ReturnBytes();
+    }
+
+    /// <summary>Stops counting the cached keys as shared memory.</summary>
+    public void ReturnBytes() => shared.Return(Interlocked.Exchange(ref _bytes, 0));
 
     /// <summary>
     /// Updates the cache with the changes of an accepted commit. Call this method only after all
@@ -77,6 +101,8 @@ internal sealed class ValueHeaderCache
                 // Remove the key from the cache, because the result of this operation depends on the
                 // previous value or the time.
                 known.Remove(o.Key);
+                _bytes -= o.Key.Length + OverheadBytes;
+                shared.Return(o.Key.Length + OverheadBytes);
             }
         }
     }

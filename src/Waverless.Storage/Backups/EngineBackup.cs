@@ -19,7 +19,7 @@ internal sealed class EngineBackup(RocksDatabase database, string folder, TimePr
 
     private static readonly RocksTuning Target = RocksTuning.Small with
     {
-        WriteBufferBytes = Math.Min(16 * BatchBytes, RocksTuning.BufferBytesMax / 2),
+        WriteBufferBytes = Math.Min(16 * BatchBytes, StoreMemory.BufferBytesMax / 2),
         IsArchive = true,
     };
 

@@ -99,6 +99,12 @@ internal sealed class EngineContext
     /// </summary>
     public Gate CatchUps { get; } = new(concurrency: 2, queueMax: int.MaxValue);
 
+    /// <summary>Limits the other checkpoints, because each one buffers its records.</summary>
+    public Gate Checkpoints { get; } = new(concurrency: 4, queueMax: int.MaxValue);
+
+    /// <summary>Memory for cached keys, and for the keys that the next checkpoints must write.</summary>
+    public SharedBytes KeyBytes { get; init; } = new(StoreMemory.KeyBytesMax);
+
     /// <summary>Whether triggers are paused, so that no event may start a function.</summary>
     public bool TriggersPaused
     {

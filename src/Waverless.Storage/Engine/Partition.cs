@@ -21,6 +21,7 @@ internal sealed partial class Partition
     private readonly RecordBatch _batch = new();
     private readonly SkippedOrdinals _skipped = new();
     private readonly GroupWrite _write;
+    private readonly ValueHeaderCache? _headers;
     private PartitionState? _state;
     private volatile TouchedKeys? _touched;
     private volatile bool _isDeleted;
@@ -43,6 +44,7 @@ internal sealed partial class Partition
             Queue = new LogQueue(context, Log, AnnounceEarly, CompleteLogged);
         }
 
+        _headers = head is null ? new ValueHeaderCache(context.KeyBytes) : null;
         Identity = new PartitionIdentity(id, unchecked(context.Incarnation + offset));
         MessageKeys = new(context.Keyspace, Keys, Id, context.Node, () => Progress!.Last);
         _applier = new(context.Keyspace, Keys, Identity, context.Limits.Kv, _batch, MessageKeys)
@@ -187,8 +189,12 @@ internal sealed partial class Partition
     public void MarkDeleted()
     {
         _isDeleted = true;
+        _headers?.ReturnBytes();
         Progress.End();
     }
+
+    /// <inheritdoc cref="CommitApplier.Release"/>
+    public void ReleaseBuffers() => _applier.Release();
 
     /// <summary>Discards the in-memory state. The next commit loads it from the store.</summary>
     public void DiscardState() => _state = null;
@@ -208,7 +214,8 @@ internal sealed partial class Partition
         {
             _state = PartitionState.Load(_context.Keyspace, Keys);
             _applier.Fence.Load(_context.Keyspace);
-            _state.HeaderCache = Log is null ? new ValueHeaderCache() : null;
+            _headers?.Clear();
+            _state.HeaderCache = _headers;
         }
 
         return _state;

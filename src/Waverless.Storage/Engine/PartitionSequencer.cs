@@ -234,6 +234,7 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
 
     private void MarkIdle()
     {
+        partition.ReleaseBuffers();
         _busy = false;
         if (Held == 0)
         {

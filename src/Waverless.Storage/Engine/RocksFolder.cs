@@ -29,7 +29,7 @@ internal static class RocksFolder
             (database, var hasTornLog) = OpenChecked(
                 claim,
                 folder,
-                RocksTuning.Of(options, RocksTuning.BufferBytesMax)
+                RocksTuning.Of(options, StoreMemory.BufferBytesMax)
             );
             ReportLoss(database, folder, hasTornLog, options.Logger);
             claim.WriteOwner();

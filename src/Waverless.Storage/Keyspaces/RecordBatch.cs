@@ -18,6 +18,7 @@ internal sealed class RecordBatch
 
     private byte[] _buffer = new byte[InitialBytes];
     private int _length = HeaderBytes;
+    private SpareBuffer _spare;
 
     /// <summary>Number of records.</summary>
     public int Count { get; private set; }
@@ -77,6 +78,13 @@ internal sealed class RecordBatch
         _length = HeaderBytes;
         Count = 0;
         MayUseReserve = false;
+    }
+
+    /// <summary>Removes all records, and leaves a large buffer to the garbage collector.</summary>
+    public void Release()
+    {
+        Clear();
+        _spare.Release(ref _buffer);
     }
 
     /// <summary>
@@ -146,7 +154,7 @@ internal sealed class RecordBatch
         var needed = _length + bytes;
         if (needed > _buffer.Length)
         {
-            Array.Resize(ref _buffer, Math.Max(needed, _buffer.Length * 2));
+            _spare.Grow(ref _buffer, _length, needed);
         }
     }
 

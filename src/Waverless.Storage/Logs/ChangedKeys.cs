@@ -17,12 +17,29 @@ internal sealed class ChangedKeys(ulong after = ulong.MaxValue) : ILogReader
 
     private readonly HashSet<byte[]> _keys = new(SpanKeyComparer.Instance);
     private readonly List<(byte[] From, byte[] To)> _ranges = [];
+    private long _countedBytes;
 
     /// <summary>Deleted ranges. They must be applied before the keys.</summary>
     public IReadOnlyList<(byte[] From, byte[] To)> Ranges => _ranges;
 
     /// <summary>Approximate memory in bytes that the keys and ranges use.</summary>
     public long Bytes { get; private set; }
+
+    /// <summary>Counts <see cref="Bytes"/> as shared memory. Returns false if the keys do not fit.</summary>
+    public bool TryCount(SharedBytes shared)
+    {
+        if (!shared.TryTake(Bytes - _countedBytes))
+        {
+            return false;
+        }
+
+        _countedBytes = Bytes;
+        return true;
+    }
+
+    /// <summary>Returns the memory that <see cref="TryCount"/> has taken.</summary>
+    public void Uncount(SharedBytes shared) =>
+        shared.Return(Interlocked.Exchange(ref _countedBytes, 0));
 
     /// <summary>Adds a changed key.</summary>
     public void AddRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)

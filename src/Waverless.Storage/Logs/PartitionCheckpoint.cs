@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Waverless.Concurrency;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
@@ -21,6 +22,11 @@ namespace Waverless.Storage.Logs;
 /// The values can be newer than a checkpoint's revision. That does no harm, because a load applies all
 /// later log entries.
 /// </remarks>
+[SuppressMessage(
+    "Design",
+    "CA1001:Types that own disposable fields should be disposable",
+    Justification = "A CancellationTokenSource without a timer or linked tokens needs no disposal."
+)]
 internal sealed class PartitionCheckpoint(
     EngineContext context,
     LogSource source,
@@ -44,6 +50,7 @@ internal sealed class PartitionCheckpoint(
     private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
+    private readonly CancellationTokenSource _closing = new();
     private readonly ProgressWatch _progress = new(context.Time);
     private readonly long _bytesMax = LogBytesOf(context.Limits);
 
@@ -86,10 +93,16 @@ internal sealed class PartitionCheckpoint(
     {
         lock (_gate)
         {
-            _changed?.AddEntry(records);
-            if (_changed?.Bytes > source.ChangedKeyBytesMax)
+            if (_changed is { } changed)
             {
-                _changed = null;
+                changed.AddEntry(records);
+                if (
+                    changed.Bytes > source.ChangedKeyBytesMax
+                    || !changed.TryCount(context.KeyBytes)
+                )
+                {
+                    DropChanged();
+                }
             }
 
             _bytes += records.Length;
@@ -178,9 +191,12 @@ internal sealed class PartitionCheckpoint(
         lock (_gate)
         {
             _isClosed = true;
+            DropChanged();
             _pause?.TrySetResult();
             EndPurges(ulong.MaxValue, ClosedReason);
         }
+
+        _closing.Cancel();
     }
 
     /// <summary>Stops a running checkpoint and waits for it.</summary>
@@ -191,6 +207,12 @@ internal sealed class PartitionCheckpoint(
         {
             return _running?.Task ?? Task.CompletedTask;
         }
+    }
+
+    private void DropChanged()
+    {
+        _changed?.Uncount(context.KeyBytes);
+        _changed = null;
     }
 
     private DueEntries? TakeIfDue()
@@ -223,6 +245,7 @@ internal sealed class PartitionCheckpoint(
                 await PauseAsync(delays.After(attempts));
             }
 
+            due.TakeChanged()?.Uncount(context.KeyBytes);
             source.Health.Clear(Work, head.Partition);
             lock (_gate)
             {
@@ -263,7 +286,7 @@ internal sealed class PartitionCheckpoint(
         try
         {
             var isWritten = due.TakeChanged() is { } changed
-                ? await WatchAsync(WriteAsync(changed, due.Revision, openView))
+                ? await WriteChangedAsync(changed, due.Revision, openView)
                 : await CatchUpAsync(due.Revision, openView);
             if (!isWritten)
             {
@@ -291,13 +314,36 @@ internal sealed class PartitionCheckpoint(
         }
     }
 
+    private async Task<bool> WriteChangedAsync(
+        ChangedKeys changed,
+        ulong revision,
+        Func<IKeyspaceView> openView
+    )
+    {
+        var hasEntered = false;
+        try
+        {
+            await context.Checkpoints.EnterAsync(_closing.Token);
+            hasEntered = true;
+            return await WatchAsync(WriteAsync(changed, revision, openView));
+        }
+        finally
+        {
+            changed.Uncount(context.KeyBytes);
+            if (hasEntered)
+            {
+                context.Checkpoints.Exit();
+            }
+        }
+    }
+
     /// <summary>Writes a checkpoint for each portion of the log, up to a revision.</summary>
     private async Task<bool> CatchUpAsync(ulong revision, Func<IKeyspaceView> openView)
     {
         var portion = new LogPortion(revision, source.CheckpointEntries, LogBytesMax);
         while (true)
         {
-            await context.CatchUps.EnterAsync(CancellationToken.None);
+            await context.CatchUps.EnterAsync(_closing.Token);
             try
             {
                 ThrowIfClosed();

@@ -55,19 +55,13 @@ internal sealed record RocksTuning(long BlockCacheBytes, long WriteBufferBytes, 
     public static RocksTuning Small { get; } =
         new(Mebibyte, Mebibyte, Mebibyte)
         {
-            IsMemoryScarce = BufferBytesMax < RocksDbStorageOptions.WriteBufferBytesDefault,
+            IsMemoryScarce =
+                StoreMemory.BufferBytesMax < RocksDbStorageOptions.WriteBufferBytesDefault,
         };
-
-    /// <summary>
-    /// Largest default size of a buffer in this process. Three write buffers and the cache then take half
-    /// of the memory that .NET leaves outside its heap in a container.
-    /// </summary>
-    public static long BufferBytesMax =>
-        Math.Max(Mebibyte, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 24);
 
     /// <summary>Returns the sizes for a store. Only sizes that were not set are reduced.</summary>
     /// <param name="options">Options of the store.</param>
-    /// <param name="bufferBytesMax">See <see cref="BufferBytesMax"/>.</param>
+    /// <param name="bufferBytesMax">See <see cref="StoreMemory.BufferBytesMax"/>.</param>
     public static RocksTuning Of(RocksDbStorageOptions options, long bufferBytesMax)
     {
         var cache = Math.Min(

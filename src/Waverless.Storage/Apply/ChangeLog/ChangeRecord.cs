@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Waverless.Apps;
 using Waverless.Binary;
 using Waverless.Kv;
+using Waverless.Storage.Keyspaces;
 
 namespace Waverless.Storage.Apply;
 
@@ -31,6 +32,7 @@ internal sealed class ChangeRecord
 
     private byte[] _buffer = new byte[InitialBytes];
     private int _length;
+    private SpareBuffer _spare;
 
     /// <summary>The encoded record so far.</summary>
     public ReadOnlySpan<byte> Encoded => _buffer.AsSpan(0, _length);
@@ -45,6 +47,13 @@ internal sealed class ChangeRecord
 
         BinaryPrimitives.WriteInt64LittleEndian(_buffer, storeTimeMs);
         _length = TimeBytes;
+    }
+
+    /// <summary>Leaves a large buffer to the garbage collector.</summary>
+    public void Release()
+    {
+        _length = 0;
+        _spare.Release(ref _buffer);
     }
 
     /// <summary>Adds a change that set a key's value.</summary>
@@ -95,7 +104,7 @@ internal sealed class ChangeRecord
         var needed = _length + 1 + Leb128.BytesMax + key.Length + moreBytes;
         if (needed > _buffer.Length)
         {
-            Array.Resize(ref _buffer, Math.Max(needed, _buffer.Length * 2));
+            _spare.Grow(ref _buffer, _length, needed);
         }
 
         _buffer[_length++] = kind;
