@@ -40,12 +40,12 @@ public sealed class UnstoredEndTests
             await node.Store("app").SetTextAsync("in_1", "x");
             await _sim.DelayAsync(100_000);
 
-            // The delays are 1, 2, 4, 8, 16, 32 and 60 s.
-            Assert.Equal(7, runs);
+            // The delays double up to 30 s, from 1 s or from a random tenth of that.
+            var refused = runs;
+            Assert.InRange(refused, 8, 16);
             var failing = Assert.Single(node.Node.Health.Failing);
-            Assert.Equal(7, failing.Failures);
             Assert.StartsWith(
-                "Storing the outcome of an event of app/on",
+                "Running the events of app/on",
                 failing.Text,
                 StringComparison.Ordinal
             );
@@ -53,7 +53,8 @@ public sealed class UnstoredEndTests
 
             isFull = false;
             await node.DrainedAsync("app");
-            Assert.Equal(8, runs);
+            await _sim.DelayAsync(6_000);
+            Assert.Equal(refused + 1, runs);
             Assert.Empty(node.Node.Health.Failing);
         });
     }
