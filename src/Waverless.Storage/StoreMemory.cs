@@ -1,13 +1,11 @@
+using Waverless.Concurrency;
+
 namespace Waverless.Storage;
 
 /// <summary>Divides the store's share of the memory. No part grows with the data or the partitions.</summary>
 internal static class StoreMemory
 {
-    /// <summary>
-    /// The store's share: an eighth of a container's limit, which is half of the memory that .NET leaves
-    /// outside its heap.
-    /// </summary>
-    public static long Bytes => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 6;
+    public static long Bytes => MemoryBudget.OfProcess.StoreBytes;
 
     /// <summary>Largest default size of the block cache, and of each of the three write buffers.</summary>
     public static long BufferBytesMax => Math.Max(1 << 20, Bytes / 4);

@@ -11,6 +11,14 @@ internal sealed record MemoryBudget(long HeapBytes)
     /// <summary>The budget of a node that has no host. It is the same on every machine.</summary>
     public static MemoryBudget Default { get; } = new(8L << 30);
 
+    public static MemoryBudget OfProcess => new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+
+    /// <summary>
+    /// The store's native buffers and cache: an eighth of a container's limit, which is half of the memory
+    /// that .NET leaves outside its heap.
+    /// </summary>
+    public long StoreBytes => HeapBytes / 6;
+
     /// <summary>Events that wait in lanes, for their turn or for a retry.</summary>
     public long EventBytes => HeapBytes / 6;
 
