@@ -343,6 +343,7 @@ internal sealed class ClusterMember : IClusterMember
             _services.Limiter,
             room,
             _services.Isolation,
+            _services.Tasks,
             _services.Catalog,
             _services.Parts,
             _services.Stopping

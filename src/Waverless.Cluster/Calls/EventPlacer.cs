@@ -198,11 +198,17 @@ internal sealed class EventPlacer(
         request.Run = Interlocked.Increment(ref _lastRun);
         request.LayoutEpoch = catalog.GateOf(request.App).Epoch;
         request.AloneMs = (long)turn.TotalMilliseconds;
-        var sent = time.GetTimestamp();
         using var absence = nodeLoss.Watch(node, ct);
         var response = await SendAsync(node, request, functionTimeout + turn, absence.Token);
+        var isInTurn = false;
+        if (response.Refusal?.Code == Refusal.Types.Code.AloneNow)
+        {
+            var sent = time.GetTimestamp();
+            response = await SendAsync(node, request, functionTimeout + turn, absence.Token);
+            isInTurn = time.GetElapsedTime(sent) < turn;
+        }
+
         var isBroken = response.Error?.Code == TransportErrorCode.ConnectionLost;
-        var isInTurn = time.GetElapsedTime(sent) < turn;
         if (isBroken && isInTurn)
         {
             // Only the membership tells the end of a process from a broken connection.

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Cluster.Messages;
@@ -26,6 +27,7 @@ internal sealed class EventRequests(
     Limiter limiter,
     EventRoom room,
     Isolation isolation,
+    BackgroundTasks tasks,
     AppCatalog catalog,
     NodeParts parts,
     CancellationToken stopping
@@ -40,7 +42,12 @@ internal sealed class EventRequests(
     /// <summary>Longest wait for a named limit, after which the event waits on its owner.</summary>
     private static readonly TimeSpan PermitTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>Time in which the owner of a suspect must take the offered turn.</summary>
+    private static readonly TimeSpan OfferTimeout = TimeSpan.FromSeconds(5);
+
     private readonly OverdueEvents _overdue = new(parts.Time);
+    private readonly ConcurrentDictionary<(NodeId Owner, ulong Run), IsolationTurn> _offeredTurns =
+        new();
 
     public void Serve(PeerRequests requests)
     {
@@ -115,24 +122,29 @@ internal sealed class EventRequests(
         CancellationToken ct
     )
     {
-        var turn = wire.AloneMs > 0 ? IsolationTurn.OfGuest(wire.AloneMs) : null;
-        if (!isolation.TryAddGuest(turn))
+        IsolationTurn? turn = null;
+        if (wire.AloneMs <= 0 || !_offeredTurns.TryRemove((from, wire.Run), out turn))
         {
-            return PeerCodec.Refuse(
-                Refusal.Types.Code.NotReady,
-                "This node runs an event alone, because the event may have ended a process."
-            );
+            turn = wire.AloneMs > 0 ? IsolationTurn.OfGuest(wire.AloneMs) : null;
+            if (!isolation.TryAddGuest(turn))
+            {
+                return PeerCodec.Refuse(
+                    Refusal.Types.Code.NotReady,
+                    "This node runs an event alone, because the event may have ended a process."
+                );
+            }
+
+            var since = parts.Time.GetTimestamp();
+            if (turn is not null && await turn.Began)
+            {
+                return Offer(from, wire.Run, turn);
+            }
+
+            patience -= parts.Time.GetElapsedTime(since);
         }
 
         try
         {
-            if (turn is not null)
-            {
-                var since = parts.Time.GetTimestamp();
-                await turn.Began;
-                patience -= parts.Time.GetElapsedTime(since);
-            }
-
             return PeerCodec.Reply(
                 wire.Handout is { } handout
                     ? await room.OccupyAsync(
@@ -147,6 +159,21 @@ internal sealed class EventRequests(
         {
             isolation.RemoveGuest(turn);
         }
+    }
+
+    /// <summary>Tells the owner that its suspect is alone. Only then can a crash blame the suspect.</summary>
+    private TransportReply Offer(NodeId owner, ulong run, IsolationTurn turn)
+    {
+        _offeredTurns[(owner, run)] = turn;
+        tasks.Start(async () =>
+        {
+            await tasks.DelayAsync(OfferTimeout);
+            if (_offeredTurns.TryRemove(KeyValuePair.Create((owner, run), turn)))
+            {
+                turn.End();
+            }
+        });
+        return PeerCodec.Refuse(Refusal.Types.Code.AloneNow, "This node runs no other event now.");
     }
 
     /// <summary>Returns whether this node selects the same partitions as the event's owner.</summary>

@@ -107,12 +107,13 @@ internal sealed class NodeExecution
         Jobs = writes.Jobs;
         var owners = new OwnerStage(writes.Owners, settlement);
         var starts = new StartStage(writes.Owners);
+        var isolation = new IsolationStage(events.Parts, events.Isolation, settlement);
         node.Catalog.Plugins.Add(
             new SplitStage(events.Parts, node.Connection?.Placer),
             new JobStatusStage(writes.Jobs),
             new WorkflowStatusStage(writes.Jobs),
             new ConsumedStage(),
-            new EachTenantStage(events.Parts, writes.Tenants, owners, parts.Settings.Kv),
+            new EachTenantStage(events.Parts, writes.Tenants, owners, isolation, parts.Settings.Kv),
             new RenameStage(events.Queues),
             new ForwardStage(events.Parts),
             new FlushStage(),
@@ -121,7 +122,7 @@ internal sealed class NodeExecution
             new RoomStage(node.LocalEngine.As<IStoreRoom>(), node.Tasks),
             new EveryNodeStage(events.Parts, node.Connection?.Placer),
             new RemoteStage(events.Parts, owners, starts, node.Connection?.Placer),
-            new IsolationStage(events.Parts, events.Isolation, settlement),
+            isolation,
             new SlotStage(),
             // An event can also expire while it waits for its slot.
             new ExpiryStage(events.Parts),

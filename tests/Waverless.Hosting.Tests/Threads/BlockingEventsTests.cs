@@ -178,11 +178,13 @@ public sealed class BlockingEventsTests
                     (WorkflowContext flow, string input) => flow.Step("block", BlockAsync),
                     Limit
                 )
+#pragma warning disable WVL026 // The workflow's own code blocks on purpose.
                 .AddWorkflow(
                     "app/code",
                     (WorkflowContext flow, string input) => BlockAsync(),
                     Limit
                 )
+#pragma warning restore WVL026
                 .Configure(options => options.DataFolder = null)
         );
         var jobs = node.Services.GetRequiredService<Jobs.IJobs>();

@@ -72,7 +72,7 @@ internal sealed class EventRunner(
         {
             return;
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             // Other events continue. Without an outcome, this event runs again.
             Log.RunFailed(parts.Logger, failure, function.Address, first.Id);
@@ -106,6 +106,15 @@ internal sealed class EventRunner(
         else
         {
             await RunAsync(lane, first, events: null, waiter, handout);
+        }
+    }
+
+    /// <summary>Runs the events again that an unexpected exception has left without an outcome.</summary>
+    public void PutBack(FunctionLane lane, List<PendingEvent> events, Exception failure)
+    {
+        foreach (var pending in events.FindAll(pending => pending.Stage == EventStage.Running))
+        {
+            settlement.Postpone(lane, pending, RerunReason.NotStarted, failure.Message);
         }
     }
 

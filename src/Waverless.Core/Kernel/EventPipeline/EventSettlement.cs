@@ -184,7 +184,7 @@ internal sealed class EventSettlement(
         long notBeforeMs = 0
     )
     {
-        var reruns = new Reruns((pending.Reruns?.Count ?? 0) + 1, reason, error);
+        var reruns = new Reruns((pending.Reruns?.Count ?? 0) + 1, reason, error, parts.NowMs);
         pending.Reruns = reruns;
         parts.Metrics.Rerun(lane.Address, reason.Name);
         var dueMs = parts.NowMs + (long)retries.GetDelay(reruns).TotalMilliseconds;

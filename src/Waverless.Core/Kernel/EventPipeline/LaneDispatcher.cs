@@ -221,11 +221,11 @@ internal sealed class LaneDispatcher(
                 left -= parts.Tasks.Elapsed(start);
                 await running;
             }
-            catch (Exception failure)
-                when (!parts.Tasks.IsStopping && failure is not OutOfMemoryException)
+            catch (Exception failure) when (!parts.Tasks.IsStopping)
             {
                 // The drain continues, because the function would lose its slot.
                 parts.Tasks.Health.Crash("events or the cluster", failure);
+                runner.PutBack(lane, run.Batch ?? [run.Event], failure);
             }
 
             var elapsed = parts.Tasks.Elapsed(start);

@@ -68,7 +68,7 @@ internal sealed class SetTracker(
             // The first condition fails if a commit with an unknown result has completed the event.
             return events.Count == 1 && failure.Result.FailedCondition == 0;
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             error =
                 lane.Partition.IsStopped

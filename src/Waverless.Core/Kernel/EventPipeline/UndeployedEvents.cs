@@ -123,7 +123,7 @@ internal sealed class UndeployedEvents(
         {
             return;
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             Log.RunFailed(parts.Logger, failure, lane.Address, pending.Id);
             run = null;

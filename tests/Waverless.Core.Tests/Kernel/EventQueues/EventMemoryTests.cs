@@ -123,6 +123,41 @@ public sealed class EventMemoryTests
     }
 
     [Fact]
+    public void Delayed_messages_continue_when_other_functions_free_memory()
+    {
+        _sim.App("app")
+            .Function(
+                "work",
+                f => f.OnMessage().Timeout(TimeSpan.FromHours(1)),
+                async call =>
+                {
+                    await _sim.DelayAsync(call.Text.StartsWith('-') ? 60_000 : 0);
+                    _done.Add(int.Parse(call.Text));
+                }
+            );
+        _sim.Run(async () =>
+        {
+            var node = await _sim.BootAsync();
+            var others = node.Node.Events.Memory.LanesBytesMax;
+            node.Node.Events.Memory.AddWaiting(others);
+            var delayed = new MessageOptions { Delay = TimeSpan.FromSeconds(1) };
+            for (var i = 0; i < 20; i++)
+            {
+                await SendAsync(node, "work", -1, 0, delayed with { OrderingKey = "slow" });
+            }
+
+            await SendAsync(node, "work", 7, 0, delayed);
+            await _sim.DelayAsync(3_000);
+            Assert.Empty(_done);
+
+            node.Node.Events.Memory.AddWaiting(-others);
+            await _sim.DelayAsync(10_000);
+            Assert.Equal([7], _done);
+            await node.DrainedAsync("app");
+        });
+    }
+
+    [Fact]
     [ExpectsLog(LogId.EventFailed, LogId.EventParked)]
     public void A_parked_event_keeps_its_payload_on_disk_and_is_listed_and_replayed_with_it()
     {

@@ -41,6 +41,36 @@ public sealed class StallTests
     }
 
     [Fact]
+    public void An_event_that_has_overcome_its_obstacle_is_no_fault_during_a_long_run()
+    {
+        _sim.App("app")
+            .Answers(
+                "work",
+                f => f.OnMessage().Timeout(TimeSpan.FromHours(1)),
+                async _ =>
+                {
+                    if (++_runs <= Reruns.ReportedCount)
+                    {
+                        return InvocationResult.Fail(InvocationStatus.Unavailable, "The obstacle.");
+                    }
+
+                    await _sim.DelayAsync(600_000);
+                    return InvocationResult.Completed();
+                }
+            );
+        _sim.Run(async () =>
+        {
+            var node = await _sim.BootAsync();
+            await SendAsync(node, 1);
+            await _sim.DelayAsync(120_000);
+
+            Assert.Equal(Reruns.ReportedCount + 1, _runs);
+            Assert.Empty(node.Node.Health.Failing);
+            await node.DrainedAsync("app");
+        });
+    }
+
+    [Fact]
     public void Runs_that_outlast_their_timeout_show_in_health()
     {
         _sim.App("app")

@@ -15,7 +15,8 @@ namespace Waverless.Simulation.BadDay;
 [ExpectsLog(
     Faults.Functions | Faults.Store | Faults.Peers | Faults.Database,
     LogId.FunctionOverdue,
-    LogId.FunctionAbandoned
+    LogId.FunctionAbandoned,
+    LogId.AbandonedFunctionThrew
 )]
 public sealed class BadDaySimulationTests
 {

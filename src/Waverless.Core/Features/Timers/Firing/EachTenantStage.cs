@@ -18,6 +18,7 @@ internal sealed class EachTenantStage(
     EventParts parts,
     NodeTenants tenants,
     OwnerStage owners,
+    IsolationStage isolation,
     KvLimits limits
 ) : RunStage
 {
@@ -58,6 +59,13 @@ internal sealed class EachTenantStage(
                 );
         }
 
+        // The application's list of tenants can end the process, like a function.
+        var isIsolated = isolation.AppliesTo(work);
+        if (isIsolated && await isolation.EnterAsync(work) is { } refused)
+        {
+            return refused;
+        }
+
         try
         {
             return work.Function.App.Partitions is { IsKeyed: true } layout
@@ -74,6 +82,13 @@ internal sealed class EachTenantStage(
                 InvocationStatus.Failed,
                 $"The tenants could not be listed: {failure.Message}"
             );
+        }
+        finally
+        {
+            if (isIsolated)
+            {
+                isolation.Exit(work);
+            }
         }
     }
 

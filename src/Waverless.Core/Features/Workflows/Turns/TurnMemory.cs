@@ -126,6 +126,9 @@ internal sealed class TurnMemory(TurnContext turn, WorkflowDefinition definition
         if (_share is { IsCommitting: true } && !run.HasEnded)
         {
             run.Attach<IRunMemory>(_share);
+
+            // A run that has timed out can end at any moment.
+            (run.HasEnded ? run.Detach<IRunMemory>() : null)?.Release();
         }
         else
         {

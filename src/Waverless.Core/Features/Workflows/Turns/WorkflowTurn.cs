@@ -162,17 +162,22 @@ internal sealed class WorkflowTurn(
                 );
             }
 
-            await turn.ReleaseAsync();
-
-            // The host masks only the values in this turn's message. An abandoned step can still log, so
-            // stop collecting lines first.
-            LoggerCapture.End();
-            if (journal is not null)
+            try
             {
-                turn.Host.MaskLines(journal.Secrets);
-            }
+                await turn.ReleaseAsync();
 
-            memory.Return();
+                // The host masks only the values in this turn's message. An abandoned step can still log,
+                // so stop collecting lines first.
+                LoggerCapture.End();
+                if (journal is not null)
+                {
+                    turn.Host.MaskLines(journal.Secrets);
+                }
+            }
+            finally
+            {
+                memory.Return();
+            }
         }
     }
 

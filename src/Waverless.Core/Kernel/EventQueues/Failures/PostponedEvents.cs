@@ -24,13 +24,13 @@ internal sealed class PostponedEvents(LaneQueue queue, EventBounds bounds, Event
     /// Whether the number or total size of the postponed events has reached its limit. The lane then
     /// starts no new events, because there would be no room for their retries.
     /// </summary>
-    public bool IsFull => IsAtLimit || Bytes >= memory.LaneBytes;
+    public bool IsFull => IsAtLimit || Bytes >= memory.RetryBytes;
 
     /// <summary>Whether another page of events from disk fits within the memory limits.</summary>
     public bool HasRoomToRead =>
         Count <= bounds.LanePostponedMax - ReadMax.Events
         && Bytes <= bounds.LaneBytesMax - ReadMax.Bytes
-        && (!memory.IsExhausted || Bytes < memory.LaneBytes);
+        && (!memory.IsExhausted || Bytes < memory.RetryBytes);
 
     /// <summary>Maximum number and total size of the events in one read from disk.</summary>
     public LaneReadLimit ReadMax { get; } =
@@ -38,7 +38,7 @@ internal sealed class PostponedEvents(LaneQueue queue, EventBounds bounds, Event
 
     public bool IsHalfFull =>
         Count >= bounds.LanePostponedMax / 2
-        || Bytes >= Math.Min(bounds.LaneBytesMax, memory.LaneBytes) / 2;
+        || Bytes >= Math.Min(bounds.LaneBytesMax, memory.RetryBytes) / 2;
 
     private bool IsAtLimit => Count >= bounds.LanePostponedMax || Bytes >= bounds.LaneBytesMax;
 

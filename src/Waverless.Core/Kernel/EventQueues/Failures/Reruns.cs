@@ -45,8 +45,14 @@ internal sealed record RerunReason(
 /// <param name="Count">Number of the runs.</param>
 /// <param name="Reason">Reason of the last run.</param>
 /// <param name="Error">Error of the last run. Null if there is none.</param>
-internal sealed record Reruns(long Count, RerunReason Reason, string? Error)
+/// <param name="AtMs">End of the last run, in Unix milliseconds.</param>
+internal sealed record Reruns(long Count, RerunReason Reason, string? Error, long AtMs)
 {
     /// <summary>Number from which the event counts as making no progress.</summary>
     public const int ReportedCount = 4;
+
+    /// <summary>Time after which an event that was not put back again has overcome its obstacle.</summary>
+    private const long RecentMs = 60_000;
+
+    public bool IsReported(long nowMs) => Count >= ReportedCount && nowMs - AtMs < RecentMs;
 }

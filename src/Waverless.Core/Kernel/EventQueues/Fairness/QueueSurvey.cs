@@ -71,14 +71,14 @@ internal sealed class QueueSurvey(
         }
     }
 
-    public QueueProgress DescribeProgress() =>
+    public QueueProgress DescribeProgress(long nowMs) =>
         new(
             policy.Ended,
             policy.Running,
             Math.Max(0, schedule.Count - policy.Running),
             CanStart: policy.IsOpen && schedule.First is not null,
             AreRetriesFull: policy.IsOpen && lanes.Any(lane => lane.WaitsForRetries),
-            policy.IsOpen ? FindRepeated() : null
+            policy.IsOpen ? FindRepeated(nowMs) : null
         );
 
     /// <summary>Returns where the ready events of keys are stored. Null if that is unknown.</summary>
@@ -146,12 +146,13 @@ internal sealed class QueueSurvey(
             ?? new(isBlocked ? WaitReason.OrderingKey : lane.ReasonOf(null));
     }
 
-    private (EventId, Reruns)? FindRepeated() =>
+    private (EventId, Reruns)? FindRepeated(long nowMs) =>
         lanes
             .Where(lane => lane.HasPostponed)
             .SelectMany(lane => lane.Events.Tracked.All)
             .FirstOrDefault(pending =>
-                pending is { IsPostponed: true, Reruns.Count: >= Reruns.ReportedCount }
+                pending.IsPostponed
+                && pending.Reruns?.IsReported(nowMs) == true
                 && !policy.IsKeyPaused(pending.Record.FairnessKey)
             )
             is { Reruns: { } reruns } found

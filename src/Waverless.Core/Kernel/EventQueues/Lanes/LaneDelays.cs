@@ -16,6 +16,9 @@ internal sealed class LaneDelays(
 {
     private const int PageMax = 256;
 
+    /// <summary>Time after which a full lane checks whether other lanes have freed memory.</summary>
+    private const int MemoryCheckMs = 5_000;
+
     private readonly Lock _lock = new();
 
     // Sizes of the messages that were passed to the lane and whose records are not deleted yet.
@@ -142,7 +145,7 @@ internal sealed class LaneDelays(
             }
 
             _bytes -= bytes;
-            if (_isFull && _delivered.Count <= DeliveredMax / 2 && _bytes <= _bytesMax / 2)
+            if (_isFull && HasRoomWithin(DeliveredMax))
             {
                 _isFull = false;
                 Arm();
@@ -187,15 +190,19 @@ internal sealed class LaneDelays(
         }
     }
 
+    private bool HasRoomWithin(int count) =>
+        _delivered.Count <= count / 2 && _bytes <= _bytesMax / 2;
+
     private void Arm()
     {
-        if (_disposed || _isFull || _nextMs == long.MaxValue)
+        var waitsForOwnEvents = _isFull && !HasRoomWithin(parts.Bounds.LaneDelayedMax);
+        if (_disposed || waitsForOwnEvents || _nextMs == long.MaxValue)
         {
             return;
         }
 
         _timer ??= parts.Tasks.CreateTimer(Fire);
-        var waitMs = Math.Clamp(_nextMs - parts.NowMs, 0, int.MaxValue);
+        var waitMs = Math.Clamp(_nextMs - parts.NowMs, _isFull ? MemoryCheckMs : 0, int.MaxValue);
         _timer.Change(TimeSpan.FromMilliseconds(waitMs), Timeout.InfiniteTimeSpan);
     }
 
@@ -203,12 +210,13 @@ internal sealed class LaneDelays(
     {
         lock (_lock)
         {
-            if (_isReading || _isFull || partition.IsStopped)
+            if (_isReading || partition.IsStopped)
             {
                 return;
             }
 
-            if (parts.NowMs < _nextMs)
+            _isFull &= !HasRoomWithin(DeliveredMax);
+            if (_isFull || parts.NowMs < _nextMs)
             {
                 Arm();
                 return;

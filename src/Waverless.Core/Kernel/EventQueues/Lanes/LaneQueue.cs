@@ -317,9 +317,10 @@ internal sealed class LaneQueue(
             bytes <= EventMemory.SmallPayloadBytes
                 ? bytesMax
                 : Math.Min(bytesMax, index.Memory.Node.LaneBytes / 2);
+        var watchedRoom = index.Memory.Node.IsExhausted ? room : bytesMax;
         return bytes == 0
             || _payloadBytes + bytes <= room / 4 * 3
-            || (_payloadBytes + bytes <= room && Keys.Find(pending) is { IsWatched: true });
+            || (_payloadBytes + bytes <= watchedRoom && Keys.Find(pending) is { IsWatched: true });
     }
 
     private void Charge(PendingEvent pending, int bytes)

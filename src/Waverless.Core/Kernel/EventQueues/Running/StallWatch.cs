@@ -74,7 +74,7 @@ internal sealed class StallWatch(
         foreach (var queue in parts.Tasks.IsStopping ? [] : queues.QueuesOf(null))
         {
             queue.Review();
-            var state = queue.Survey(survey => survey.DescribeProgress());
+            var state = queue.Survey(survey => survey.DescribeProgress(parts.NowMs));
             if (!state.IsBusy)
             {
                 continue;

@@ -42,6 +42,9 @@ internal sealed class EventMemory(MemoryBudget budget)
     public long LaneBytes =>
         Math.Max(LaneEventsMin * BytesPerEvent, (LanesBytesMax - WaitingBytes) / 2);
 
+    /// <summary>Size of the retries that one lane may keep. It shrinks later than that of events.</summary>
+    public long RetryBytes => Math.Max(LaneBytes, (_waitingMax - WaitingBytes) / 32);
+
     /// <summary>Size of the payloads that one function may have in running events.</summary>
     public long RunBytes => Math.Max(1, budget.RunningBytes - RunningBytes);
 

@@ -68,7 +68,7 @@ internal sealed class BackgroundLoop(
                 break;
             }
             catch (Exception failure)
-                when (failure is not OutOfMemoryException && IsTransient?.Invoke(failure) == true)
+                when (failure is OutOfMemoryException || IsTransient?.Invoke(failure) == true)
             {
                 OnFailure?.Invoke(failure);
                 round = Round.Failed(failure.Message);

@@ -57,11 +57,12 @@ public sealed class CulpritTests
             Assert.Equal("exit 1", TextOf(Assert.Single(await _node.DeadAsync("app", "work"))));
             Assert.Equal(200, _done.Count);
             Assert.InRange(_deaths, 5, 6);
-            Assert.InRange(
-                (_sim.Time.GetUtcNow() - started).TotalSeconds,
-                0,
-                40 * Math.Min(seconds, 20)
-            );
+
+            // Each group has a turn, and only the culprit's group then runs one by one.
+            var turns =
+                Isolation.TurnsPerRank * Math.Min(seconds, Suspicion.FirstTurn.TotalSeconds);
+            var group = ((200 / Isolation.TurnsPerRank) + 1) * seconds;
+            Assert.InRange((_sim.Time.GetUtcNow() - started).TotalSeconds, 0, (2 * turns) + group);
         });
     }
 
