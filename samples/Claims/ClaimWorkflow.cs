@@ -26,14 +26,17 @@ internal sealed class ClaimWorkflow(Bank bank, int release, TimeSpan hold)
             return "refused";
         }
 
-        await flow.Call("ledger/reserve", claim);
-        flow.OnFailure(() => flow.Call("ledger/release", claim));
+        await flow.Compensable(
+            () => flow.Call("ledger/reserve", claim),
+            () => flow.Call("ledger/release", claim)
+        );
 
-        // If the host stops during the step, the step runs again with the same reference. The bank
+        // If the host stops during the step, the step runs again with the same key. The bank
         // therefore pays once.
-        var reference = flow.NewGuid();
-        var payment = await flow.Step("pay", ct => PayAsync(reference, claim, ct));
-        flow.OnFailure(() => flow.Call("bank/refund", payment));
+        var payment = await flow.Compensable(
+            () => flow.Step("pay", ct => PayAsync(flow.IdempotencyKey, claim, ct)),
+            paid => flow.Call("bank/refund", paid)
+        );
 
         await flow.Sleep(hold);
         await Task.WhenAll(flow.Call("ledger/book", payment), flow.Call("mail/paid", claim));

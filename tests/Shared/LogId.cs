@@ -90,6 +90,7 @@ internal static class LogId
     public const int StepRetried = 1902;
     public const int StepsRefused = 1904;
     public const int BranchProblem = 1905;
+    public const int InputChanged = 1906;
     public const int CleanupInferred = 1920;
     public const int EndlessTrial = 1921;
     public const int DiskFull = 2000;

@@ -194,6 +194,7 @@ internal static class ApiJsonWarmup
 [JsonSerializable(typeof(WorkflowReplyResult))]
 [JsonSerializable(typeof(WorkflowDetail))]
 [JsonSerializable(typeof(WorkflowList))]
+[JsonSerializable(typeof(WorkflowRetryPreview))]
 [JsonSerializable(typeof(WorkflowStartResult))]
 [JsonSerializable(typeof(WriteResult))]
 internal sealed partial class ApiJsonContext : JsonSerializerContext;

@@ -16,7 +16,11 @@ internal sealed record BulkInfo(
     int Skipped,
     int Failed,
     bool Complete
-);
+)
+{
+    /// <summary>Number of further matches that are child workflows and follow an ancestor.</summary>
+    public int? LeftToAncestors { get; init; }
+}
 
 internal sealed record BulkList(BulkInfo[] Operations, string? Next) : IPage;
 

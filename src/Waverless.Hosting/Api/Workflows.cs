@@ -18,6 +18,9 @@ internal abstract record WorkflowFields
     public Dictionary<string, int>? UnreadEvents { get; init; }
     public string[]? RefusedSteps { get; init; }
 
+    /// <summary>The recorded steps and calls to which changed code passes other values.</summary>
+    public string[]? ChangedInputs { get; init; }
+
     /// <summary>The oldest step that has failed at least three times, and will be retried.</summary>
     public string? FailingStep { get; init; }
     public long Steps { get; init; }
@@ -64,12 +67,31 @@ internal sealed record WorkflowStepInfo(
     byte[]? ResultBase64
 )
 {
+    /// <summary>Whether a compensation has undone the step. Absent if not.</summary>
+    public bool? Undone { get; init; }
+
     /// <summary>The input as JSON with enums by name. Absent if equal.</summary>
     public string? NamedInput { get; init; }
 
     /// <summary>The result as JSON with enums by name. Absent if equal.</summary>
     public string? NamedResult { get; init; }
 }
+
+/// <summary>What a retry of a workflow would do.</summary>
+/// <param name="Step">The first step that runs again. Absent if there is none.</param>
+/// <param name="Steps">The recorded steps that run again.</param>
+/// <param name="Obstacle">Why the retry would be refused.</param>
+internal sealed record WorkflowRetryPreview(long? Step, RepeatedStep[] Steps, string? Obstacle);
+
+/// <param name="Undone">Whether a compensation has undone the step, so that it gets new ids.</param>
+/// <param name="Succeeded">Whether the step has had its effect.</param>
+internal sealed record RepeatedStep(
+    long Step,
+    string Kind,
+    string Name,
+    bool Undone,
+    bool Succeeded
+);
 
 internal sealed record WorkflowStartResult(string Id);
 

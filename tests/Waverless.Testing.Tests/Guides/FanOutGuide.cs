@@ -90,9 +90,10 @@ public sealed class FanOutGuide
                     await slots.WaitAsync();
                     try
                     {
-                        var receipt = await flow.Call<int>("billing/charge", account);
-                        flow.OnFailure(() => flow.Call("billing/refund", receipt));
-                        return receipt;
+                        return await flow.Compensable(
+                            () => flow.Call<int>("billing/charge", account),
+                            receipt => flow.Call("billing/refund", receipt)
+                        );
                     }
                     finally
                     {

@@ -33,6 +33,61 @@ public sealed class WorkflowsGuide
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
+    public async Task A_planned_retry_continues_a_failed_workflow()
+    {
+        var attempts = 0;
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+            waverless.AddWorkflow<string>(
+                "claims/approve",
+                (flow, _) =>
+                    flow.Step(
+                        "pay",
+                        () =>
+                            ++attempts == 1
+                                ? throw new StepFailedException("Closed.")
+                                : Task.CompletedTask
+                    )
+            )
+        );
+        var workflows = host.Services.GetRequiredService<IWorkflows>();
+        var id = await workflows.StartAsync("claims/approve", "");
+        await workflows.WaitAsync("claims/approve", id);
+
+        var plan = await workflows.PlanRetryAsync("claims/approve", id);
+        if (plan is { Obstacle: null, Step: { } step })
+        {
+            await workflows.RetryAsync("claims/approve", id, step);
+        }
+
+        Assert.Equal(
+            WorkflowState.Succeeded,
+            (await workflows.WaitAsync("claims/approve", id))!.State
+        );
+    }
+
+    [Fact]
+    public async Task An_export_is_checked_against_the_code()
+    {
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+            Add(waverless, new())
+        );
+        await host
+            .Services.GetRequiredService<IWorkflows>()
+            .StartAsync("claims/approve", new Claim("17", 100));
+        await host.RunUntilIdleAsync();
+        using var export = new MemoryStream();
+        await host
+            .Services.GetRequiredService<Waverless.Exports.IAppExports>()
+            .ExportAsync("claims", export);
+        export.Position = 0;
+
+        var replayed = await host.ReplayWorkflowsAsync("claims", export);
+
+        Assert.Equal(1, replayed);
+    }
+
+    [Fact]
     public async Task A_new_workflow_runs_the_code_behind_a_named_change()
     {
         var checks = 0;
@@ -162,8 +217,10 @@ public sealed class WorkflowsGuide
                 return;
             }
 
-            var payment = await flow.Step("pay", () => bank.PayAsync(claim));
-            flow.OnFailure(() => flow.Call("bank/refund", payment));
+            var payment = await flow.Compensable(
+                () => flow.Step("pay", () => bank.PayAsync(claim, flow.IdempotencyKey)),
+                paid => flow.Call("bank/refund", paid)
+            );
             await flow.Sleep(TimeSpan.FromDays(1));
             await Task.WhenAll(flow.Call("ledger/book", payment), flow.Call("mail/paid", claim));
         }
@@ -179,10 +236,10 @@ public sealed class WorkflowsGuide
     {
         public List<string> Paid { get; } = [];
 
-        public Task<Payment> PayAsync(Claim claim)
+        public Task<Payment> PayAsync(Claim claim, Guid key)
         {
             Paid.Add(claim.Id);
-            return Task.FromResult(new Payment($"p{claim.Id}"));
+            return Task.FromResult(new Payment($"p{key}"));
         }
     }
 }

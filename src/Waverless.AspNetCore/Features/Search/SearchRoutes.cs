@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -68,6 +69,7 @@ internal sealed class SearchRoutes(IServiceProvider services)
         try
         {
             Check(context.Request.Query, known);
+            await RefuseBodyAsync(context);
             await ViewResponses.WriteAsync(context, ApiJson.ResponseOf(await read(context)));
         }
         catch (KvWriteException rejected)
@@ -88,6 +90,26 @@ internal sealed class SearchRoutes(IServiceProvider services)
         }
     }
 
+    /// <summary>An ignored filter would widen an action. Some clients always send an empty object.</summary>
+    private static async Task RefuseBodyAsync(HttpContext context)
+    {
+        var start = new byte[16];
+        var length = await context.Request.Body.ReadAtLeastAsync(
+            start,
+            start.Length,
+            throwOnEndOfStream: false,
+            context.RequestAborted
+        );
+        var text = string.Concat(Encoding.UTF8.GetString(start, 0, length).Split());
+        if (length == start.Length || text is not ("" or "{}" or "null"))
+        {
+            throw new ArgumentException(
+                "This route reads no body. Put the filters into the query of the search, such as "
+                    + "'?tag=customer:7'."
+            );
+        }
+    }
+
     private static string IdOf(HttpContext context) => (string)context.Request.RouteValues["id"]!;
 
     private static string NameOf(BulkAction action) =>
@@ -105,7 +127,10 @@ internal sealed class SearchRoutes(IServiceProvider services)
             one.Skipped,
             one.Failed,
             one.IsComplete
-        );
+        )
+        {
+            LeftToAncestors = one.LeftToAncestors > 0 ? one.LeftToAncestors : null,
+        };
 
     private async Task<object> ListJobsAsync(HttpContext context) =>
         JobResponses.Describe(

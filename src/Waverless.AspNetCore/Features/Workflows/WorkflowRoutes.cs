@@ -49,6 +49,17 @@ internal sealed class WorkflowRoutes(NodeAccess node)
         Route(One + "/requests/{name}", Post, RequestAsync);
         Route(One + "/retry", Post, RetryAsync);
         Route(
+            One + "/retry",
+            Get,
+            (context, ct) =>
+                Responses.PlanRetryAsync(
+                    FunctionOf(context),
+                    Value(context, "id"),
+                    StepOf(context),
+                    ct
+                )
+        );
+        Route(
             One + "/cancel",
             Post,
             (context, ct) =>
@@ -131,19 +142,7 @@ internal sealed class WorkflowRoutes(NodeAccess node)
 
     private async ValueTask<ViewResponse> RetryAsync(HttpContext context, CancellationToken ct)
     {
-        var step = default(long?);
-        if (context.Request.Query["step"] is [{ Length: > 0 } text])
-        {
-            if (!long.TryParse(text, CultureInfo.InvariantCulture, out var number) || number < 0)
-            {
-                var reason =
-                    $"'step={text}' is not valid; expected a step number from the history.";
-                return ViewResponse.Error(ViewResponse.BadRequest, reason);
-            }
-
-            step = number;
-        }
-
+        var step = StepOf(context);
         var body = await ReadBodyAsync(context, ct);
         var input = body.IsEmpty ? default(ReadOnlyMemory<byte>?) : body;
         return await Responses.RetryAsync(
@@ -220,6 +219,13 @@ internal sealed class WorkflowRoutes(NodeAccess node)
             );
         }
     }
+
+    private static long? StepOf(HttpContext context) =>
+        context.Request.Query["step"] is not [{ Length: > 0 } text] ? null
+        : long.TryParse(text, CultureInfo.InvariantCulture, out var number) && number >= 0 ? number
+        : throw new ArgumentException(
+            $"'step={text}' is not valid; expected a step number from the history."
+        );
 
     private static string FunctionOf(HttpContext context) =>
         $"{Value(context, "app")}/{Value(context, "function")}";

@@ -82,10 +82,11 @@ internal static class BulkCommand
                         null,
                         ct
                     );
-                    var (id, count) = (
-                        response.Value.Id,
-                        $"{run.Get(kind)} to {action}: {response.Value.Total}"
-                    );
+                    var id = response.Value.Id;
+                    var children = response.Value.LeftToAncestors is { } left
+                        ? $", and {left} child workflows that are left to their ancestors"
+                        : "";
+                    var count = $"{run.Get(kind)} to {action}: {response.Value.Total}{children}";
                     if (run.Get(Yes))
                     {
                         run.Output.Note($"{count}. After an interruption: waverless bulk run {id}");

@@ -101,6 +101,7 @@ internal static class WorkflowsCommand
                         workflow.UnreadEvents?.Select(one => $"{one.Key} ({one.Value})").ToArray()
                     ),
                     ("refused steps", workflow.RefusedSteps),
+                    ("changed inputs", workflow.ChangedInputs),
                     ("continuations", workflow.Continuations),
                     ("created at", workflow.CreatedAt),
                     ("changed at", workflow.ChangedAt),
@@ -276,6 +277,11 @@ internal static class WorkflowsCommand
             Description = "The first step to run again, as numbered by 'show'. 0 runs all steps",
             HelpName = "NUMBER",
         };
+        var dryRun = new Option<bool>("--dry-run")
+        {
+            Description =
+                "Only shows the steps that would run again, and finds the step if none is given",
+        };
         return new ToolCommand(
             "retry",
             "Runs a workflow again, from a step or with new code",
@@ -287,11 +293,18 @@ internal static class WorkflowsCommand
             Input,
             InputOption.File,
             step,
+            dryRun,
         }.WithAction(
             async (run, ct) =>
             {
-                using var body = await run.ReadInputAsync(run.GetOptional(Input), ct);
                 var query = QueryText.Of(("step", run.Get(step)));
+                if (run.Get(dryRun))
+                {
+                    await RetryPreview.ShowAsync(run, $"{PathOf(run)}/retry", query, ct);
+                    return;
+                }
+
+                using var body = await run.ReadInputAsync(run.GetOptional(Input), ct);
                 await ChangeAsync(run, "retry", query, body, "continues", ct);
             }
         );
@@ -385,7 +398,7 @@ internal static class WorkflowsCommand
         {
             table.Add(
                 step.Step > 0 || step.Kind == "start" ? $"{step.Step}" : null,
-                step.Kind,
+                step.Undone == true ? $"{step.Kind} (undone)" : step.Kind,
                 new(step.Name, Tone.Strong),
                 Units.Time(step.StartedAt),
                 Units.Time(step.EndedAt),

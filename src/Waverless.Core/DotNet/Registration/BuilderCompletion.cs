@@ -35,7 +35,7 @@ internal static class BuilderCompletion
         else if (copy.Declared.WorkflowSettings is not null)
         {
             throw new ManifestEditor(copy.Declared.Address, copy.Declared.Manifest).Invalid(
-                "It has FailsOn or AwaitsLibraries, which apply only to workflows."
+                "It has HoldsOnChangedInput, FailsOn or AwaitsLibraries, which apply only to workflows."
             );
         }
 

@@ -6,4 +6,7 @@ namespace Waverless.Workflows;
 internal sealed record WorkflowSettings(Type[] Failures, bool AwaitsLibraries)
 {
     public static WorkflowSettings Default { get; } = new([], false);
+
+    /// <summary>Whether other values for a recorded step or call make a run need attention.</summary>
+    public bool HoldsOnChangedInput { get; init; }
 }

@@ -94,9 +94,21 @@ public static class WorkOutputExtensions
     private static Task Append(WorkflowContext flow, OutputText item)
     {
         ArgumentNullException.ThrowIfNull(flow);
-        return flow.Turn.Run.IsCurrent
-            ? flow.Step("output", () => InStep(item.Text))
-            : InStep(onlyText: null);
+        var run = flow.Turn.Run;
+        if (!run.IsCurrent)
+        {
+            return InStep(onlyText: null);
+        }
+
+        run.IsBeginningOutput = true;
+        try
+        {
+            return flow.Step("output", () => InStep(item.Text));
+        }
+        finally
+        {
+            run.IsBeginningOutput = false;
+        }
 
         Task InStep(string? onlyText)
         {

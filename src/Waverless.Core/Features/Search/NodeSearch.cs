@@ -109,6 +109,21 @@ internal sealed class NodeSearch(INodeSource node) : IWorkSearch
         }
     }
 
+    /// <summary>Returns a test of whether a search finds a workflow.</summary>
+    public async ValueTask<Predicate<Workflow>> TestOfAsync(WorkSearch search, CancellationToken ct)
+    {
+        var filters = FiltersOf(search, await OpenAsync(search, Caller, ct))
+            .ToLookup(one => one.App.Manifest.Name, one => one.Filter);
+        return run =>
+        {
+            var work = FoundWork.Of(
+                run,
+                WorkflowKeys.StatusOf(run.Function.Function, run.StoredId)
+            );
+            return filters[run.Function.App].Any(filter => filter.Matches(work));
+        };
+    }
+
     private static string Decode(string token, bool isJob) =>
         Base64Url.IsValid(token, out var bytes)
         && bytes is > FoundWork.TimeChars and <= TokenBytes

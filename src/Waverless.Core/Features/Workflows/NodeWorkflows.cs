@@ -342,18 +342,9 @@ internal sealed class NodeWorkflows(
             return false;
         }
 
-        if (workflow.Undone is { } undone)
+        if (RetryPlanner.FindKeptUndone(workflow, steps, number) is { } obstacle)
         {
-            var first = steps
-                .FirstOrDefault(known => known.Number >= Math.Max(1, undone.First))
-                ?.Number;
-            if (number > first && number <= undone.Last)
-            {
-                throw new ArgumentException(
-                    $"The workflow '{id}' cannot run again from step {number}, because compensations have "
-                        + $"undone earlier steps. Retry from step {first} or an earlier one."
-                );
-            }
+            throw new ArgumentException(obstacle);
         }
 
         var payload = input?.ToArray() ?? default(ReadOnlyMemory<byte>);

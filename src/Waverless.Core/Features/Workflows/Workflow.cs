@@ -58,6 +58,12 @@ public sealed record Workflow
     public IReadOnlyList<string> RefusedSteps { get; init; } = [];
 
     /// <summary>
+    /// Describes the recorded steps and calls to which changed code passes other values, although they keep
+    /// their results. Lists at most 100.
+    /// </summary>
+    public IReadOnlyList<string> ChangedInputs { get; init; } = [];
+
+    /// <summary>
     /// Error that ended the workflow, or the reason why it needs attention. Otherwise null.
     /// </summary>
     public string? Error { get; init; }

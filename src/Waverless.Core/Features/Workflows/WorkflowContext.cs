@@ -28,7 +28,6 @@ public sealed class WorkflowContext
 
     private WorkflowOperations? _turn;
     private RepeatableRandom? _random;
-    private int _guids;
 
     internal WorkflowContext(FunctionAddress function, string id) =>
         (Function, Id) = (function, id);
@@ -83,6 +82,13 @@ public sealed class WorkflowContext
                 ?? NullLogger.Instance
         );
 
+    /// <summary>
+    /// Key with which another system recognizes a repetition of the calling step. It is the same in every
+    /// attempt and after a retry, unless a compensation has undone the step.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The caller is not a step.</exception>
+    public Guid IdempotencyKey => Turn.IdempotencyKey;
+
     internal bool IsReplaying => _turn is { IsReplaying: true };
 
     internal WorkflowSerializer Serializer => Turn.Run.Serializer;
@@ -101,7 +107,7 @@ public sealed class WorkflowContext
 
     /// <summary>
     /// Returns a new id that is the same whenever the code runs again. Use it instead of
-    /// <c>Guid.NewGuid</c>, for example as an idempotency key of another system.
+    /// <c>Guid.NewGuid</c>. The id belongs to the next step or call, and changes if that is undone.
     /// </summary>
     /// <exception cref="InvalidOperationException">
     /// The caller is a step. Create the id before the step.
@@ -109,10 +115,7 @@ public sealed class WorkflowContext
     public Guid NewGuid()
     {
         Turn.Run.EnsureCurrent();
-        var bytes = Turn.Seed($"guid {_guids++}").AsSpan(0, 16);
-        bytes[6] = (byte)((bytes[6] & 0x0F) | 0x80);
-        bytes[8] = (byte)((bytes[8] & 0x3F) | 0x80);
-        return new Guid(bytes, bigEndian: true);
+        return Turn.GuidOf(Turn.Run.Ids.NextGuid(Turn.Run.Compensations.UndoneKey));
     }
 
     /// <summary>
@@ -395,8 +398,8 @@ public sealed class WorkflowContext
     public void Write(KvBatch batch) => Turn.Write(batch);
 
     /// <summary>
-    /// Adds a compensation. If the workflow fails or is cancelled later, its compensations run in reverse
-    /// order. They can use this context.
+    /// Adds a compensation for the step that directly precedes this call. Prefer
+    /// <see cref="WorkflowCompensationExtensions.Compensable{T}"/>, which names that step.
     /// </summary>
     /// <param name="undo">Code of the compensation.</param>
     public void OnFailure(Func<Task> undo)

@@ -52,6 +52,17 @@ public sealed record WorkflowStep
     /// <summary>Result of the step. Empty if it has none.</summary>
     public ReadOnlyMemory<byte> Result { get; init; }
 
+    /// <summary>Whether a compensation has undone the step. A retry repeats it with new ids.</summary>
+    public bool IsUndone { get; init; }
+
+    /// <summary>Null unless the step is the first of a compensation.</summary>
+    internal Undoing? Undoes { get; init; }
+
+    /// <summary>Number of the newest step at the time of the failure. 0 unless the step has failed.</summary>
+    internal long FailedAfter { get; init; }
+
+    internal bool HasSucceeded => this is { EndedAt: not null, Error: null, FailedAfter: 0 };
+
     /// <summary>Status and headers of a called function's response. Null if there are none.</summary>
     internal ResponseHead? Head { get; init; }
 }

@@ -1,7 +1,5 @@
-using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
-using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Nodes;
@@ -25,6 +23,7 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
     // Each queue stops at its first workflow that does not match.
     private readonly Dictionary<FunctionAddress, Queue<string>> _unchecked = [];
     private readonly HashSet<FunctionAddress> _logged = [];
+    private readonly HashSet<FunctionAddress> _changed = [];
 
     // The code does not change, so only a changed workflow needs another replay.
     private readonly Dictionary<
@@ -148,7 +147,14 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
                 return;
             }
 
-            if (result.Text is { Length: > 0 } reason)
+            if (result.ContentType == DryTurn.ChangedInputType)
+            {
+                if (_changed.Add(function))
+                {
+                    node.Execution.Workflows.LogChangedInput(function, id, result.Text);
+                }
+            }
+            else if (result.Text is { Length: > 0 } reason)
             {
                 if (_logged.Add(function))
                 {
@@ -178,13 +184,6 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
             return InvocationResult.Completed();
         }
 
-        if (!app.TryFind(address.Function, out var function) || !function.Manifest.IsWorkflow)
-        {
-            return InvocationResult.Completed(
-                "The host lacks this workflow. If it was renamed, add this name to 'FormerNames'."u8.ToArray()
-            );
-        }
-
         if (
             _last.TryGetValue(address, out var last)
             && last.Result.IsCompleted
@@ -194,45 +193,8 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
             return last.Result;
         }
 
-        var call = new Invocation
-        {
-            Id = node.Execution.Ids.Next(),
-            Address = address,
-            App = app,
-            Function = function.Manifest,
-            FunctionIndex = function.Index,
-            Home = location.Home,
-            PartitionKey = status.Key,
-            Trigger = TriggerKind.Message,
-            Payload = Payload.None,
-            StartTimestamp = time.GetTimestamp(),
-            Deadline = Deadline.After(time, function.Manifest.Limits.Timeout),
-            Replay = new(default, new CommitPreview(address.App)),
-            Event = new()
-            {
-                Kind = EventKind.Message,
-                CreatedMs = _startMs,
-                Key = new WorkflowInput(WorkflowInputKind.Recheck).Encode(),
-                OrderingKey = Encoding.UTF8.GetBytes(id),
-            },
-        };
-
-        // Without the runner, the run is neither committed nor counted.
-        var host = node.Execution.Hosts.Create(
-            function,
-            new(call, null, null, node.Stopping),
-            null,
-            isCold: false
-        );
-        try
-        {
-            var result = await host.InvokeAsync();
-            _last[address] = (id, location.StatusRevision, result);
-            return result;
-        }
-        finally
-        {
-            host.Close();
-        }
+        var result = await WorkflowReplay.RunAsync(node, time, status, location.Home);
+        _last[address] = (id, location.StatusRevision, result);
+        return result;
     }
 }

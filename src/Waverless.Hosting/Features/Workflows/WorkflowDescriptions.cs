@@ -56,6 +56,7 @@ internal static class WorkflowDescriptions
             WaitsFor = workflow.WaitsFor.Count > 0 ? [.. workflow.WaitsFor] : null,
             UnreadEvents = workflow.UnreadEvents.Count > 0 ? new(workflow.UnreadEvents) : null,
             RefusedSteps = workflow.RefusedSteps.Count > 0 ? [.. workflow.RefusedSteps] : null,
+            ChangedInputs = workflow.ChangedInputs.Count > 0 ? [.. workflow.ChangedInputs] : null,
             FailingStep = workflow.FailingStep,
             Steps = workflow.Steps,
             Continuations = workflow.Continuations,
@@ -68,6 +69,21 @@ internal static class WorkflowDescriptions
                 ? UserData.Of(Encoding.UTF8.GetBytes(json))
                 : null,
         };
+
+    public static WorkflowRetryPreview PreviewOf(WorkflowRetryPlan plan) =>
+        new(
+            plan.Step,
+            [
+                .. plan.Steps.Select(step => new RepeatedStep(
+                    step.Number,
+                    step.Kind,
+                    step.Name,
+                    step.IsUndone,
+                    step.HasSucceeded
+                )),
+            ],
+            plan.Obstacle
+        );
 
     private static WorkflowStepInfo Describe(WorkflowStep step, NamedPayloads? names) =>
         new(
@@ -87,6 +103,7 @@ internal static class WorkflowDescriptions
             UserData.BinaryOf(step.Result.Span)
         )
         {
+            Undone = step.IsUndone ? true : null,
             NamedInput = names?.OfInput(step.Input),
             NamedResult = names?.OfResult(step.Result),
         };

@@ -165,6 +165,17 @@ internal sealed class WorkflowResponses(IWorkflows workflows, Node node)
         );
     }
 
+    /// <summary>Returns the steps that a retry would run again.</summary>
+    public async ValueTask<ViewResponse> PlanRetryAsync(
+        string function,
+        string id,
+        long? step,
+        CancellationToken ct
+    ) =>
+        await workflows.PlanRetryAsync(function, id, step, ct) is { } plan
+            ? ApiJson.ResponseOf(WorkflowDescriptions.PreviewOf(plan))
+            : Missing(function, id);
+
     /// <summary>Runs a workflow again with <see cref="IWorkflows.RetryAsync"/>.</summary>
     public async ValueTask<ViewResponse> RetryAsync(
         string function,

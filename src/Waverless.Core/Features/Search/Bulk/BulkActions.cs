@@ -69,7 +69,7 @@ internal sealed class BulkActions(Func<BulkServices> create)
                 ? null
                 : TenantSettings.Parse(tenant, Commits.Contexts.Tenants?.IdType).Key,
         };
-        var parts = await StoreMatchesAsync(
+        var (parts, left) = await StoreMatchesAsync(
             plan,
             search with
             {
@@ -89,6 +89,7 @@ internal sealed class BulkActions(Func<BulkServices> create)
         {
             Id = new JobId(plan.Key, new(home, 0)).ToString(),
             Total = parts.LastOrDefault()?.End ?? 0,
+            LeftToAncestors = left,
         };
         await Records.PutAsync(home, plan with { Operation = operation, Parts = parts }, []);
         return operation;
@@ -242,7 +243,7 @@ internal sealed class BulkActions(Func<BulkServices> create)
                         or CommitRejection.TooLarge
                 };
 
-    private async ValueTask<BulkPart[]> StoreMatchesAsync(
+    private async ValueTask<(BulkPart[] Parts, int LeftToAncestors)> StoreMatchesAsync(
         BulkPlan plan,
         WorkSearch search,
         CancellationToken ct
@@ -255,9 +256,15 @@ internal sealed class BulkActions(Func<BulkServices> create)
         );
         await Commits.OpenAsync(Services.Ready, search.App, ct);
         await (Services.Outbox?.FlushAsync(retries: false, ct) ?? Task.CompletedTask);
-        await new NodeSearch(Commits, Services.Ready).ForEachAsync(search, AddAsync, ct);
+        var source = new NodeSearch(Commits, Services.Ready);
+        var ancestors = Services.Workflows.AncestorsIn(
+            await source.TestOfAsync(search, ct),
+            action
+        );
+        var left = 0;
+        await source.ForEachAsync(search, AddAsync, ct);
         await StoreAsync();
-        return [.. parts];
+        return ([.. parts], left);
 
         async ValueTask AddAsync(object status)
         {
@@ -266,6 +273,12 @@ internal sealed class BulkActions(Func<BulkServices> create)
                 : await Services.Workflows.SelectAsync((Workflow)status, action, ct);
             if (item is null)
             {
+                return;
+            }
+
+            if (status is Workflow run && await ancestors.CoverAsync(run, ct))
+            {
+                left++;
                 return;
             }
 

@@ -34,6 +34,12 @@ public sealed record BulkOperation
     /// <summary>Number of counted items.</summary>
     public int Total { get; init; }
 
+    /// <summary>
+    /// Number of further matches that are child workflows and follow an ancestor: one that matches too or,
+    /// in a cancellation, one whose clean-up they are.
+    /// </summary>
+    public int LeftToAncestors { get; init; }
+
     /// <summary>Number of items that have accepted the action.</summary>
     public int Changed { get; init; }
 

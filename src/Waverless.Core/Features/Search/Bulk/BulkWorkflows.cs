@@ -11,6 +11,9 @@ internal sealed class BulkWorkflows(CommitPipeline commits, NodeWorkflows workfl
     /// <summary>A retry from this step keeps the whole history.</summary>
     private const long AfterLastStep = long.MaxValue;
 
+    public BulkAncestors AncestorsIn(Predicate<Workflow> isMatch, BulkAction action) =>
+        new(commits, workflows, action, isMatch);
+
     public async ValueTask<BulkItem?> SelectAsync(
         Workflow run,
         BulkAction action,
@@ -78,28 +81,6 @@ internal sealed class BulkWorkflows(CommitPipeline commits, NodeWorkflows workfl
     private static string VersionOf(WorkflowLocation location) =>
         $"{location.Home.Number}:{location.StatusRevision}";
 
-    /// <summary>Returns the first step to repeat. Null if the history does not decide it.</summary>
-    private static long? FindRetryStep(Workflow run, List<HistoryItem> history)
-    {
-        static bool IsFailure(HistoryItem item) =>
-            item.IsRejected || item is { Kind: HistoryKind.Failed, Name: not HistoryItem.Stopped };
-
-        if (run.Undone is { } undone)
-        {
-            return history.Exists(item => IsFailure(item) && item.Step > undone.Last)
-                ? null
-                : history.Find(item => item.IsStep && item.Step >= Math.Max(1, undone.First))?.Step;
-        }
-
-        // The code may have handled an earlier failure, and the steps after it must then not be repeated.
-        return history.Exists(IsFailure)
-            ? history
-                .Skip(history.FindLastIndex(item => item.IsStep))
-                .Where(IsFailure)
-                .Min(item => (long?)item.Step)
-            : AfterLastStep;
-    }
-
     /// <summary>Returns null if the workflow has changed since it was read.</summary>
     private async ValueTask<BulkOutcome?> TryRetryAsync(
         WorkflowLocation location,
@@ -107,33 +88,17 @@ internal sealed class BulkWorkflows(CommitPipeline commits, NodeWorkflows workfl
         Commit commit
     )
     {
-        if (run.Parent is { } parent)
+        var plan = RetryPlanner.Plan(run, await workflows.ReadStepsAsync(run, default), step: null);
+        if (plan.Obstacle is { } obstacle)
         {
-            return new(
-                Error: $"The parent '{parent.Workflow}' has received this failure. Retry the parent."
-            );
-        }
-
-        var records = new WorkflowRecords(run.Function.Function, run.StoredId);
-        var history = await records.LoadAsync(new(commits.Engine, location.Home), default);
-        if (history.Count == 0)
-        {
-            return new(Error: "The workflow has no history. Start it again.");
-        }
-
-        if (FindRetryStep(run, history) is not { } step)
-        {
-            return new(
-                Error: "The workflow continued after a failed step, or a compensation failed. "
-                    + "Retry it by its id, and choose the step."
-            );
+            return new(Error: obstacle);
         }
 
         var message = WorkflowMessage.Control(
             $"{run.Function}",
             run.Id,
             WorkflowInputKind.Rewind,
-            step
+            plan.Step ?? AfterLastStep
         );
         return await workflows.TryRestartAsync(location, message, commit, default)
             ? BulkOutcome.Changed

@@ -22,6 +22,15 @@ public static class WorkflowFunctionBuilderExtensions
     public static FunctionBuilder AwaitsLibraries(this FunctionBuilder workflow) =>
         Change(workflow, settings => settings with { AwaitsLibraries = true });
 
+    /// <summary>
+    /// Makes a workflow need attention if changed code passes other values to a recorded call or step.
+    /// Otherwise, it continues with the recorded result, and lists the step in
+    /// <see cref="Workflow.ChangedInputs"/>.
+    /// </summary>
+    /// <param name="workflow">The workflow's builder.</param>
+    public static FunctionBuilder HoldsOnChangedInput(this FunctionBuilder workflow) =>
+        Change(workflow, settings => settings with { HoldsOnChangedInput = true });
+
     internal static FunctionBuilder FailsOn(this FunctionBuilder workflow, Type exception) =>
         Change(
             workflow,

@@ -140,6 +140,18 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// <summary>Identifies the input of a call that is too large to keep. Null below level 1.3.</summary>
     public string? InputDigest { get; init; }
 
+    /// <summary>Null unless the item is the first step of a compensation.</summary>
+    public Undoing? Undoes { get; init; }
+
+    /// <summary>At the start of a run, the ids that retries have renewed.</summary>
+    public IdRange[] Renewed { get; init; } = [];
+
+    /// <summary>Number of ids that the code had created. 0 if the step has none, or if unknown.</summary>
+    public int Guids { get; init; }
+
+    /// <summary>Whether declared clean-up has made this call.</summary>
+    public bool IsInCleanup { get; init; }
+
     /// <summary>Name of the step or event.</summary>
     public string Name { get; init; } = "";
 
@@ -157,6 +169,9 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
 
     /// <summary>Whether the item is a step that the workflow's code started. False for inputs.</summary>
     public bool IsStep => Kind < HistoryKind.Started;
+
+    /// <summary>Whether the item is a step, a call or a write.</summary>
+    public bool HasEffects => Kind is HistoryKind.Step or HistoryKind.Call or HistoryKind.Write;
 
     /// <summary>Whether the item is a step that completes immediately.</summary>
     public bool IsInstant =>

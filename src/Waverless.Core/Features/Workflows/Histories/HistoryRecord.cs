@@ -10,7 +10,7 @@ namespace Waverless.Workflows;
 /// 0 holds the id of the event that produced the next items. Kinds below 64 hold one history item.
 /// Strings and data are length-prefixed. Numbers are encoded as LEB128. Each other kind holds a number
 /// and a name for an optional field of the preceding item. These entries have the layout of an item, with
-/// the number as its time, so that earlier versions can decode the record.
+/// the number as its time, or a list of numbers as its data, so that earlier versions can decode the record.
 /// </remarks>
 internal sealed class HistoryRecord
 {
@@ -22,6 +22,10 @@ internal sealed class HistoryRecord
     private const HistoryKind SparedField = (HistoryKind)67;
     private const HistoryKind NextStartField = (HistoryKind)80;
     private const HistoryKind InputDigestField = (HistoryKind)81;
+    private const HistoryKind UndoesField = (HistoryKind)82;
+    private const HistoryKind RenewedField = (HistoryKind)83;
+    private const HistoryKind GuidsField = (HistoryKind)84;
+    private const HistoryKind InCleanupField = (HistoryKind)85;
     private const int HeaderBytes = 2;
 
     /// <summary>
@@ -83,6 +87,18 @@ internal sealed class HistoryRecord
         if (item.InputDigest is { } digest)
         {
             WriteField(InputDigestField, 1, digest);
+        }
+
+        WriteField(GuidsField, item.Guids);
+        WriteField(InCleanupField, item.IsInCleanup ? 1 : 0);
+        if (item.Undoes is { } undoes)
+        {
+            WriteField(UndoesField, undoes.ToNumbers());
+        }
+
+        if (item.Renewed is not [])
+        {
+            WriteField(RenewedField, IdRange.ToNumbers(item.Renewed));
         }
 
         foreach (var step in item.Spared)
@@ -178,8 +194,34 @@ internal sealed class HistoryRecord
             SparedField => item with { Spared = [.. item.Spared, number] },
             NextStartField => item with { NextStart = new(entry.Data, entry.Name, number != 0) },
             InputDigestField => item with { InputDigest = entry.Name },
+            UndoesField => item with { Undoes = Undoing.FromNumbers(NumbersIn(entry)) },
+            RenewedField => item with { Renewed = IdRange.FromNumbers(NumbersIn(entry)) },
+            GuidsField => item with { Guids = (int)number },
+            InCleanupField => item with { IsInCleanup = true },
             _ => item,
         };
+    }
+
+    private static long[] NumbersIn(HistoryItem entry)
+    {
+        List<long> numbers = [];
+        for (var rest = entry.Data.Span; Leb128.TryRead(ref rest, out var number); )
+        {
+            numbers.Add((long)number);
+        }
+
+        return [.. numbers];
+    }
+
+    private void WriteField(HistoryKind kind, IEnumerable<long> numbers)
+    {
+        var data = new ArrayBufferWriter<byte>();
+        foreach (var number in numbers)
+        {
+            data.Advance(Leb128.Write(data.GetSpan(10), (ulong)number));
+        }
+
+        Write(new HistoryItem(kind, 0, 0) { Data = data.WrittenMemory });
     }
 
     private void WriteField(HistoryKind kind, long number, string name = "")

@@ -80,6 +80,7 @@ internal static class WorkflowJson
             Write(json, "parent", workflow.Parent?.ToString());
             WriteList(json, "waits", workflow.WaitsFor);
             WriteList(json, "refused", workflow.RefusedSteps);
+            WriteList(json, "changedInputs", workflow.ChangedInputs);
             if (workflow.Published is { } published)
             {
                 json.WriteStartObject("published");
@@ -182,6 +183,7 @@ internal static class WorkflowJson
                     : null,
                 WaitsFor = Texts(json, "waits"),
                 RefusedSteps = Texts(json, "refused"),
+                ChangedInputs = Texts(json, "changedInputs"),
                 Result = json.TryGetProperty("result", out var body)
                     ? ResultOf(body.GetBytesFromBase64(), Text(json, "type"))
                     : null,

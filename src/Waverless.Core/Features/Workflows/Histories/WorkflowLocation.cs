@@ -148,6 +148,7 @@ internal sealed class WorkflowLocation(
             {
                 Key = start.PartitionKey,
                 Context = start.Context,
+                Parent = WorkflowInput.Of(start) is { } input ? TurnInputs.ParentOf(input) : null,
             }
             : Status;
     }

@@ -18,6 +18,7 @@ internal sealed class WorkflowTimeline
     // For each event name, the number of events that have arrived but that no step has consumed yet.
     private readonly Dictionary<string, int> _unread = new(StringComparer.Ordinal);
     private int _inputs;
+    private long _lastStep;
     private bool _isCancelled;
 
     /// <summary>Returns the steps and events of a history, in order.</summary>
@@ -29,12 +30,21 @@ internal sealed class WorkflowTimeline
             timeline.Add(item);
         }
 
+        foreach (var undone in Undoing.CompletedIn(timeline._steps).SelectMany(one => one.Steps))
+        {
+            if (timeline._stepIndexes.TryGetValue(undone, out var place))
+            {
+                timeline._steps[place] = timeline._steps[place] with { IsUndone = true };
+            }
+        }
+
         return timeline._steps;
     }
 
     private void Add(HistoryItem item)
     {
         _inputs += item.IsStep ? 0 : 1;
+        _lastStep = item.IsStep ? item.Step : _lastStep;
         if (item.IsStep || item.Step == 0)
         {
             EndWaits(item);
@@ -139,6 +149,8 @@ internal sealed class WorkflowTimeline
             StartedAt = Time(item.TimeMs),
             EndedAt = item.IsInstant || !item.IsStep ? Time(item.TimeMs) : null,
             DueAt = item.DueMs == 0 ? null : Time(item.DueMs),
+            Undoes = item.Undoes,
+            FailedAfter = item.IsRejected ? item.Step : 0,
             Input = item.IsRejected ? default : item.Data,
             Error =
                 item.IsRejected ? Encoding.UTF8.GetString(item.Data.Span)
@@ -147,7 +159,7 @@ internal sealed class WorkflowTimeline
                 : null,
         };
 
-    private static WorkflowStep With(WorkflowStep step, HistoryItem item) =>
+    private WorkflowStep With(WorkflowStep step, HistoryItem item) =>
         item.Kind switch
         {
             HistoryKind.Completed => step with
@@ -157,11 +169,14 @@ internal sealed class WorkflowTimeline
                 StackTrace = null,
                 Result = item.Data,
                 Head = ResponseHead.Split(item.Type).Head,
+                FailedAfter =
+                    WorkflowJson.ResultOf(default, item.Type).HttpStatus < 400 ? 0 : _lastStep,
             },
             HistoryKind.Failed => step with
             {
                 EndedAt = Time(item.TimeMs),
                 FailedAttempts = step.FailedAttempts + (item.Name == HistoryItem.Stopped ? 0 : 1),
+                FailedAfter = item.Name == HistoryItem.Stopped ? 0 : _lastStep,
                 Error = Encoding.UTF8.GetString(item.Data.Span),
                 StackTrace = StackTraceOf(step, item),
             },

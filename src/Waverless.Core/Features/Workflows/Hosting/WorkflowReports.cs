@@ -185,6 +185,15 @@ internal sealed partial class WorkflowReports
     )]
     public partial void LogRefused(FunctionAddress function, string workflow, string steps);
 
+    [LoggerMessage(
+        1906,
+        LogLevel.Warning,
+        "Workflow '{Workflow}' of {Function} gets a recorded result although its code has changed. {Change} "
+            + "Keep the old values with flow.Changed, or retry from that step. To stop such workflows, "
+            + "declare HoldsOnChangedInput."
+    )]
+    public partial void LogChangedInput(FunctionAddress function, string workflow, string change);
+
     [LoggerMessage(1905, LogLevel.Warning, "Workflow '{Workflow}' of {Function}: {Problem}")]
     public partial void LogProblem(FunctionAddress function, string workflow, string problem);
 

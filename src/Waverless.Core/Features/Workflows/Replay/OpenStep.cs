@@ -37,6 +37,9 @@ internal sealed class OpenStep(HistoryItem item)
     /// <summary>Delegate that the step runs. Null for other kinds of step, such as a call or sleep.</summary>
     public StepCode? Code { get; init; }
 
+    /// <summary>Identifies a step with code across retries.</summary>
+    public StepKey Key { get; init; }
+
     /// <summary>Maximum number of attempts. Null to use the retry settings of the function.</summary>
     public int? AttemptsMax { get; init; }
 

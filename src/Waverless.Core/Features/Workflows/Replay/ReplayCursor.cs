@@ -18,9 +18,6 @@ internal sealed class ReplayCursor(List<HistoryItem> history, long lastStep)
     /// <summary>Number of the step that began last.</summary>
     public long LastBegun { get; private set; }
 
-    /// <summary>The last begun step. From level 1.3, also any older step that has succeeded since.</summary>
-    public long OldestRecent { get; private set; }
-
     /// <summary>Approximate size in bytes of the steps and inputs that this run has processed.</summary>
     public long Bytes { get; private set; }
 
@@ -39,11 +36,7 @@ internal sealed class ReplayCursor(List<HistoryItem> history, long lastStep)
         if (item.IsStep)
         {
             Steps++;
-            OldestRecent = LastBegun = item.Step;
-        }
-        else if (item.Kind == HistoryKind.Completed && history[0].IsScoped)
-        {
-            OldestRecent = Math.Min(OldestRecent, item.Step);
+            LastBegun = item.Step;
         }
     }
 

@@ -19,4 +19,7 @@ internal sealed record RunSetup(
 
     /// <summary>Whether the code runs in a <see cref="PoolDiversion"/>.</summary>
     public required bool DivertsPool { get; init; }
+
+    /// <inheritdoc cref="WorkflowSettings.HoldsOnChangedInput"/>
+    public bool HoldsOnChangedInput { get; init; }
 }

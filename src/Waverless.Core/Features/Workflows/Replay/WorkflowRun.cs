@@ -25,13 +25,25 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
 
     public ReplayCursor Cursor { get; } = new(setup.History, setup.LastStep);
 
-    public Compensations Compensations => field ??= new(Cursor);
+    public Compensations Compensations => field ??= new(Cursor, Claims, Ids);
+
+    public StepClaims Claims => field ??= new(History, Cursor);
+
+    public RunIds Ids => field ??= new(History);
+
+    /// <summary>Whether the step that begins only appends output, which no compensation undoes.</summary>
+    public bool IsBeginningOutput { get; set; }
+
+    /// <summary>Key of the step that has begun last.</summary>
+    public StepKey LastKey { get; private set; }
 
     public InputNotes Notes { get; } = new(setup.History);
 
     public UnreadableEvents Unreadable => field ??= new(History);
 
     public CodeChanges Changes => field ??= new(this);
+
+    public ChangedInputs ChangedInputs => field ??= new(this);
 
     public OpenSteps Open { get; } = new();
 
@@ -125,6 +137,9 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
     public virtual bool HasStepsToStop => Open.Stopping.Count > 0;
 
     protected abstract bool IsCancellationRequested { get; }
+
+    /// <summary>Whether the calling code is declared as clean-up.</summary>
+    protected virtual bool IsInCleanup => false;
 
     /// <summary>The events for which the code has not waited, in the order of their arrival.</summary>
     protected abstract IEnumerable<HistoryItem> KeptEvents { get; }
@@ -231,6 +246,7 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
         // Check the history limits even for recorded steps. If the first run exceeded a limit here, a
         // replay must throw the same exception.
         EnsureWithinLimits();
+        var isWork = !IsBeginningOutput && kind is not (HistoryKind.Change or HistoryKind.Version);
         var item = kind == HistoryKind.Change ? Cursor.Next : Cursor.SkipChanges();
         if (item is null)
         {
@@ -239,6 +255,9 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
                 Name = name,
                 Cleanup = inferred.Cleanup,
                 RefusedBefore = inferred.RefusedBefore,
+                Undoes = isWork ? Compensations.NextUndoes : null,
+                Guids = isWork && History[0].IsScoped && Ids.HasNewGuids ? Ids.Guids : 0,
+                IsInCleanup = kind == HistoryKind.Call && IsInCleanup,
             };
             item = create?.Invoke(item) ?? item;
             Cursor.Append(item);
@@ -250,6 +269,8 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
         }
 
         Cursor.MoveNext();
+        ChangedInputs.CheckIds(item);
+        LastKey = isWork ? Compensations.OnBegun(item) : default;
         return item;
     }
 

@@ -31,13 +31,13 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
 
     public RunScopes Scopes => field ??= new(this);
 
-    public MovedCalls MovedCalls => field ??= new(this);
-
     public override bool IsCancelled => _finishing is not null;
 
     public override IEnumerable<KeyValuePair<string, int>> UnreadCounts => _mailbox?.Counts ?? [];
 
     protected override bool IsCancellationRequested => _isRequested;
+
+    protected override bool IsInCleanup => Scopes.Current.Top != Scopes.Root;
 
     protected override IEnumerable<HistoryItem> KeptEvents => _mailbox?.Unread ?? [];
 
@@ -207,7 +207,7 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
     }
 
     protected override void EnsureWithinLimits() =>
-        Compensations.EnsureWithinLimits(HistoryCapacity.Scoped, Scopes.Current.Top != Scopes.Root);
+        Compensations.EnsureWithinLimits(HistoryCapacity.Scoped, IsInCleanup);
 
     private void EnsureOwnCode()
     {

@@ -68,6 +68,7 @@ internal sealed class StepRunner(
             {
                 Permit = permit,
                 Number = step.Number,
+                Key = step.Key,
                 HistoryCount = run.History.Count,
                 Unsent = UnsentStep.Take(turn.Identity, step.Number),
                 IsAlone =

@@ -38,6 +38,9 @@ internal sealed class StepScope(
     /// <summary>Number of the step. 0 for the workflow's own code.</summary>
     public long Number { get; init; }
 
+    /// <inheritdoc cref="OpenStep.Key"/>
+    public StepKey Key { get; init; }
+
     /// <summary>Length of the history at the start of the attempt. These items no longer change.</summary>
     public int HistoryCount { get; init; }
 

@@ -7,7 +7,10 @@ namespace Waverless.Workflows;
 /// <summary>Replays the history of a workflow without running a step or committing.</summary>
 internal static class DryTurn
 {
-    /// <summary>Responds with the reason why the code cannot continue. Empty if it can.</summary>
+    /// <summary>Media type of a response that describes a changed input, which stops no run.</summary>
+    public const string ChangedInputType = "text/x-changed-input";
+
+    /// <summary>Responds with the reason why the code cannot continue, a changed input, or nothing.</summary>
     public static async ValueTask<InvocationResult> RunAsync(TurnContext turn, WorkflowCode code)
     {
         try
@@ -36,11 +39,17 @@ internal static class DryTurn
             var run = WorkflowRuns.Create(turn, journal, flow, code, inputs: []);
             flow.Turn = new(turn, journal, run) { IsReplaying = true };
             run.Advance();
-            return InvocationResult.Completed(
-                Encoding.UTF8.GetBytes(
-                    run.BlockedReason is { } reason ? journal.Secrets().Mask(reason) : ""
-                )
-            );
+            return run switch
+            {
+                { BlockedReason: { } reason } => InvocationResult.Completed(
+                    Encoding.UTF8.GetBytes(journal.Secrets().Mask(reason))
+                ),
+                { ChangedInputs.Found: [var change, ..] } => InvocationResult.Completed(
+                    Encoding.UTF8.GetBytes(change),
+                    ChangedInputType
+                ),
+                _ => InvocationResult.Completed(),
+            };
         }
         catch (StorageException failure)
         {

@@ -38,6 +38,7 @@ internal sealed class WorkflowLifecycle(
             Published = journal.PublishedBy(run),
             Undone = run.Compensations.Undone,
             RefusedSteps = WorkflowRuns.ReportNotes(turn, journal, run.Notes),
+            ChangedInputs = WorkflowRuns.ReportChanges(turn, journal.Status, run),
         };
         if (!run.HasEnded)
         {
@@ -275,6 +276,7 @@ internal sealed class WorkflowLifecycle(
             Result = null,
             StackTrace = null,
             RefusedSteps = [],
+            ChangedInputs = [],
         };
         journal.IsStatusOutdated = true;
         var cut =
@@ -301,7 +303,8 @@ internal sealed class WorkflowLifecycle(
                 item.Kind == HistoryKind.Raised
                 || (!item.IsStep && steps.Contains(item.Step) && item.Name != HistoryItem.Stopped)
             );
-        history[0] = RetriedStart(history[0]);
+        var renewed = RunIds.RenewedBy([.. history, .. waiting], cut);
+        history[0] = RetriedStart(history[0]) with { Renewed = renewed };
         List<HistoryItem> inputs = [.. later, .. waiting];
         journal.Rewind(cut);
         journal.RemoveRecords();

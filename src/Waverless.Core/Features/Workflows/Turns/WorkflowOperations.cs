@@ -31,6 +31,15 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
     public IServiceProvider? StepServices =>
         run.IsCurrent ? null : StepScope.Of(turn.Function)?.Services;
 
+    /// <inheritdoc cref="WorkflowContext.IdempotencyKey"/>
+    public Guid IdempotencyKey =>
+        !run.IsCurrent && StepScope.Of(turn.Function) is { Number: > 0 } step
+            ? GuidOf(step.Key.ToString())
+            : throw new InvalidOperationException(
+                $"The code of '{turn.Address}' read IdempotencyKey outside of a step. Read it inside the "
+                    + "step, or pass an id from NewGuid to a call."
+            );
+
     /// <summary>Whether the code of a workflow without a tenant has selected a tenant.</summary>
     private bool HasScope =>
         turn.Call.Tenant is null && turn.Host.TenantContext.Baggage.Tenant is not null;
@@ -65,6 +74,14 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         return SHA256.HashData(Encoding.UTF8.GetBytes(seed));
     }
 
+    public Guid GuidOf(string purpose)
+    {
+        var bytes = Seed(purpose).AsSpan(0, 16);
+        bytes[6] = (byte)((bytes[6] & 0x0F) | 0x80);
+        bytes[8] = (byte)((bytes[8] & 0x3F) | 0x80);
+        return new Guid(bytes, bigEndian: true);
+    }
+
     /// <summary>Reports a member that has no effect under the rules with which the run began.</summary>
     public void ReportIneffective(string member, string level)
     {
@@ -89,6 +106,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
             open: item => new OpenStep(item)
             {
                 Code = code,
+                Key = run.LastKey,
                 Declaration = declaration,
                 AttemptsMax = options?.Attempts,
                 Timeout = options?.Timeout,
@@ -379,14 +397,14 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                     Type = batch.Messages[0].Options.OrderingKey,
                     Data = isKept ? payload : default,
                     InputDigest =
-                        isKept || run is not ScopedRun ? null : MovedCalls.DigestOf(payload),
+                        isKept || run is not ScopedRun ? null : ChangedInputs.DigestOf(payload),
                 };
             },
             isAlias: recorded =>
                 turn.Host.Catalog.CurrentOf(TargetOf(recorded))
                 == turn.Host.Catalog.CurrentOf(target)
         );
-        (run as ScopedRun)?.MovedCalls.Check(call.Item, payload, isNew: run.History.Count > known);
+        run.ChangedInputs.Check(call.Item, payload, isNew: run.History.Count > known);
         return call;
     }
 

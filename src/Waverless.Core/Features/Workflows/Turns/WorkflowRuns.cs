@@ -21,6 +21,7 @@ internal static class WorkflowRuns
             IsChild = journal.Status.Parent is not null,
             DefaultLosses = turn.Function.Behaviors.DefaultLosses,
             DivertsPool = turn.Settings.AwaitsLibraries,
+            HoldsOnChangedInput = turn.Settings.HoldsOnChangedInput,
         };
         var items = journal.History is [] ? inputs : journal.History;
         return items.Find(item => item.Kind == HistoryKind.Started) is { IsScoped: false }
@@ -28,6 +29,28 @@ internal static class WorkflowRuns
                 .Host.Catalog.Plugins.Find<IEarlierRuns>()!
                 .Create(setup, flow, code, turn.Call.IsDryRun)
             : new ScopedRun(setup, turn.Settings);
+    }
+
+    /// <summary>Logs newly changed inputs after the turn's commit. Returns all changed inputs.</summary>
+    public static IReadOnlyList<string> ReportChanges(
+        TurnContext turn,
+        Workflow status,
+        WorkflowRun run
+    )
+    {
+        var known = status.ChangedInputs;
+        if (
+            run.ChangedInputs.Found is not [_, ..] found
+            || found.Except(known).ToList() is not [var first, ..] added
+        )
+        {
+            return known;
+        }
+
+        turn.Host.OnCommitted(() =>
+            turn.Host.Reports.LogChangedInput(turn.Address, turn.LocalId, first)
+        );
+        return [.. known.Concat(added).TakeLast(WorkflowLimits.ReportedMax)];
     }
 
     /// <summary>Logs the new notes of a run after the turn's commit. Returns all refused steps.</summary>

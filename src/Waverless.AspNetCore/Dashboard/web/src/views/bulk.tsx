@@ -49,9 +49,12 @@ export function BulkActions(props: { kind: Bulk['kind']; filters: Query; onDone:
   };
   const prepare = async (action: Bulk['action']) => {
     const counted = await post<Bulk>(`search/${kind}/bulk`, { ...filters, action });
-    const text = `${actions[action][1]} Leaving this page pauses the operation.`;
+    const children = counted.leftToAncestors
+      ? ` Child workflows that are left to their ancestors: ${counted.leftToAncestors}.`
+      : '';
+    const text = `${actions[action][1]}${children} Leaving this page pauses the operation.`;
     if (counted.total === 0) {
-      say(`There are no matching ${kind} to ${action}.`);
+      say(`There are no matching ${kind} to ${action}.${children}`);
     } else if (
       await ask({ title: `${titleOf(counted)}?`, text, action: titleOf(counted), danger: true })
     ) {

@@ -12,6 +12,7 @@ import { ask, Dialog } from '../ui/dialog';
 import { attempt } from '../ui/notices';
 import { StackTrace } from '../ui/stack';
 import { Table, type Column } from '../ui/table';
+import { RetrySteps } from './retry';
 
 export const states: Record<Workflow['state'], [tone: Tone, text: string]> = {
   running: ['accent', 'running'],
@@ -98,6 +99,7 @@ export function WorkflowDetail(props: {
               ],
               ['Failing step', data.failingStep],
               ['Refused steps', data.refusedSteps?.join(', ')],
+              ['Changed inputs', data.changedInputs?.join(' ')],
               ['Created', <When time={data.createdAt} />],
               ['Ended', data.endedAt && <When time={data.endedAt} />],
             ]}
@@ -176,6 +178,8 @@ export function WorkflowDetail(props: {
           {retried !== null && (
             <RunAgain
               step={retried}
+              path={path}
+              tenant={tenant}
               input={steps.find((item) => item.kind === 'start')?.input}
               onClose={() => setRetried(null)}
               run={async (input) => {
@@ -223,7 +227,7 @@ const columns = (
       step.endedAt === undefined && !isOver ? (
         <Badge tone={step.error ? 'warning' : 'accent'}>{step.error ? 'retrying' : 'waits'}</Badge>
       ) : (
-        step.error && <Badge tone="error">failed</Badge>
+        step.undone ? <Badge tone="quiet">undone</Badge> : step.error && <Badge tone="error">failed</Badge>
       ),
   },
   { head: 'Time', width: '108px', cell: (step) => <When time={step.endedAt ?? step.startedAt} /> },
@@ -282,6 +286,8 @@ function StepDetail({ step, onRetry }: { step: WorkflowStep; onRetry?: () => voi
 /** Asks for a confirmation, because the effects of the steps happen again. */
 function RunAgain(props: {
   step: number;
+  path: string;
+  tenant: string;
   input: unknown;
   run: (input?: string) => Promise<void>;
   onClose: () => void;
@@ -302,10 +308,8 @@ function RunAgain(props: {
         }}
       >
         <h2>{title}</h2>
-        <p class="muted">
-          {props.step === 0 ? 'All steps run' : 'This step and all later steps run'} again. Their
-          earlier effects are not undone. You can change the input of the workflow:
-        </p>
+        <RetrySteps path={props.path} tenant={props.tenant} step={props.step} />
+        <p class="muted">The retry undoes no earlier effects. You can change the input of the workflow:</p>
         <textarea
           class="field code"
           aria-label="Input of the workflow"

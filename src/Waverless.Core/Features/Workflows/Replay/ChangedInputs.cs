@@ -2,18 +2,34 @@ using System.Security.Cryptography;
 
 namespace Waverless.Workflows;
 
-/// <summary>Stops a run whose code requests a recorded call at a later place than its history.</summary>
+/// <summary>Finds the recorded steps and calls to which changed code passes other values.</summary>
 /// <remarks>
 /// A replay matches calls by position and function, so that their inputs can change. If the code gains a call
 /// in a series, each later call would get the result of its neighbor, and the last one would run twice.
+/// From level 1.3, such a moved call stops the run.
 /// </remarks>
-internal sealed class MovedCalls(WorkflowRun run)
+internal sealed class ChangedInputs(WorkflowRun run)
 {
     // Positions of the recorded calls for which the code has passed another input.
     private Dictionary<(string Function, string Digest), int>? _replaced;
 
+    /// <inheritdoc cref="Workflow.ChangedInputs"/>
+    public string[] Found { get; private set; } = [];
+
     public static string DigestOf(ReadOnlySpan<byte> input) =>
         Convert.ToBase64String(SHA256.HashData(input).AsSpan(0, 18));
+
+    /// <summary>Checks the number of ids that the code has created before the last step.</summary>
+    public void CheckIds(HistoryItem step)
+    {
+        if (step.Guids != 0 && step.Guids != run.Ids.Guids)
+        {
+            Report(
+                step,
+                $"follows {run.Ids.Guids} ids from NewGuid, but has followed {step.Guids}"
+            );
+        }
+    }
 
     /// <summary>Checks the input that the code has passed for a recorded or new call.</summary>
     public void Check(HistoryItem call, ReadOnlySpan<byte> input, bool isNew)
@@ -46,7 +62,29 @@ internal sealed class MovedCalls(WorkflowRun run)
         }
         else if (passed != recorded)
         {
-            (_replaced ??= []).TryAdd((call.Name, recorded), run.Cursor.Position - 1);
+            if (run is ScopedRun)
+            {
+                (_replaced ??= []).TryAdd((call.Name, recorded), run.Cursor.Position - 1);
+            }
+
+            Report(call, "has run with another input than the code passes now");
+        }
+    }
+
+    private void Report(HistoryItem step, string difference)
+    {
+        var text = $"Step {step.Step}, the {step}, {difference}.";
+        if (run.Setup.HoldsOnChangedInput)
+        {
+            run.Block(
+                $"The code no longer matches the history. {text} Keep the old values for running workflows "
+                    + $"with Changed, or retry the workflow from step {step.Step}.",
+                run.Cursor.Position - 1
+            );
+        }
+        else if (Found.Length < WorkflowLimits.ReportedMax)
+        {
+            Found = [.. Found, text];
         }
     }
 }

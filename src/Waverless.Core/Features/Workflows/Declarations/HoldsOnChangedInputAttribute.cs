@@ -1,0 +1,14 @@
+using Waverless.Runtime.Managed;
+
+namespace Waverless.Workflows;
+
+/// <summary>Makes a workflow need attention if changed code passes other values to recorded work.</summary>
+/// <seealso cref="WorkflowFunctionBuilderExtensions.HoldsOnChangedInput"/>
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class HoldsOnChangedInputAttribute
+    : Attribute,
+        IFunctionSetting,
+        IUnconditionalSetting
+{
+    void IFunctionSetting.ApplyTo(SettingTarget target) => target.Function.HoldsOnChangedInput();
+}

@@ -1,0 +1,116 @@
+using Waverless.Invocations;
+
+namespace Waverless.Workflows;
+
+/// <summary>The code that undoes a failed run, and the room that this code has in the history.</summary>
+internal sealed class Compensations(ReplayCursor cursor, StepClaims claims, RunIds ids)
+{
+    /// <summary>Stands for the step of a compensation that has none, so that its keys are renewed.</summary>
+    private const string NoStep = "\nnone";
+
+    private Stack<Compensation>? _pending;
+    private Compensation? _running;
+    private bool _hasBegunStep;
+    private long _undoneFromBytes;
+
+    // The oldest step that has a compensation.
+    private long? _firstUndone;
+
+    /// <summary>Error that triggered the compensations. Null if the code has not failed.</summary>
+    public string? Cause { get; private set; }
+
+    /// <summary>Range of steps that the compensations undo. Null if no compensation has started.</summary>
+    public StepRange? Undone { get; private set; }
+
+    /// <summary>Number of inputs that the code had received when it last added a compensation.</summary>
+    public int InputsAtLastAdd { get; private set; }
+
+    /// <summary>The step that the running compensation undoes. Null if none is running.</summary>
+    public StepKey? UndoneKey => _running?.Key;
+
+    /// <summary>What the next step begins to undo. Null unless it is a compensation's first step.</summary>
+    public Undoing? NextUndoes => _hasBegunStep ? null : _running?.ToUndoing();
+
+    /// <summary>Adds a compensation for some steps. Null for the steps that directly precede it.</summary>
+    public void Add(Func<Task> undo, List<BegunStep>? steps = null)
+    {
+        InputsAtLastAdd = cursor.Inputs;
+        steps ??= claims.TakeRecent();
+        var first = steps is []
+            ? new(claims.Last, ids.KeyOf(NoStep, 0), default)
+            : steps.MinBy(step => step.Number);
+        _firstUndone = Math.Min(_firstUndone ?? long.MaxValue, first.Number);
+        (_pending ??= new()).Push(new(undo, steps, first.Key, ids.TakeGuids()));
+    }
+
+    /// <summary>Adds a step other than output or a marker. Returns its key, if it has effects.</summary>
+    public StepKey OnBegun(HistoryItem item)
+    {
+        _hasBegunStep = true;
+        if (!item.HasEffects)
+        {
+            claims.Add(item.Step);
+            return default;
+        }
+
+        var key = ids.NextKey(_running is null ? item.Name : $"{item.Name}\n{_running.Key}");
+        claims.Add(new BegunStep(item.Step, key, ids.TakeGuids()));
+        return key;
+    }
+
+    /// <summary>Records a failure, and returns the compensations from the newest to the oldest.</summary>
+    public IEnumerable<Func<Task>> Unwind(string error)
+    {
+        Cause = error;
+        Undone = _firstUndone is { } first ? new(first, cursor.LastBegun) : null;
+        _undoneFromBytes = cursor.Bytes;
+        while (_pending is { Count: > 0 })
+        {
+            (_running, _hasBegunStep) = (_pending.Pop(), false);
+            yield return _running.Undo;
+        }
+    }
+
+    /// <summary>Throws if the history has no room for another step.</summary>
+    public void EnsureWithinLimits(HistoryCapacity limits, bool isCleanup = false)
+    {
+        var (stepsMax, bytesMax) =
+            Cause is null && !isCleanup
+                ? (limits.StepsMax, limits.BytesMax)
+                : (
+                    limits.StepsMax + limits.CleanupStepsMax,
+                    Math.Max(_undoneFromBytes, limits.BytesMax) + limits.CleanupBytesMax
+                );
+        if (cursor.Steps >= stepsMax || cursor.Bytes >= bytesMax)
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.TooLarge,
+                $"The workflow has {cursor.Steps} steps and a history of {cursor.Bytes} bytes; it must "
+                    + $"stay below {stepsMax} steps and {bytesMax} bytes. "
+                    + "Call ContinueAsNew to begin a new history."
+            );
+        }
+    }
+
+    /// <param name="Undo">The code.</param>
+    /// <param name="Steps">The steps that the code undoes.</param>
+    /// <param name="Key">Key of the first of them.</param>
+    /// <param name="Guids">The ids that were created between those steps and the compensation.</param>
+    private sealed record Compensation(
+        Func<Task> Undo,
+        List<BegunStep> Steps,
+        StepKey Key,
+        Range Guids
+    )
+    {
+        public Undoing ToUndoing()
+        {
+            var keys = Steps.Select(step => step.Key).DefaultIfEmpty(Key).Select(RunIds.RangeOf);
+            var guids = Steps is [] ? [] : Steps.Select(step => step.Guids).Append(Guids);
+            return new(
+                [.. Steps.Select(step => step.Number)],
+                IdRange.Merge(keys.Concat(guids.Select(RunIds.RangeOfGuids)))
+            );
+        }
+    }
+}

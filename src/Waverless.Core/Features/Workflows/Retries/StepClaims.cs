@@ -1,0 +1,72 @@
+namespace Waverless.Workflows;
+
+/// <summary>Finds the steps that belong to a compensation.</summary>
+internal sealed class StepClaims(List<HistoryItem> history, ReplayCursor cursor)
+{
+    private readonly Dictionary<long, BegunStep> _unclaimed = [];
+    private AsyncLocal<CompensableWork?>? _work;
+
+    // Index of the first history item that no claim has seen and that follows the last step.
+    private int _unseen;
+
+    // Steps that have succeeded together can have as many compensations.
+    private (List<BegunStep> Steps, int Left) _shared;
+
+    /// <summary>Number of the last step, apart from output and markers. 0 if there is none.</summary>
+    public long Last { get; private set; }
+
+    /// <summary>Returns a list that receives the steps of the calling method and its callees.</summary>
+    public List<BegunStep> BeginWork()
+    {
+        _work ??= new();
+        return (_work.Value = new([], _work.Value)).Steps;
+    }
+
+    /// <summary>Adds a pause or a wait, which ends the steps that a claim can take.</summary>
+    public void Add(long number) => (Last, _unseen, _shared) = (number, cursor.Position, default);
+
+    public void Add(BegunStep step)
+    {
+        Add(step.Number);
+        if (_work?.Value is null)
+        {
+            _unclaimed[step.Number] = step;
+        }
+
+        for (var work = _work?.Value; work is not null; work = work.Outer)
+        {
+            work.Steps.Add(step);
+        }
+    }
+
+    /// <summary>Takes the steps that have succeeded since the last one began, or else that step.</summary>
+    public List<BegunStep> TakeRecent()
+    {
+        List<BegunStep> own = [];
+        for (; _unseen < cursor.Position; _unseen++)
+        {
+            var item = history[_unseen];
+            if (item.Kind == HistoryKind.Completed && _unclaimed.Remove(item.Step, out var done))
+            {
+                own.Add(done);
+            }
+        }
+
+        if (own is [] && _unclaimed.Remove(Last, out var last))
+        {
+            own.Add(last);
+        }
+
+        _shared = own is [] && _shared.Left > 0 ? _shared : (own, own.Count);
+        _shared.Left--;
+        return _shared.Steps;
+    }
+
+    private sealed record CompensableWork(List<BegunStep> Steps, CompensableWork? Outer);
+}
+
+/// <summary>A step, call or write that a compensation can undo.</summary>
+/// <param name="Number">Number of the step.</param>
+/// <param name="Key">Its identity across retries.</param>
+/// <param name="Guids">Indexes of the ids that the code has created for it.</param>
+internal readonly record struct BegunStep(long Number, StepKey Key, Range Guids);

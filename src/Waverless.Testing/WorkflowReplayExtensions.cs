@@ -1,0 +1,80 @@
+using System.Text;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Exports;
+using Waverless.Flow;
+using Waverless.Hosting.Health;
+using Waverless.Kv;
+using Waverless.Nodes;
+using Waverless.Workflows;
+
+namespace Waverless.Testing;
+
+/// <summary>Checks new code against the workflows of another host, before it is deployed there.</summary>
+public static class WorkflowReplayExtensions
+{
+    /// <summary>
+    /// Replays the unfinished workflows of an export with this host's code. Runs no step and no function.
+    /// </summary>
+    /// <remarks>The export replaces the app's data, and the app stays paused.</remarks>
+    /// <param name="host">The host with the new code.</param>
+    /// <param name="app">Name of the app.</param>
+    /// <param name="export">An export of the app.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    /// <returns>The number of replayed workflows.</returns>
+    /// <exception cref="FailedEventsException">
+    /// The code cannot continue some workflows, or passes other values to their recorded calls and steps.
+    /// </exception>
+    public static async Task<int> ReplayWorkflowsAsync(
+        this WaverlessTestHost host,
+        string app,
+        Stream export,
+        CancellationToken ct = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(host);
+        await host.Flow.PauseAsync(FlowTarget.ForApp(app), ct);
+        var exports = host.Services.GetRequiredService<IAppExports>();
+        await exports.ImportAsync(app, export, new() { Replace = true }, progress: null, ct);
+
+        var node = host.Services.GetRequiredService<Node>();
+        var layout = node.Catalog.Current.Apps[app].Partitions;
+        var (count, mismatches) = (0, new List<Workflow>());
+        foreach (
+            var home in Enumerable.Range(0, layout.Count).Select(number => layout.IdOf(number))
+        )
+        {
+            foreach (var run in await FindUnfinishedAsync(node, home, ct))
+            {
+                ct.ThrowIfCancellationRequested();
+                count++;
+                var result = await WorkflowReplay.RunAsync(node, host.Time, run, home);
+                if ((result.IsCompleted ? result.Text : result.Error) is { Length: > 0 } reason)
+                {
+                    mismatches.Add(
+                        run with
+                        {
+                            State = WorkflowState.NeedsAttention,
+                            Error = reason,
+                        }
+                    );
+                }
+            }
+        }
+
+        return mismatches is [] ? count : throw new FailedEventsException([], mismatches);
+    }
+
+    private static async Task<IEnumerable<Workflow>> FindUnfinishedAsync(
+        Node node,
+        PartitionId home,
+        CancellationToken ct
+    )
+    {
+        var prefix = Encoding.UTF8.GetBytes(WorkflowKeys.StatusPrefix);
+        var statuses = await new RecordReader(node.Engine, home).ReadRecordsAsync(prefix, ct);
+        return statuses
+            .Select(entry => WorkflowScan.Read(home, entry))
+            .OfType<Workflow>()
+            .Where(run => !run.HasEnded);
+    }
+}

@@ -1,0 +1,131 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Exports;
+using Waverless.Runtime.Managed;
+using Waverless.Workflows;
+
+#pragma warning disable WVL026 // The workflows call methods of the test.
+
+namespace Waverless.Testing.Workflows.Retries;
+
+/// <summary>Code that passes other values to recorded work is noticed.</summary>
+public sealed class ChangedInputTests
+{
+    private const string Id = "one";
+    private const string OtherInput =
+        "Step 1, the call of 'app/upper', has run with another input than the code passes now.";
+    private const string OtherIds =
+        "Step 1, the call of 'app/upper', follows 2 ids from NewGuid, but has followed 1.";
+
+    private int _steps;
+
+    [Theory]
+    [InlineData("1.1", "milk", 1, OtherInput)]
+    [InlineData("1.3", "milk", 1, OtherInput)]
+    [InlineData("1.3", "tea", 2, OtherIds)]
+    [ExpectsLog(LogId.InputChanged)]
+    public async Task The_status_lists_a_change_and_the_run_continues(
+        string level,
+        string item,
+        int ids,
+        string change
+    )
+    {
+        await using var flow = await BeginAsync(level);
+        Assert.Empty((await flow.FindAsync(Id)).ChangedInputs);
+
+        flow.Code = CodeOf(item, ids);
+        await flow.RaiseAsync(Id, "go");
+
+        Assert.Equal("\"TEA\"", await flow.ResultAsync(Id));
+        Assert.Equal([change], (await flow.FindAsync(Id)).ChangedInputs);
+    }
+
+    [Theory]
+    [InlineData("1.1", "milk", 1, OtherInput)]
+    [InlineData("1.3", "milk", 1, OtherInput)]
+    [InlineData("1.3", "tea", 2, OtherIds)]
+    [ExpectsLog(LogId.WorkflowStuck)]
+    public async Task A_declaration_holds_the_run_until_its_retry(
+        string level,
+        string item,
+        int ids,
+        string change
+    )
+    {
+        await using var flow = await BeginAsync(level, f => f.HoldsOnChangedInput());
+        flow.Code = CodeOf(item, ids);
+        await flow.RaiseAsync(Id, "go");
+
+        var held = await flow.FindAsync(Id);
+        Assert.Equal((WorkflowState.NeedsAttention, 0), (held.State, _steps));
+        Assert.Contains(change, held.Error);
+
+        await flow.Workflows.RetryAsync(FlowHost.Function, Id, step: 1);
+        await flow.AdvanceAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal($"\"{item.ToUpperInvariant()}\"", await flow.ResultAsync(Id));
+    }
+
+    [Theory]
+    [InlineData("1.1")]
+    [InlineData("1.3")]
+    public async Task An_export_is_replayed_without_running_a_step(string level)
+    {
+        await using var old = await BeginAsync(level);
+        await old.BeginAsync(id: "two");
+
+        // The export has a message that would continue this workflow.
+        await old.Host.Flow.PauseAsync(Waverless.Flow.FlowTarget.ForApp("app"));
+        await old.RaiseAsync("two", "go");
+        using var export = new MemoryStream();
+        await old.Host.Services.GetRequiredService<IAppExports>().ExportAsync("app", export);
+        await using var next = await FlowHost.StartAsync(
+            CodeOf("tea", 1),
+            waverless => waverless.UseDefaults(level)
+        );
+
+        Assert.Equal(2, await ReplayAsync());
+
+        next.Code = CodeOf("milk", 1);
+        var changed = await Assert.ThrowsAsync<FailedEventsException>(ReplayAsync);
+        Assert.Equal(
+            [(Id, OtherInput), ("two", OtherInput)],
+            changed.Workflows.Select(one => (one.Id, one.Error))
+        );
+
+        next.Code = (_, _) => Task.FromResult("");
+        var mismatched = await Assert.ThrowsAsync<FailedEventsException>(ReplayAsync);
+        Assert.Contains("no longer matches the history at step 1", mismatched.Message);
+
+        next.Code = CodeOf("tea", 1);
+        await next.AdvanceAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(0, _steps);
+
+        Task<int> ReplayAsync() =>
+            next.Host.ReplayWorkflowsAsync("app", new MemoryStream(export.ToArray()));
+    }
+
+    private Func<WorkflowContext, string, Task<string>> CodeOf(string item, int ids) =>
+        async (flow, _) =>
+        {
+            for (var i = 0; i < ids; i++)
+            {
+                flow.NewGuid();
+            }
+
+            var result = await flow.Call<string>("upper", item);
+            await flow.WaitForEvent("go");
+            await flow.Step("count", () => Task.FromResult(++_steps));
+            return result!;
+        };
+
+    private async Task<FlowHost> BeginAsync(string level, Action<FunctionBuilder>? declare = null)
+    {
+        var flow = await FlowHost.StartAsync(
+            CodeOf("tea", 1),
+            waverless => waverless.UseDefaults(level),
+            declare
+        );
+        await flow.BeginAsync(id: Id);
+        return flow;
+    }
+}
