@@ -14,7 +14,8 @@ public sealed class CycleTests
         ["FunctionEndpoint"] = 21,
         ["ScriptContext"] = 22,
         ["DeployedApp"] = 27,
-        ["FunctionContext"] = 27,
+        ["FunctionContext"] = 28,
+        ["FunctionQueue"] = 43,
         ["GuestContext"] = 164,
     };
 

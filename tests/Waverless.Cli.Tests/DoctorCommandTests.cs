@@ -25,6 +25,7 @@ public sealed class DoctorCommandTests(ToolNode node) : IClassFixture<ToolNode>
         var nowhere = node.Tool with { Node = new Uri("http://127.0.0.1:1") };
         var response = await nowhere.RunAsync("doctor");
         Assert.Contains("Port 1 ", response.Out, StringComparison.Ordinal);
+        Assert.NotEqual(0, response.Exit);
     }
 
     [Fact]

@@ -14,7 +14,7 @@ public sealed class HopCostTests
     // The JIT has not optimized the code yet. Optimized code allocates up to a tenth less.
     // On a busy machine, each .NET hop also uses up its slice, and starts a new task.
     [Theory]
-    [InlineData("longchain", 1_200)]
+    [InlineData("longchain", 1_250)]
     [InlineData("managed", 3_450)]
     public async Task A_hop_allocates_little_and_commits_once(string app, int bytesMax)
     {

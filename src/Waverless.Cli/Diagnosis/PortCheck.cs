@@ -14,13 +14,9 @@ internal static class PortCheck
     /// </param>
     public static Finding Run(Uri url, ToolException reason, bool isNamed)
     {
-        var unreachable = new Finding("node", FindingStatus.Problem, reason.Message)
-        {
-            Fix = reason.Hint,
-        };
         if (!url.IsLoopback)
         {
-            return unreachable;
+            return new Finding("node", FindingStatus.Problem, reason.Message) { Fix = reason.Hint };
         }
 
         try
@@ -41,8 +37,9 @@ internal static class PortCheck
             };
         }
 
+        var free = $"Port {url.Port} is free. No node is running there.";
         return isNamed
-            ? unreachable
-            : new("port", FindingStatus.Ok, $"Port {url.Port} is free. No node is running there.");
+            ? new("port", FindingStatus.Problem, free) { Fix = reason.Hint }
+            : new("port", FindingStatus.Ok, free);
     }
 }

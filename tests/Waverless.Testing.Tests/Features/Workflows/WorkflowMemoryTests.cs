@@ -74,7 +74,8 @@ public sealed class WorkflowMemoryTests
         bool isInput
     )
     {
-        const int Count = 12;
+        // More would exceed the payloads that one function may have in running events.
+        const int Count = 4;
         var large = new string('x', 100_000);
         var release = new TaskCompletionSource();
         var (results, entered) = (0, 0);

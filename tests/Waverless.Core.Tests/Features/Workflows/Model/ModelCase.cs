@@ -96,7 +96,8 @@ internal sealed class ModelCase(int seed, Situation? mutation = null)
                 return target.Cancel();
 
             // The results that a draining run receives are stored together, so a crash would repeat them.
-            case 1 when !Runs.Exists(run => run.IsDraining):
+            // Work that two crashes have interrupted would run alone, and delay all other work.
+            case 1 when !Runs.Exists(run => run.IsDraining) && !Covered.Contains(Situation.Crash):
                 Cover(Situation.Crash);
                 return new(MoveKind.Crash, "");
             case < 8:

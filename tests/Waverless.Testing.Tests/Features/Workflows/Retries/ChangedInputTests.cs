@@ -68,6 +68,7 @@ public sealed class ChangedInputTests
     [Theory]
     [InlineData("1.1")]
     [InlineData("1.3")]
+    [ExpectsLog(LogId.ImportPaused)]
     public async Task An_export_is_replayed_without_running_a_step(string level)
     {
         await using var old = await BeginAsync(level);
