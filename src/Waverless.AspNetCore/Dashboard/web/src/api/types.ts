@@ -940,6 +940,8 @@ export interface Workflow {
   waitsFor?: string[];
   unreadEvents?: Record<string, number>;
   refusedSteps?: string[];
+  /** The recorded steps and calls to which changed code passes other values. */
+  changedInputs?: string[];
   /** The oldest step that has failed at least three times, and will be retried. */
   failingStep?: string;
   steps: number;
@@ -965,6 +967,8 @@ export interface WorkflowDetail {
   waitsFor?: string[];
   unreadEvents?: Record<string, number>;
   refusedSteps?: string[];
+  /** The recorded steps and calls to which changed code passes other values. */
+  changedInputs?: string[];
   /** The oldest step that has failed at least three times, and will be retried. */
   failingStep?: string;
   steps: number;
@@ -999,6 +1003,8 @@ export interface WorkflowStep {
   inputBase64?: string;
   result?: unknown;
   resultBase64?: string;
+  /** Whether a compensation has undone the step. Absent if not. */
+  undone?: boolean;
   /** The input as JSON with enums by name. Absent if equal. */
   namedInput?: string;
   /** The result as JSON with enums by name. Absent if equal. */
@@ -1012,6 +1018,26 @@ export interface WorkflowReplyResult {
   reply?: unknown;
   failure?: 'refused' | 'invalid' | 'unanswered';
   error?: string;
+}
+
+/** What a retry of a workflow would do. */
+export interface WorkflowRetryPreview {
+  /** The first step that runs again. Absent if there is none. */
+  step?: number;
+  /** The recorded steps that run again. */
+  steps: RepeatedStep[];
+  /** Why the retry would be refused. */
+  obstacle?: string;
+}
+
+export interface RepeatedStep {
+  step: number;
+  kind: string;
+  name: string;
+  /** Whether a compensation has undone the step, so that it gets new ids. */
+  undone: boolean;
+  /** Whether the step has had its effect. */
+  succeeded: boolean;
 }
 
 /** The progress of an action on the counted matches of a search. */
@@ -1028,6 +1054,8 @@ export interface Bulk {
   failed: number;
   /** Whether all items were changed or skipped, or have failed. */
   complete: boolean;
+  /** Number of further matches that are child workflows and follow an ancestor. */
+  leftToAncestors?: number;
 }
 
 export interface BulkList {

@@ -35,7 +35,7 @@ export function RetrySteps({ path, tenant, step }: { path: string; tenant: strin
     <Table
       caption="Repeated work"
       columns={columns}
-      rows={data?.steps}
+      rows={data?.steps ?? []}
       rowKey={(one) => String(one.step)}
     />
   );

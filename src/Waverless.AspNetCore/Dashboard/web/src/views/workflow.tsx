@@ -226,8 +226,10 @@ const columns = (
     cell: (step) =>
       step.endedAt === undefined && !isOver ? (
         <Badge tone={step.error ? 'warning' : 'accent'}>{step.error ? 'retrying' : 'waits'}</Badge>
+      ) : step.undone ? (
+        <Badge tone="quiet">undone</Badge>
       ) : (
-        step.undone ? <Badge tone="quiet">undone</Badge> : step.error && <Badge tone="error">failed</Badge>
+        step.error && <Badge tone="error">failed</Badge>
       ),
   },
   { head: 'Time', width: '108px', cell: (step) => <When time={step.endedAt ?? step.startedAt} /> },
@@ -309,7 +311,9 @@ function RunAgain(props: {
       >
         <h2>{title}</h2>
         <RetrySteps path={props.path} tenant={props.tenant} step={props.step} />
-        <p class="muted">The retry undoes no earlier effects. You can change the input of the workflow:</p>
+        <p class="muted">
+          The retry undoes no earlier effects. You can change the input of the workflow:
+        </p>
         <textarea
           class="field code"
           aria-label="Input of the workflow"
