@@ -5,7 +5,7 @@ using Microsoft.CodeAnalysis.Text;
 namespace Waverless.CodeFixes;
 
 /// <summary>A file before a fix.</summary>
-/// <remarks>Fixes only insert text, so nested fixes can be combined, and the user's layout stays.</remarks>
+/// <remarks>Fixes edit text, so the user's layout stays. Nested insertions can be combined.</remarks>
 internal sealed class SourceFile(SemanticModel model, CancellationToken ct)
 {
     private const string Namespace = "Waverless.Workflows";
@@ -94,7 +94,7 @@ internal sealed class SourceFile(SemanticModel model, CancellationToken ct)
         + code.SyntaxTree.GetRoot(ct)
             .DescendantTokens(span)
             .Count(one =>
-                one.Text == "Cleanup"
+                one.Text is "Cleanup" or "Compensable"
                 && !IsFromWaverless(code.GetSymbolInfo(one.Parent!, ct).Symbol)
             );
 

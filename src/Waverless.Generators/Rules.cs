@@ -188,10 +188,10 @@ internal static class Rules
         "'{0}' is not recorded and runs again on each replay of the workflow; {1}"
     );
 
-    public static readonly DiagnosticDescriptor ContextInStep = Warning(
+    public static readonly DiagnosticDescriptor MisplacedMember = Warning(
         "WVL027",
-        "A step uses the context of the workflow",
-        "'{0}' in the code of a step {1}"
+        "A member of the workflow's context is used in the wrong place",
+        "'{0}' in the code of {1}"
     );
 
     public static readonly DiagnosticDescriptor StepAssigns = Warning(
@@ -273,6 +273,13 @@ internal static class Rules
         "Parallel branches have steps with the same name",
         "After the fix of a bug, a replay can confuse '{0}' with that of another branch; wrap each branch "
             + "in 'flow.HoldOnBug', or add the item to the name of a step"
+    );
+
+    public static readonly DiagnosticDescriptor LateCompensation = Warning(
+        "WVL045",
+        "A compensation uses the result of an earlier step",
+        "The compensation uses the result of '{0}', but counts as undoing '{1}', the step directly before "
+            + "it; declare the compensation together with its step in '{2}.Compensable'"
     );
 
     public static readonly DiagnosticDescriptor DroppedResult = Warning(

@@ -104,6 +104,8 @@ public sealed class WorkflowAnalyzerTests
         "await flow.Step(id, () => bank.PayAsync($\"{flow.Id} {flow.Now}\", flow.CancellationToken));"
     )]
     [InlineData("flow.OnFailure(() => flow.Step(id, () => bank.PayAsync(id)));")]
+    [InlineData("await flow.Compensable(() => flow.Step(id, Pay), () => flow.Step(id, Pay));")]
+    [InlineData("await flow.Step(id, () => bank.PayAsync($\"{flow.IdempotencyKey}\"));")]
     [InlineData("await Flows.Notify(flow, id).ConfigureAwait(false);")]
     [InlineData("var g = new SemaphoreSlim(1); await g.WaitAsync().ConfigureAwait(false);")]
     [InlineData("_ = Task.WhenEach(flow.Call(id));")]
@@ -298,7 +300,7 @@ public sealed class WorkflowAnalyzerTests
         "try { } catch (OperationCanceledException) { await flow.Call(id); throw; } await flow.Call(id);",
         "rename"
     )]
-    [InlineData("try { await A(); } catch { await A(); throw; }", "OnFailure")]
+    [InlineData("try { await A(); } catch { await A(); throw; }", "Compensable")]
     [InlineData(
         "await flow.Race(async () => { try { } finally { await flow.Sleep(day); } });",
         "around"

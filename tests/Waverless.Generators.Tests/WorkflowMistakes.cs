@@ -110,13 +110,29 @@ public static class WorkflowMistakes
                 "WVL034",
                 "await flow.Race(async () => { try { } finally { await flow.Call(id); } });",
                 "flow.Call(id)",
-                "OnFailure"
+                "Compensable"
             },
             {
                 "WVL034",
                 "try { await flow.Call(id); } finally { await flow.Step(id, Pay); }",
                 "flow.Step(id, Pay)",
-                "OnFailure"
+                "Compensable"
+            },
+            {
+                "WVL045",
+                "var r = await flow.Call(\"pay\"); await flow.Step(\"mail\", Pay); "
+                    + "flow.OnFailure(() => flow.Call(id, r));",
+                "flow.OnFailure(() => flow.Call(id, r))",
+                "result of 'pay', but counts as undoing 'mail', the step directly before it; declare the "
+                    + "compensation together with its step in 'flow.Compensable'"
+            },
+            { "WVL027", "_ = flow.IdempotencyKey;", "flow.IdempotencyKey", "inside the step" },
+            {
+                "WVL032",
+                "try { await flow.Call(id); } catch { } "
+                    + "await flow.Compensable(() => flow.Call(id), () => flow.Call(id));",
+                "catch",
+                "flow.Compensable"
             },
             { "WVL030", "s_runs++;", "s_runs", "flow.Step" },
             {

@@ -22,7 +22,7 @@ internal static class HiddenCancellations
                     && IsFollowed(clause, block, code, isStrict) => Diagnostic.Create(
                 Rules.HiddenCancellation,
                 clause.Syntax.GetFirstToken().GetLocation(),
-                $"catch only 'StepFailedException', rethrow, or clean up in '{flow}.OnFailure'"
+                $"catch only 'StepFailedException', rethrow, or clean up in '{flow}.Compensable'"
             ),
             IAwaitOperation
             {
@@ -108,7 +108,7 @@ internal static class HiddenCancellations
                 || (
                     orSteps
                     && (
-                        one.CallsContext("Step", "Call")
+                        one.CallsContext("Step", "Call", "Compensable")
                         || (one.PassesContext() && !NewWork.BeginsOnlyCleanup(one))
                     )
                 )

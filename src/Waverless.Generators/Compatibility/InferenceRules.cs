@@ -48,15 +48,18 @@ internal sealed class InferenceRules(Compilation compilation, AnalyzerOptions op
         || NewWork.BeginsOnlyCleanup(operation);
 
     private static Diagnostic? CheckWithoutDefaults(IOperation operation, string flow) =>
-        (operation.CallsContext("Step", "Call", "Cleanup") || operation.PassesContext())
+        (
+            operation.CallsContext("Step", "Call", "Cleanup", "Compensable")
+            || operation.PassesContext()
+        )
         && operation.Type.IsAwaitable()
         && CanBeSkipped(operation)
             ? Diagnostic.Create(
                 Rules.SkippedCleanup,
                 operation.Syntax.GetLocation(),
                 "skip this step without the defaults of 1.2; set them (in a library, the build property "
-                    + "WaverlessHostHasDefaults), or run the step after the 'try' block or the race, and in "
-                    + $"'{flow}.OnFailure'"
+                    + "WaverlessHostHasDefaults), or run the step after the 'try' block or the race, and as "
+                    + $"the compensation in '{flow}.Compensable'"
             )
             : null;
 

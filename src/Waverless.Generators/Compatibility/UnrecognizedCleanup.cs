@@ -23,7 +23,7 @@ internal static class UnrecognizedCleanup
                     is { Parent: not IExpressionStatementOperation }
                 && BeginsSteps(operation)
                     ? $"skip clean-up that uses a result in one of several 'catch' blocks; "
-                        + $"move it to '{flow}.OnFailure'"
+                        + $"move it to '{flow}.Compensable'"
                 : operation.Ancestors().Any(IsFinally)
                 && CalleeOf(operation) is { } callee
                 && AwaitsSemaphore(callee, [])
@@ -32,7 +32,7 @@ internal static class UnrecognizedCleanup
                     || callee.OwnOperations().Any(IsWait)
                 )
                     ? "skip this clean-up behind a semaphore; await the semaphore in the block itself, "
-                        + $"or use '{flow}.OnFailure'"
+                        + $"or use '{flow}.Compensable'"
                 : IsAwaitedAfterFinally(operation)
                     ? "skip this step, because it is awaited after its 'finally' block; await it in the block"
                 : null
@@ -45,7 +45,7 @@ internal static class UnrecognizedCleanup
             RethrowingClauseOf(operation)
                     is { ExceptionType.Name: not nameof(OperationCanceledException) }
                 && (IsWait(operation) || BeginsSteps(operation))
-                    ? $"stop a 'catch' block that has begun; move this step to '{flow}.OnFailure'"
+                    ? $"stop a 'catch' block that has begun; move this step to '{flow}.Compensable'"
                 : IsWait(operation)
                 && operation.Ancestors().Any(IsFinally)
                 && operation.ReceiverOfLambda().CallsContext("Race")
@@ -81,6 +81,7 @@ internal static class UnrecognizedCleanup
 
     private static bool BeginsSteps(IOperation call) =>
         NameOf(call) is not null
+        || call.CallsContext("Compensable")
         || call.PassesContext()
         || (CalleeOf(call) is { } callee && CountSteps(callee, []) > 0);
 
@@ -149,7 +150,7 @@ internal static class UnrecognizedCleanup
         {
             return FollowsCatchWithItsName(step)
                 ? "run this step, because a 'catch' block has a step with the same name; rename that step, "
-                    + $"or move it to '{flow}.OnFailure'"
+                    + $"or move it to '{flow}.Compensable'"
                 : null;
         }
 
@@ -186,7 +187,11 @@ internal static class UnrecognizedCleanup
         foreach (var one in code.OwnOperations().Where(one => one.Syntax.SpanStart <= end))
         {
             var steps =
-                one.CallsContext("Step", "Call") || IsWait(one) || one.PassesContext() ? 1 : 0;
+                one.CallsContext("Step", "Call", "Compensable")
+                || IsWait(one)
+                || one.PassesContext()
+                    ? 1
+                    : 0;
             if (CalleeOf(one) is { } callee)
             {
                 if (!known.TryGetValue(callee.Syntax, out var inner))

@@ -10,7 +10,8 @@ internal static class LostSteps
     public static Diagnostic? Check(IOperation operation)
     {
         var isStep = operation.CallsContext("Step");
-        var runsSteps = isStep || operation.PassesContext();
+        var runsSteps =
+            isStep || operation.CallsContext("Compensable") || operation.PassesContext();
         if (runsSteps && IsDiscarded(operation))
         {
             return Diagnostic.Create(Rules.StepNotAwaited, operation.Syntax.GetLocation());
@@ -35,7 +36,7 @@ internal static class LostSteps
     private static IOperation? FindLoopVariable(IInvocationOperation step) =>
         (
             from start in new[] { step, step.ReceiverOfLambda() }
-            where start == step || start.CallsContext("Cleanup")
+            where start == step || start.CallsContext("Cleanup", "Compensable")
             from loop in start.Ancestors().OfType<IForLoopOperation>()
             where
                 !loop

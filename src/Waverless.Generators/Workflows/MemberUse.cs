@@ -49,6 +49,7 @@ internal sealed record MemberUse(
                 or "WaitForEvent"
                 or "TryWaitForEvent"
                 or "Race"
+                or "Compensable"
                 or "StartDetached"
                 or "Write";
 

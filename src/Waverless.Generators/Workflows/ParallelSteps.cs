@@ -37,6 +37,12 @@ internal static class ParallelSteps
         HashSet<(IOperation, bool)> seen
     )
     {
+        // Compensations run one after the other.
+        if (use.Ancestors().Any(Symbols.IsCompensation))
+        {
+            return false;
+        }
+
         var outer = use.Ancestors()
             .FirstOrDefault(one =>
                 one
@@ -47,6 +53,11 @@ internal static class ParallelSteps
                         or IVariableInitializerOperation
                     )
             );
+        if (outer.CallsContext("Compensable"))
+        {
+            return IsInSeries(outer!, hidesBugs, code, seen);
+        }
+
         if (hidesBugs && CollectsTasks(outer, use))
         {
             return true;
@@ -62,10 +73,7 @@ internal static class ParallelSteps
         var isHidden =
             target is IMethodSymbol { IsAsync: true }
             || (hidesBugs && !outer.CallsContext("HoldOnBug"));
-
-        // Compensations run one after the other.
-        return !outer.CallsContext("OnFailure")
-            && seen.Add((use, isHidden))
+        return seen.Add((use, isHidden))
             && code.UsesOf(target).Any(one => IsInSeries(one, isHidden, code, seen));
     }
 

@@ -169,6 +169,11 @@ internal static class Symbols
         && method.ContextRole() is { } role
         && methods.Contains(role);
 
+    /// <summary>Returns whether an operation is the argument that declares a compensation.</summary>
+    public static bool IsCompensation(this IOperation operation) =>
+        operation is IArgumentOperation { Parameter.Name: "undo" }
+        && operation.Parent.CallsContext("OnFailure", "Compensable");
+
     /// <summary>Returns whether an operation calls an asynchronous helper with the context.</summary>
     public static bool PassesContext(this IOperation operation) =>
         operation is IInvocationOperation call

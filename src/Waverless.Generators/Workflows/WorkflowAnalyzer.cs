@@ -18,7 +18,7 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
             Rules.WorkflowThread,
             Rules.WorkflowBlocks,
             Rules.WorkflowEffect,
-            Rules.ContextInStep,
+            Rules.MisplacedMember,
             Rules.StepAssigns,
             Rules.StepNotAwaited,
             Rules.WorkflowStatic,
@@ -30,7 +30,8 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
             Rules.ResumesElsewhere,
             Rules.BareCleanup,
             Rules.CleanupOrRetry,
-            Rules.AmbiguousStep
+            Rules.AmbiguousStep,
+            Rules.LateCompensation
         );
 
     public override void Initialize(AnalysisContext context)
@@ -107,6 +108,8 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
                     ?? UnrecordedEffects.Check(operation, flow, code)
                     ?? LostState.Check(operation, flow)
                     ?? LostSteps.Check(operation)
+                    ?? LateCompensations.Check(operation, flow)
+                    ?? CheckInWorkflow(operation)
                     ?? inference?.Check(operation, flow, code)
             );
         }
@@ -125,6 +128,14 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
             .Concat(scoped.OfType<Diagnostic>());
     }
 
+    private static Diagnostic? CheckInWorkflow(IOperation operation) =>
+        MemberUse.Of(operation) is { } use && use.Member.ContextRole() == "IdempotencyKey"
+            ? use.Report(
+                Rules.MisplacedMember,
+                "the workflow throws an exception; read it inside the step"
+            )
+            : null;
+
     private static Diagnostic? CheckInStep(IOperation operation)
     {
         if (MemberUse.Of(operation) is not { } use || !use.Member.IsContextMember())
@@ -141,6 +152,6 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
                     + "after the step",
             _ => null,
         };
-        return problem is null ? null : use.Report(Rules.ContextInStep, problem);
+        return problem is null ? null : use.Report(Rules.MisplacedMember, $"a step {problem}");
     }
 }

@@ -39,6 +39,10 @@ public sealed class CleanupRuleTests
         "private Task A(WorkflowContext flow, Func<Task> f) => flow.Step('a', async () => { try { }"
             + " finally { await f(); } });"
     )]
+    [InlineData("await flow.Compensable(() => UNDO, async () => { TRY finally { await UNDO; } });")]
+    [InlineData(
+        "await flow.Compensable(undo: B, work: () => UNDO); async Task B() { TRY finally { await UNDO; } }"
+    )]
     public async Task Code_that_loses_no_cleanup_has_no_finding(string code) =>
         Assert.Equal("", await WorkflowProject.Of(code).CheckAsync());
 
@@ -48,6 +52,24 @@ public sealed class CleanupRuleTests
     [InlineData("await flow.Cleanup(() => Task.Delay(1));", "WVL024")]
     [InlineData("ok = flow.Cleanup(() => Ask(flow)).Result;", "WVL025")]
     [InlineData("await flow.Cleanup(Work);", "WVL026")]
+    [InlineData("await flow.Compensable(Work, () => UNDO);", "WVL026")]
+    [InlineData("await flow.Compensable(() => Ask(flow), _ => Task.Delay(1));", "WVL024")]
+    [InlineData("await flow.Step(id, () => flow.Compensable(Work, Work));", "WVL027")]
+    [InlineData(
+        "await flow.Compensable(() => flow.Call($'{flow.IdempotencyKey}'), () => UNDO);",
+        "WVL027"
+    )]
+    [InlineData(
+        "List<Task> all = []; for (var i = 0; i < 2; i++) "
+            + "all.Add(flow.Compensable(() => flow.Step(id, async () => i), _ => UNDO));",
+        "WVL033"
+    )]
+    [InlineData("_ = flow.Compensable(() => UNDO, () => UNDO);", "WVL029")]
+    [InlineData("TRY finally { await flow.Compensable(() => UNDO, () => UNDO); }", "WVL038")]
+    [InlineData(
+        "await flow.Compensable(async () => { TRY finally { await UNDO; } }, () => UNDO);",
+        "WVL038"
+    )]
     [InlineData("await flow.Step(id, () => flow.Cleanup(Work));", "WVL027")]
     [InlineData("await flow.Cleanup(() => flow.Step(id, async () => ok = true));", "WVL028")]
     [InlineData("flow.Cleanup(() => { _ = Ask(flow); });", "WVL029")]

@@ -16,6 +16,10 @@ public sealed class ParallelStepTests
     [InlineData("await flow.HoldOnBug(() => Task.WhenAll(ids.Select(Pay)));" + Branch)]
     [InlineData("List<Task> all = []; foreach (var one in ids) all.Add(Pay(one));" + Branch)]
     [InlineData("var all = new Task[2]; for (var i = 0; i < 2; i++) all[i] = Pay(id);" + Branch)]
+    [InlineData(
+        "await Task.WhenAll(ids.Select(one => flow.Compensable(() => Pay(one), () => UNDO)));"
+            + Branch
+    )]
     public async Task Equal_names_in_branches_that_hide_bugs_are_reported_from_level_13(string code)
     {
         Assert.Equal(Rule, await WorkflowProject.Of(code).CheckAsync());
@@ -38,6 +42,10 @@ public sealed class ParallelStepTests
     [InlineData(
         "await Task.WhenAll(ids.Select(async one => { await flow.Step(one, Work); "
             + "flow.OnFailure(() => flow.Step('refund', Work)); }));"
+    )]
+    [InlineData(
+        "await Task.WhenAll(ids.Select(async one => await flow.Compensable(() => flow.Step(one, Work), "
+            + "() => flow.Step('refund', Work))));"
     )]
     public async Task Steps_that_cannot_shift_have_no_finding(string code) =>
         Assert.Equal("", await WorkflowProject.Of(code).CheckAsync());

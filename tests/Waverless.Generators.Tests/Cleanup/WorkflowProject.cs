@@ -19,6 +19,7 @@ internal sealed class WorkflowProject(string source, BuildProperty? property = n
         global using System.Threading.Tasks;
         global using Microsoft.Extensions.DependencyInjection;
         global using Waverless.Hosting;
+        global using Waverless.Outputs;
         global using static Flows;
         global using WorkflowContext = Waverless.Workflows.WorkflowContext;
         using Waverless.Workflows;
@@ -104,11 +105,18 @@ internal sealed class WorkflowProject(string source, BuildProperty? property = n
                 );
         }
 
-        foreach (var change in action is null ? [] : await action.GetOperationsAsync(default))
-        {
-            _document = ((ApplyChangesOperation)change).ChangedSolution.GetDocument(_document.Id)!;
-            _findings = null;
-        }
+        await ApplyAsync(action);
+    }
+
+    /// <summary>Applies the fix for a late compensation. Returns false if no fix is offered.</summary>
+    public async Task<bool> TryFixCompensationAsync()
+    {
+        var actions = new List<CodeAction>();
+        await new CompensationFixProvider().RegisterCodeFixesAsync(
+            new(_document, (await FindAsync()).Single(), (one, _) => actions.Add(one), default)
+        );
+        await ApplyAsync(actions.SingleOrDefault());
+        return actions.Count > 0;
     }
 
     public override Task<IEnumerable<Diagnostic>> GetDocumentDiagnosticsAsync(
@@ -125,6 +133,15 @@ internal sealed class WorkflowProject(string source, BuildProperty? property = n
         Project project,
         CancellationToken cancellationToken
     ) => (_findings ??= await FindAsync()).Where(one => one.Severity == DiagnosticSeverity.Error);
+
+    private async Task ApplyAsync(CodeAction? action)
+    {
+        foreach (var change in action is null ? [] : await action.GetOperationsAsync(default))
+        {
+            _document = ((ApplyChangesOperation)change).ChangedSolution.GetDocument(_document.Id)!;
+            _findings = null;
+        }
+    }
 
     // An editor offers fixes only for findings that the analysis of a single file returns.
     private async Task<IEnumerable<Diagnostic>> FindAsync()

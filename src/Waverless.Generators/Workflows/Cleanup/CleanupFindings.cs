@@ -6,6 +6,7 @@ internal static class CleanupFindings
 {
     public const string BareCleanup = "WVL038";
     public const string CleanupOrRetry = "WVL039";
+    public const string LateCompensation = "WVL045";
 
     /// <summary>Property of a handler that also catches failures, so that a filter can keep these.</summary>
     public const string CatchesFailures = nameof(CatchesFailures);

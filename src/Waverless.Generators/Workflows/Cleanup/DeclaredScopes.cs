@@ -7,15 +7,16 @@ namespace Waverless.Generators.Workflows;
 internal static class DeclaredScopes
 {
     /// <summary>Returns whether the innermost scope always comes from one of the named methods.</summary>
+    /// <remarks>The name <c>OnFailure</c> stands for all compensations.</remarks>
     public static bool RunsOnlyIn(IOperation operation, WorkflowCode code, params string[] methods)
     {
         var scopes = ScopesOf(code.FunctionOf(operation), code, new(SymbolEqualityComparer.Default))
             .ToList();
-        return scopes.Count > 0 && scopes.TrueForAll(scope => scope.CallsContext(methods));
+        return scopes.Count > 0 && scopes.TrueForAll(methods.Contains);
     }
 
     /// <summary>Returns the scopes of a function or delegate variable. Null for unknown callers.</summary>
-    private static IEnumerable<IOperation?> ScopesOf(
+    private static IEnumerable<string?> ScopesOf(
         ISymbol target,
         WorkflowCode code,
         HashSet<ISymbol> seen
@@ -33,14 +34,20 @@ internal static class DeclaredScopes
                 is not (Accessibility.Private or Accessibility.NotApplicable)
             ? [null]
             : uses.SelectMany(use =>
-                use.Ancestors().FirstOrDefault(OpensScope) is { } scope
+                use.Ancestors().Select(ScopeOf).OfType<string>().FirstOrDefault() is { } scope
                     ? [scope]
                     : ScopesOf(VariableOf(use) ?? code.FunctionOf(use), code, seen)
             );
     }
 
-    private static bool OpensScope(IOperation call) =>
-        call.CallsContext("Cleanup", "OnFailure", "Race");
+    private static string? ScopeOf(IOperation operation) =>
+        operation switch
+        {
+            _ when operation.IsCompensation() => "OnFailure",
+            IInvocationOperation call when call.CallsContext("Cleanup", "Race") =>
+                call.TargetMethod.ContextRole(),
+            _ => null,
+        };
 
     private static ILocalSymbol? VariableOf(IOperation use) =>
         use.Parent
