@@ -53,9 +53,10 @@ internal static class ParallelSteps
                         or IVariableInitializerOperation
                     )
             );
+        // Compensable is an asynchronous method, so its task hides a bug in the work.
         if (outer.CallsContext("Compensable"))
         {
-            return IsInSeries(outer!, hidesBugs, code, seen);
+            return IsInSeries(outer!, hidesBugs: true, code, seen);
         }
 
         if (hidesBugs && CollectsTasks(outer, use))

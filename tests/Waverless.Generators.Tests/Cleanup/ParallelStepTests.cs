@@ -20,6 +20,9 @@ public sealed class ParallelStepTests
         "await Task.WhenAll(ids.Select(one => flow.Compensable(() => Pay(one), () => UNDO)));"
             + Branch
     )]
+    [InlineData(
+        "await Task.WhenAll(ids.Select(one => flow.Compensable(() => flow.Step('pay', Work), () => UNDO)));"
+    )]
     public async Task Equal_names_in_branches_that_hide_bugs_are_reported_from_level_13(string code)
     {
         Assert.Equal(Rule, await WorkflowProject.Of(code).CheckAsync());
