@@ -278,8 +278,8 @@ internal static class Rules
     public static readonly DiagnosticDescriptor LateCompensation = Warning(
         "WVL045",
         "A compensation uses the result of an earlier step",
-        "The compensation uses the result of '{0}', but counts as undoing '{1}', the step directly before "
-            + "it; declare the compensation together with its step in '{2}.Compensable'"
+        "The compensation uses the result of '{0}', but does not count as undoing it, because '{1}' lies in "
+            + "between; declare the compensation with its step in '{2}.Compensable'"
     );
 
     public static readonly DiagnosticDescriptor DroppedResult = Warning(

@@ -123,8 +123,8 @@ public static class WorkflowMistakes
                 "var r = await flow.Call(\"pay\"); await flow.Step(\"mail\", Pay); "
                     + "flow.OnFailure(() => flow.Call(id, r));",
                 "flow.OnFailure(() => flow.Call(id, r))",
-                "result of 'pay', but counts as undoing 'mail', the step directly before it; declare the "
-                    + "compensation together with its step in 'flow.Compensable'"
+                "result of 'pay', but does not count as undoing it, because 'mail' lies in between; declare "
+                    + "the compensation with its step in 'flow.Compensable'"
             },
             { "WVL027", "_ = flow.IdempotencyKey;", "flow.IdempotencyKey", "inside the step" },
             {

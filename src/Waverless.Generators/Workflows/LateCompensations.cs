@@ -32,7 +32,7 @@ internal sealed class LateCompensations
         if (
             _steps is not [.., var last]
             || used.Exists(one => EndOf(one) > last.Syntax.SpanStart)
-            || used.FindLast(one => !HasCompensation(one)) is not { } earlier
+            || used.FindLast(one => !IsWait(one) && !HasCompensation(one)) is not { } earlier
         )
         {
             return null;
@@ -113,7 +113,7 @@ internal sealed class LateCompensations
             && body.Descendants().Any(one => Compensates(one, seen))
         );
 
-    /// <summary>Returns whether code runs a step, a call or a write. Waits do not count.</summary>
+    /// <summary>Returns whether code runs a step, a call, a write or a wait.</summary>
     private static bool IsStep(IOperation operation) =>
         operation switch
         {
@@ -121,15 +121,13 @@ internal sealed class LateCompensations
                 NewWork.RunnerOf(lambda) is not null
                 || lambda.Body.ReceiverOfLambda().CallsContext("Race", "Cleanup", "HoldOnBug")
             ) && lambda.Body.OwnOperations().Any(IsStep),
-            IInvocationOperation call when call.TargetMethod.IsContextMember() => call.CallsContext(
-                "Step",
-                "Call",
-                "Write",
-                "StartDetached",
-                "Compensable"
-            ),
-            _ => NewWork.Begins(operation, orDelegates: false),
+            _ => !operation.CallsContext("Race") && NewWork.Begins(operation, orDelegates: false),
         };
+
+    private static bool IsWait(IOperation step) =>
+        step is IAnonymousFunctionOperation lambda
+            ? lambda.Body.OwnOperations().Where(IsStep).All(IsWait)
+            : step.CallsContext("Sleep", "SleepUntil", "WaitForEvent", "TryWaitForEvent");
 
     /// <summary>Returns false for later code, other branches, and blocks that end with a jump.</summary>
     private static bool CanPrecede(IOperation operation, IOperation undo)

@@ -7,11 +7,13 @@ public sealed class LateCompensationTests
     [FullRunTheory]
     [InlineData("PAY REFUND MAIL")]
     [InlineData("PAY await flow.AppendOutput(id); await flow.AppendJsonOutput(1); REFUND")]
-    [InlineData(
-        "PAY ok = flow.Changed(id); flow.Version(2); await flow.Sleep(TimeSpan.Zero); REFUND"
-    )]
+    [InlineData("PAY ok = flow.Changed(id); flow.Version(2); REFUND")]
     [InlineData("PAY MAIL flow.OnFailure(() => UNDO);")]
     [InlineData("PAY REFUND MAIL REFUND")]
+    [InlineData("var paid = await flow.WaitForEvent<int>(id); MAIL REFUND")]
+    [InlineData(
+        "var paid = await flow.RaceForResult(() => flow.WaitForEvent<int>(id)); MAIL REFUND"
+    )]
     [InlineData("var paid = await flow.Compensable(() => Ask(flow), _ => UNDO); MAIL REFUND")]
     [InlineData(
         "var paid = await A(); MAIL REFUND async Task<int> A() { PAY REFUND return paid; }"
@@ -36,6 +38,7 @@ public sealed class LateCompensationTests
 
     [FullRunTheory]
     [InlineData("PAY MAIL REFUND", "FIXED MAIL ")]
+    [InlineData("PAY await flow.WaitForEvent(id); REFUND", "FIXED await flow.WaitForEvent(id); ")]
     [InlineData("PAY flow.Audit(); REFUND", "FIXED flow.Audit(); ")]
     [InlineData("PAY\n  MAIL\n  REFUND\n  MAIL", "FIXED\n  MAIL\n  MAIL")]
     [InlineData("PAY MAIL // Why\n  REFUND // How\n", "FIXED MAIL // Why\n   // How\n")]
