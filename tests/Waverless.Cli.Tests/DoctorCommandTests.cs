@@ -23,9 +23,8 @@ public sealed class DoctorCommandTests(ToolNode node) : IClassFixture<ToolNode>
     public async Task Doctor_reports_the_port_when_no_node_is_listening()
     {
         var nowhere = node.Tool with { Node = new Uri("http://127.0.0.1:1") };
-        var response = await nowhere.RunAsync("doctor");
+        var response = (await nowhere.RunAsync("doctor")).Ends(ExitCode.Failed);
         Assert.Contains("Port 1 ", response.Out, StringComparison.Ordinal);
-        Assert.NotEqual(0, response.Exit);
     }
 
     [Fact]

@@ -90,6 +90,24 @@ public sealed class EventCommandTests(ToolNode node) : IClassFixture<ToolNode>
     }
 
     [Fact]
+    public async Task A_dry_run_shows_the_steps_of_a_retry_and_changes_nothing()
+    {
+        const string Approve = "shop/approve";
+        var workflows = node.Services.GetRequiredService<IWorkflows>();
+        var id = await workflows.StartAsync(Approve, "rice");
+        await workflows.RaiseEventAsync(Approve, id, "decision", "yes");
+        var ended = await workflows.WaitAsync(Approve, id);
+        string[] line = ["workflows", "retry", Approve, id, "--dry-run"];
+
+        var shown = await node.Tool.RunAsync([.. line, "--step", "0"]);
+        var refused = await node.Tool.RunAsync(line);
+
+        Assert.Matches("1 +wait +decision +succeeded, not undone", shown.Ends(ExitCode.Ok).Out);
+        Assert.Contains("has not failed", refused.Ends(ExitCode.Failed).Error);
+        Assert.Equal(ended!.EndedAt, (await workflows.FindAsync(Approve, id))!.EndedAt);
+    }
+
+    [Fact]
     public async Task Mistakes_in_commands_do_not_change_a_workflow()
     {
         async Task<string> RejectedAsync(params string[] line) =>

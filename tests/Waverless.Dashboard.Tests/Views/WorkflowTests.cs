@@ -30,6 +30,7 @@ public sealed class WorkflowTests(Site site)
         await tab.SeeAsync("tea: yes");
         await tab.Button("Run again from this step").ClickAsync();
         await tab.SeeAsync("Run again from step 1?");
+        await tab.SeeAsync("not undone");
         await tab.AssertAccessibleAsync();
         await tab.Field("Input of the workflow").FillAsync("\"milk\"");
         await tab.Answer("Run again").ClickAsync();

@@ -55,6 +55,23 @@ public sealed class BulkActionTests : IAsyncDisposable
         Assert.Contains($"bulk/{counted.Id}/run", $"{await SendAsync("GET", "audit")}");
     }
 
+    [Theory]
+    [InlineData("""{"tags":["customer:7"]}""", 400)]
+    [InlineData("tag=a", 400)]
+    [InlineData("{ }", 200)]
+    public async Task A_filter_in_the_body_is_refused(string body, int status)
+    {
+        await StartAsync();
+        using var content = new StringContent(body);
+
+        using var response = await _node.Client.PostAsync(
+            Root + "search/jobs/bulk?action=cancel",
+            content
+        );
+
+        Assert.Equal(status, (int)response.StatusCode);
+    }
+
     [Fact]
     public async Task A_job_that_was_counted_as_waiting_and_has_started_is_skipped()
     {

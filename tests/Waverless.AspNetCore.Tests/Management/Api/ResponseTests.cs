@@ -179,6 +179,8 @@ public sealed class ResponseTests
             Assert.False(changed.GetProperty("accepted").GetBoolean());
         }
 
+        var preview = await GetAsync(client, "workflows/shop/approve/one/retry?step=0");
+        Assert.Equal("decision", preview.GetProperty("steps")[0].GetProperty("name").GetString());
         var again = await CallAsync(client, "POST", $"{Path}/one/retry?step=0");
         Assert.True(again.GetProperty("accepted").GetBoolean());
 

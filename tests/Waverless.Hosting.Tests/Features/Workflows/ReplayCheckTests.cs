@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Waverless.Hosting.Health;
 using Waverless.Hosting.Support;
 using Waverless.Workflows;
@@ -11,6 +12,7 @@ public sealed class ReplayCheckTests : IDisposable
     private readonly TempFolder _folder = new();
     private int _replays;
     private int _steps;
+    private int _ids;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -40,6 +42,27 @@ public sealed class ReplayCheckTests : IDisposable
             (await node.Node.Workflows.FindAsync("app/b", "0", Ct))!.State
         );
         Assert.Equal((1, 0), (_replays, _steps));
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.InputChanged)]
+    public async Task A_changed_input_is_logged_once_for_each_function()
+    {
+        _ids = 1;
+        await WriteAsync(2);
+        _ids = 2;
+        await using var node = await StartAsync("b", "pay");
+
+        await Eventually.HoldsAsync(() =>
+            _replays == 2 && node.Log.Of(LogLevel.Warning).Count() >= 2
+        );
+
+        Assert.Collection(
+            node.Log.Of(LogLevel.Warning).OrderBy(line => line.Contains("app/b")),
+            line => Assert.Matches("app/a .*step 'pay', follows 2 ids", line),
+            line => Assert.Matches("app/b .*step 'pay', follows 2 ids", line)
+        );
+        Assert.Empty(node.Node.Health.Failing);
     }
 
     [FullRunFact]
@@ -103,6 +126,7 @@ public sealed class ReplayCheckTests : IDisposable
         TestNode.StartAsync(waverless =>
             waverless
                 .Configure(options => options.DataFolder = _folder["data"])
+                .Configure(options => options.Defaults = _ids > 0 ? "1.3" : options.Defaults)
                 .Configure(options => options.Compatibility.StrictReplay = isStrict)
                 .AddWorkflow<string>("app/a", (flow, _) => RunAsync(flow, "pay"))
                 .AddWorkflow<string>(
@@ -116,6 +140,11 @@ public sealed class ReplayCheckTests : IDisposable
     {
         Interlocked.Add(ref _replays, flow.Id == "0" ? 0 : 1);
         _ = flow.Services.GetRequiredService<TimeProvider>();
+        for (var i = 0; i < _ids; i++)
+        {
+            flow.NewGuid();
+        }
+
         await flow.Step(step, () => Task.FromResult(Interlocked.Increment(ref _steps)));
         await flow.WaitForEvent($"{flow.NewGuid()}");
     }
