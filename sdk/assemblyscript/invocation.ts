@@ -121,7 +121,7 @@ export function reportProgress(value: f64, message: string = ""): void {
   must(raw.jobProgress(value, text, text.byteLength));
 }
 
-/** Appends a text to the output of a job. Has no effect outside a job. */
+/** Appends a text to the output of the job or the calling workflow, if there is one. */
 export function appendOutput(item: string): void {
   const text = String.UTF8.encode(item, false, String.UTF8.ErrorMode.ERROR);
   must(raw.jobOutput(text, text.byteLength));

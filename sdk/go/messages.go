@@ -88,7 +88,7 @@ func (b *Batch) EnqueueJob(function string, payload []byte, options *JobOptions)
 // ReportProgress reports progress from 0 to 1. It has no effect outside a job.
 func ReportProgress(value float64, text string) error { return check(rawJobProgress(value, text)) }
 
-// AppendOutput appends a text to the output of a job. It has no effect outside a job.
+// AppendOutput appends a text to the output of the job or the calling workflow, if there is one.
 func AppendOutput(text string) error { return check(rawJobOutput(text)) }
 
 // Misfire selects which of the missed occurrences of a timer run.

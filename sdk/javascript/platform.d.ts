@@ -273,7 +273,7 @@ export interface Platform extends Writes {
   secret(name: string): string;
   /** Reports progress from 0 to 1. Has no effect outside a job. */
   reportProgress(value: number, text?: string): void;
-  /** Appends a text to the output of a job. Has no effect outside a job. */
+  /** Appends a text to the output of the job or the calling workflow, if there is one. */
   appendOutput(text: string): void;
   /** Ends the invocation with an error and discards its transaction, even inside `try`. */
   fail(error: unknown): never;

@@ -45,7 +45,7 @@ public sealed class ScriptContext
     public void ReportProgress(double value, string? text = null) =>
         new Operation("progress").With("value", value).With("text", text).Ask();
 
-    /// <summary>Appends a text to the output of a job. Has no effect outside a job.</summary>
+    /// <summary>Appends a text to the output of the job or the calling workflow, if there is one.</summary>
     public void AppendOutput(string text) => new Operation("output").With("text", text).Ask();
 
     /// <summary>Sends a message to a function of this app, or to <c>app/function</c>.</summary>

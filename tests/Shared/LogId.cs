@@ -93,6 +93,7 @@ internal static class LogId
     public const int InputChanged = 1906;
     public const int CleanupInferred = 1920;
     public const int EndlessTrial = 1921;
+    public const int CallOutputDropped = 1930;
     public const int DiskFull = 2000;
     public const int DiskFailed = 2002;
     public const int HistoryUnusable = 2003;

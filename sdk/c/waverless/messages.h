@@ -86,7 +86,7 @@ WV_CHECKED wv_status wv_report_progress(double value, wv_bytes text) {
   return wv_raw_job_progress(value, WV_IN_(text));
 }
 
-// Appends a text to the output of a job. Has no effect outside a job.
+// Appends a text to the output of the job or the calling workflow, if there is one.
 WV_CHECKED wv_status wv_append_output(wv_bytes text) { return wv_raw_job_output(WV_IN_(text)); }
 
 // ---- Timers --------------------------------------------------------------------------------

@@ -284,7 +284,7 @@ public sealed class FunctionCall
     public void ReportProgress(double value, string text = "") =>
         _requests.ReportProgress(value, text);
 
-    /// <summary>Appends a text to the output of a job. Has no effect outside a job.</summary>
+    /// <summary>Appends a text to the output of the job or the calling workflow, if there is one.</summary>
     /// <param name="text">The item. More than 64 KiB fail the attempt.</param>
     public void AppendOutput(string text) => _requests.AppendOutput(text);
 

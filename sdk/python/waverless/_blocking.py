@@ -114,7 +114,7 @@ class BlockingCall(CallFacts):
         self._loop.call_soon_threadsafe(self._call.report_progress, value, text)
 
     def append_output(self, text: str) -> None:
-        """Appends a text to the output of a job. Has no effect outside a job."""
+        """Appends a text to the output of the job or the calling workflow, if there is one."""
 
         # The caller must receive the error of an item that cannot be sent.
         async def append() -> None:

@@ -169,7 +169,7 @@ class Call(CallFacts):
             self._node.log(self._id, text, logging.INFO, progress)
 
     def append_output(self, text: str) -> None:
-        """Appends a text to the output of a job. Has no effect outside a job."""
+        """Appends a text to the output of the job or the calling workflow, if there is one."""
         text.encode()  # Raises for a surrogate, which the codec would replace.
         if not self.has_ended:
             self._node.append_output(self._id, text)

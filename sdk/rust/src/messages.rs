@@ -109,7 +109,7 @@ pub fn report_progress(value: f64, text: &str) -> Result {
     done(import!(job_progress(value, [text])))
 }
 
-/// Appends a text to the output of a job. Has no effect outside a job.
+/// Appends a text to the output of the job or the calling workflow, if there is one.
 pub fn append_output(text: &str) -> Result {
     done(import!(job_output([text])))
 }

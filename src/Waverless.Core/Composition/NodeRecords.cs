@@ -35,9 +35,12 @@ internal static class NodeRecords
             new OutputLeases(writes.Commits, writes.Jobs),
             new OutputWriters(
                 writes.Jobs,
+                events.Retries,
                 new(parts.Meters, parts.Labels),
+                parts.Loggers.CreateLogger("Waverless.Workflows"),
                 parts.Settings.Memory.OutputBytes
             ),
+            new OutputQuotas(hasCustomEngine: node.LocalEngine.As<IRepartitionable>() is null),
             new OutputChanges(parts.Engine, node.Tasks),
             new SearchKind(),
             new BulkKind(),

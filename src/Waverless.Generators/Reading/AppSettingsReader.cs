@@ -18,7 +18,8 @@ internal static class AppSettingsReader
                 .Select(one =>
                     one.Key switch
                     {
-                        "Partitions" or "Scheduler" => $".{one.Key}({CodeOf(one.Value)})",
+                        "Partitions" or "Scheduler" or "OutputQuota" =>
+                            $".{one.Key}({CodeOf(one.Value)})",
                         "Concurrency" or "Queue" =>
                             $".Defaults(static f => f.{one.Key}({CodeOf(one.Value)}))",
                         _ => "",

@@ -19,7 +19,7 @@ interface ScriptServices {
   secret(name: string): string;
   /** Reports the progress of a job, from 0 to 1. */
   progress(value: number, text?: string): void;
-  /** Appends a text to the output of a job. Has no effect outside a job. */
+  /** Appends a text to the output of the job or the calling workflow, if there is one. */
   appendOutput(text: string): void;
   /** Calls a function, and returns its result. */
   call<T = any>(

@@ -33,6 +33,9 @@ internal sealed class CommitCheck(
     /// <summary>Whether the last checked commit must keep to the quotas of tenants.</summary>
     public bool HasTenantQuota { get; private set; }
 
+    /// <summary>Whether the last checked commit must keep to a quota for system records.</summary>
+    public bool HasRecordQuota { get; private set; }
+
     /// <summary>Bytes of the last commit's quota, also if the quota was waived.</summary>
     public long QuotaBytes
     {
@@ -82,6 +85,7 @@ internal sealed class CommitCheck(
         DeferredMax = null;
         TouchesCounted = false;
         HasTenantQuota = false;
+        HasRecordQuota = false;
         var reader = commit.Read();
         while (reader.TryRead(out var o))
         {
@@ -140,12 +144,14 @@ internal sealed class CommitCheck(
         Quota = Quota is null ? null : new Usage(long.MaxValue, long.MaxValue);
         DeferredMax = null;
         HasTenantQuota = false;
+        HasRecordQuota = false;
     }
 
     /// <summary>Stores the quota or limits that an operation specifies, for later checks.</summary>
     private void Capture(in CommitOperation o)
     {
         HasTenantQuota |= o.Tag == CommitTag.TenantQuota;
+        HasRecordQuota |= o.Tag == CommitTag.RecordQuota;
         if (o.Tag == CommitTag.Quota)
         {
             Quota = QuotaOf(o);

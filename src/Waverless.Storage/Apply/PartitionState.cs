@@ -47,6 +47,9 @@ internal sealed class PartitionState
     /// <summary>Usage by tenant. Null until the first commit with a tenant's quota.</summary>
     public TenantMeter? Tenants { get; set; }
 
+    /// <summary>Usage by prefix. Null until the first commit with a quota for system records.</summary>
+    public RecordMeter? Records { get; set; }
+
     /// <summary>Number of timers, delayed messages and idempotency keys.</summary>
     public DeferredCounts Deferred { get; set; }
 

@@ -42,6 +42,7 @@ public sealed class AppSettingsTests
         ("header route", nameof(FunctionBuilder.PartitionBy), nameof(PartitionByAttribute)),
         ("quota bytes", nameof(AppBuilder.Quota), nameof(FunctionsAttribute.QuotaBytes)),
         ("keys", nameof(AppBuilder.Quota), nameof(FunctionsAttribute.QuotaKeys)),
+        ("output", nameof(AppBuilder.OutputQuota), nameof(FunctionsAttribute.OutputQuota)),
         ("scheduler", nameof(AppBuilder.Scheduler), nameof(FunctionsAttribute.Scheduler)),
         ("affinity tags nodes", nameof(FunctionBuilder.Affinity), nameof(AffinityAttribute)),
         ("limits timeout", nameof(FunctionBuilder.Timeout), nameof(FunctionAttribute.TimeoutMs)),
@@ -128,7 +129,10 @@ public sealed class AppSettingsTests
     {
         var declared = PackageOf(w => w.AddTunedFunctions());
         var built = PackageOf(w =>
-            w.ConfigureApp("tuned", app => app.Partitions(8).Quota(8000, 80).Scheduler("hash"))
+            w.ConfigureApp(
+                    "tuned",
+                    app => app.Partitions(8).Quota(8000, 80).OutputQuota(800).Scheduler("hash")
+                )
                 .AddFunction("tuned/one", () => { }, f => f.Idempotent())
                 .AddFunction(
                     "tuned/two",
@@ -151,6 +155,7 @@ public sealed class AppSettingsTests
                 is {
                     Partitions: 8,
                     Quota: { Bytes: 8000, Keys: 80 },
+                    OutputQuota: 800,
                     Scheduler: "hash",
                     Limits.Concurrency: 9
                 }
@@ -185,6 +190,7 @@ public sealed class AppSettingsTests
             With(f => f.PartitionBy("t").Reads("k_{}_{t}")),
             With(app: app => app.Partitions(64)),
             With(app: app => app.Quota(keys: 1)),
+            With(app: app => app.OutputQuota(1)),
             With(app: app => app.Scheduler("hash")),
         ];
 
@@ -204,6 +210,7 @@ public sealed class AppSettingsTests
             app => app.Partitions(257),
             app => app.Partitions(2).Partitions(3),
             app => app.Quota(-1),
+            app => app.OutputQuota(-1),
             app => app.Scheduler("a b"),
             app => app.Defaults(f => f.RequireAuthorization()),
             app => app.Defaults(f => f.Affinity([], 1, [1])),

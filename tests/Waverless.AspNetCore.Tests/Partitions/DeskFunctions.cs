@@ -95,6 +95,7 @@ internal sealed partial class DeskClient;
     Partitions = 8,
     QuotaBytes = 8000,
     QuotaKeys = 80,
+    OutputQuota = 800,
     Scheduler = "hash",
     Concurrency = 9
 )]

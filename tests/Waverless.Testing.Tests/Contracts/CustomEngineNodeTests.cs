@@ -39,6 +39,21 @@ public sealed class CustomEngineNodeTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    public async Task A_custom_engine_refuses_a_quota_for_output()
+    {
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() =>
+            StartAsync(
+                false,
+                w =>
+                    w.AddFunction("limited/work", () => { }, f => f.OnMessage())
+                        .ConfigureApp("limited", app => app.OutputQuota(1))
+            )
+        );
+
+        Assert.Contains("A quota for output needs a built-in storage engine", failure.Message);
+    }
+
+    [Fact]
     public async Task A_custom_engine_refuses_the_quotas_of_tenants()
     {
         var failure = await Assert.ThrowsAnyAsync<Exception>(() =>

@@ -239,7 +239,7 @@ public interface FunctionContext {
     default void reportProgress(double value, String text) {}
 
     /**
-     * Appends a text to the output of a job. Has no effect outside a job.
+     * Appends a text to the output of the job or the calling workflow, if there is one.
      *
      * @param text the item; more than 64 KiB fail the attempt
      */

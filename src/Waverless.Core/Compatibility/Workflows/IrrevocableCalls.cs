@@ -25,7 +25,8 @@ internal sealed class IrrevocableCalls(IOutcomeOwner calls) : IOutcomeOwner
         FunctionAddress function
     ) => default;
 
-    public void Retry(in EventChange change, EventRecord record, long dueMs) { }
+    public void Retry(in EventChange change, EventRecord record, long dueMs) =>
+        calls.Retry(change, record, dueMs);
 
     public void Bury(in EventChange change, DeadLetter letter) => calls.Bury(change, letter);
 

@@ -36,6 +36,10 @@ public sealed class FunctionsAttribute(string app) : Attribute
     /// <value>Default: the node's setting.</value>
     public long QuotaKeys { get; set; }
 
+    /// <summary>Maximum size in bytes of the stored output of the app's jobs and workflows.</summary>
+    /// <value>Default: unlimited.</value>
+    public long OutputQuota { get; set; }
+
     /// <summary>Name of the scheduler that selects the nodes for the app's functions.</summary>
     /// <value>Default: the cluster's scheduler.</value>
     public string? Scheduler { get; set; }

@@ -10,6 +10,7 @@ public sealed class AppBuilder
 {
     private int? _partitions;
     private AppQuota? _quota;
+    private long? _outputQuota;
     private string? _scheduler;
     private FunctionDefaults? _defaults;
 
@@ -34,6 +35,14 @@ public sealed class AppBuilder
         bytes < 0 || keys < 0
             ? throw Invalid("Its quota is negative; expected at least 0.")
             : Set(ref _quota, new AppQuota { Bytes = bytes, Keys = keys }, "quota");
+
+    /// <summary>Sets the quota for the stored output of the app's jobs and workflows.</summary>
+    /// <remarks>It is divided like <see cref="Quota"/>, but counted separately. Default: unlimited.</remarks>
+    /// <param name="bytes">Maximum size of the output's records.</param>
+    public AppBuilder OutputQuota(long bytes) =>
+        bytes < 0
+            ? throw Invalid("Its output quota is negative; expected at least 0.")
+            : Set(ref _outputQuota, bytes, "output quota");
 
     /// <summary>Sets the scheduler that selects the nodes for the app's functions.</summary>
     /// <param name="name">Name of the scheduler. Default: the cluster's scheduler.</param>
@@ -68,6 +77,7 @@ public sealed class AppBuilder
         {
             Partitions = _partitions ?? app.Partitions,
             Quota = _quota,
+            OutputQuota = _outputQuota,
             Scheduler = _scheduler,
             Limits = _defaults?.SharedLimits ?? app.Limits,
         };

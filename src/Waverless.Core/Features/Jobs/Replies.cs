@@ -28,13 +28,32 @@ internal static class Replies
         ReadOnlyMemory<byte> result,
         EventRecord cause,
         long nowMs
+    ) =>
+        caller.Send(
+            commit,
+            from,
+            EventHeaders.ForReply(hasSucceeded, caller.Step, type),
+            result,
+            cause,
+            nowMs
+        );
+
+    /// <summary>Adds a message for the waiting workflow to a commit that changes the call.</summary>
+    public static void Send(
+        this ReplyAddress caller,
+        Commit commit,
+        PartitionId from,
+        byte[] header,
+        ReadOnlyMemory<byte> payload,
+        EventRecord cause,
+        long nowMs
     )
     {
         var record = new EventRecord
         {
             Kind = EventKind.Message,
-            Key = EventHeaders.ForReply(hasSucceeded, caller.Step, type),
-            Payload = result,
+            Key = header,
+            Payload = payload,
             OrderingKey = Encoding.UTF8.GetBytes(caller.Id),
             PartitionKey = EventHeaders.ScopeOf(caller.Id),
             // A call and its reply do not increase the cascade depth, so that a workflow can make any

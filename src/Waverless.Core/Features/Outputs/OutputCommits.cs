@@ -10,6 +10,7 @@ namespace Waverless.Outputs;
 internal sealed class OutputCommits(
     InvocationRun run,
     JobRuns jobs,
+    string appName,
     OutputAddress address,
     long step,
     ulong writer
@@ -22,6 +23,10 @@ internal sealed class OutputCommits(
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(10);
 
     private uint _stored;
+
+    /// <summary>Repeats a request while the output's partition is unavailable.</summary>
+    public static Poll RetriesOf(JobRuns jobs) =>
+        new(jobs.Tasks.Delays, Delays) { Timeout = RetryTimeout };
 
     /// <summary>Stores a chunk. A chunk without texts resets the items of this attempt.</summary>
     /// <exception cref="InvocationRefusedException">The chunk may not be stored.</exception>
@@ -37,18 +42,16 @@ internal sealed class OutputCommits(
             );
         }
 
-        var result = await new Poll(jobs.Tasks.Delays, Delays)
-        {
-            Timeout = RetryTimeout,
-        }.RepeatAsync(
-            () => TryAppendAsync(texts, bytes),
-            one =>
-                one
-                    is not (
-                        { Status: CommitStatus.Unknown }
-                        or { Rejection: CommitRejection.Unavailable }
-                    )
-        );
+        var result = await RetriesOf(jobs)
+            .RepeatAsync(
+                () => TryAppendAsync(texts, bytes),
+                one =>
+                    one
+                        is not (
+                            { Status: CommitStatus.Unknown }
+                            or { Rejection: CommitRejection.Unavailable }
+                        )
+            );
         if (!result.IsCommitted)
         {
             throw CommitFailures.ToException(
@@ -102,8 +105,10 @@ internal sealed class OutputCommits(
             throw OutputWriter.Ended(run.Call);
         }
 
+        var isOwnApp = appName == run.Call.Address.App;
         var app =
-            run.Commits.Catalog.Apps.GetValueOrDefault(run.Call.Address.App) ?? run.Function.App;
+            run.Commits.Catalog.Apps.GetValueOrDefault(appName)
+            ?? (isOwnApp ? run.Function.App : throw OutputWriter.Ended(run.Call));
         var store = new RecordReader(run.Commits.Engine, address.HomeIn(app.Partitions));
         var head = await store.ReadEntryAsync(address.Head);
         var (total, count) = Decode(head);
@@ -166,7 +171,29 @@ internal sealed class OutputCommits(
             (long)jobs.Records.Retention.TotalMilliseconds,
             KeyArea.System
         );
-        run.RequireOpen(commit);
+        if (!discards)
+        {
+            OutputQuotas.AddTo(commit, app, address);
+        }
+
+        if (isOwnApp)
+        {
+            run.RequireOpen(commit);
+        }
+        else if (
+            run.Commits.SystemCommits.Guard(
+                commit,
+                run.Commits.Catalog,
+                appName,
+                address.Tenant,
+                began: run.Commits.Lockouts.Version
+            ) is
+            { } closed
+        )
+        {
+            return closed;
+        }
+
         return await run.Commits.CommitQuietlyAsync(store.Home, commit, CancellationToken.None);
     }
 

@@ -5,11 +5,13 @@ using Waverless.Invocations;
 namespace Waverless.Outputs;
 
 /// <summary>Buffers the items of one attempt. Items that arrive during a commit share the next one.</summary>
-/// <remarks>Thread-safe. A failure ends the writer, because a later item would follow a gap.</remarks>
+/// <remarks>
+/// Thread-safe. A failure ends the writer, because a later item would follow a gap. It also fails the
+/// attempt, unless the output belongs to a calling workflow.
+/// </remarks>
 internal sealed class OutputWriter(
     InvocationRun run,
-    OutputCommits commits,
-    Func<string, string> withoutSecrets,
+    IOutputTarget target,
     BackgroundTasks tasks,
     OutputMetrics metrics,
     OutputBacklog backlog
@@ -22,7 +24,7 @@ internal sealed class OutputWriter(
     private const int ItemOverheadBytes = 32;
 
     private readonly Lock _lock = new();
-    private readonly Queue<(string Text, int Bytes)> _waiting = new();
+    private readonly Queue<(OutputText Item, int Bytes)> _waiting = new();
     private TaskCompletionSource? _writing;
     private InvocationRefusedException? _failure;
     private long _bytes;
@@ -42,17 +44,18 @@ internal sealed class OutputWriter(
             $"This attempt of '{call.Address}' has ended or was replaced, and can append no more output."
         );
 
-    public void Append(OutputText item)
+    /// <summary>Returns false if the item of a called function is dropped.</summary>
+    public bool Append(OutputText item)
     {
         WaitForRoom();
-        var text = item.Mask(run.Function.Sensitive, withoutSecrets);
-        var length = Encoding.UTF8.GetByteCount(text);
+        item = target.Prepare(item);
+        var length = Encoding.UTF8.GetByteCount(item.Text);
         var bytes = length + ItemOverheadBytes;
         lock (_lock)
         {
             if (_isClosed)
             {
-                throw Ended(run.Call);
+                return target is CallOutput ? false : throw Ended(run.Call);
             }
 
             _failure ??= Counted(
@@ -68,21 +71,24 @@ internal sealed class OutputWriter(
             );
             if (_failure is not null)
             {
-                throw new InvocationRefusedException(_failure.Status, _failure.Message);
+                return target is CallOutput
+                    ? false
+                    : throw new InvocationRefusedException(_failure.Status, _failure.Message);
             }
 
-            _waiting.Enqueue((text, bytes));
+            _waiting.Enqueue((item, bytes));
             _waitingBytes += bytes;
             backlog.Add(bytes);
             if (_writing is not null)
             {
-                return;
+                return true;
             }
 
             _writing = new();
         }
 
         tasks.Start(WriteAsync);
+        return true;
     }
 
     public async ValueTask<InvocationRefusedException?> CloseAsync()
@@ -94,14 +100,23 @@ internal sealed class OutputWriter(
         }
 
         await (writing ?? Task.CompletedTask);
+        if (_failure is not null && target is CallOutput call)
+        {
+            call.ReportDropped(_failure.Message);
+            return null;
+        }
+
         return _failure;
     }
+
+    public ValueTask OnFailedAsync(in InvocationResult failure) =>
+        target is CallOutput call && call.IsRetriedAfter(failure) ? DiscardAsync() : default;
 
     public async ValueTask DiscardAsync()
     {
         try
         {
-            await commits.AppendAsync([], 0);
+            await target.AppendAsync([], 0);
         }
         catch (Exception)
         {
@@ -128,7 +143,7 @@ internal sealed class OutputWriter(
     {
         if (failure is { Status: InvocationStatus.TooLarge })
         {
-            metrics.RecordOverflow(run.Call.Address.App);
+            metrics.RecordOverflow(target.App);
         }
 
         return failure;
@@ -137,12 +152,12 @@ internal sealed class OutputWriter(
     private async Task WriteAsync()
     {
         var writing = _writing!;
-        while (Take() is ([_, ..] texts, var bytes))
+        while (Take() is ([_, ..] items, var bytes))
         {
             try
             {
-                await commits.AppendAsync(texts, bytes);
-                metrics.RecordStored(run.Call.Address.App, bytes);
+                await target.AppendAsync(items, bytes);
+                metrics.RecordStored(target.App, bytes);
                 _ = run.TryHold(-bytes);
             }
             catch (Exception failure)
@@ -151,6 +166,7 @@ internal sealed class OutputWriter(
                 {
                     _waiting.Clear();
                     backlog.Add(-_waitingBytes);
+                    _ = run.TryHold(-(bytes + (int)_waitingBytes));
                     _waitingBytes = 0;
                     _failure ??=
                         Counted(failure as InvocationRefusedException)
@@ -167,21 +183,21 @@ internal sealed class OutputWriter(
         writing.SetResult();
     }
 
-    private (List<string> Texts, int Bytes) Take()
+    private (List<OutputText> Items, int Bytes) Take()
     {
-        var (texts, bytes) = (new List<string>(), 0);
+        var (items, bytes) = (new List<OutputText>(), 0);
         lock (_lock)
         {
-            while (bytes < ItemBytesMax && _waiting.TryDequeue(out var item))
+            while (bytes < ItemBytesMax && _waiting.TryDequeue(out var next))
             {
-                texts.Add(item.Text);
-                bytes += item.Bytes;
+                items.Add(next.Item);
+                bytes += next.Bytes;
             }
 
             _waitingBytes -= bytes;
-            _writing = texts is [] ? null : _writing;
+            _writing = items is [] ? null : _writing;
         }
 
-        return (texts, bytes);
+        return (items, bytes);
     }
 }

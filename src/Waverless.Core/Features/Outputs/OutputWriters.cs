@@ -1,4 +1,6 @@
+using Microsoft.Extensions.Logging;
 using Waverless.Apps;
+using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Workflows;
@@ -6,11 +8,17 @@ using Waverless.Workflows;
 namespace Waverless.Outputs;
 
 /// <summary>Gives an attempt its writer at the first item.</summary>
-internal sealed class OutputWriters(JobRuns jobs, OutputMetrics metrics, long bytesMax) : IPlugin
+internal sealed class OutputWriters(
+    JobRuns jobs,
+    RetryPolicy retries,
+    OutputMetrics metrics,
+    ILogger logger,
+    long bytesMax
+) : IPlugin
 {
     private readonly OutputBacklog _backlog = new(bytesMax);
 
-    /// <summary>Returns null unless the invocation runs a job.</summary>
+    /// <summary>Returns null unless the invocation runs a job or the call of a workflow.</summary>
     public static OutputWriter? Of(IInvocationHost host)
     {
         if (host is not InvocationHost { Run: { Call.Replay: null } run })
@@ -30,9 +38,17 @@ internal sealed class OutputWriters(JobRuns jobs, OutputMetrics metrics, long by
             );
         }
 
-        if (JobTag.Of(run.Call.Event) is not { Caller: null } job)
+        if (JobTag.Of(run.Call.Event) is not { } job)
         {
             return null;
+        }
+
+        if (job.Caller is { } caller)
+        {
+            // A batch can contain the calls of several workflows.
+            return run.HasEnded || run.Call.Batch is not null
+                ? null
+                : run.Attach(In(run).Create(run, caller));
         }
 
         if (run.HasEnded)
@@ -90,16 +106,24 @@ internal sealed class OutputWriters(JobRuns jobs, OutputMetrics metrics, long by
         Func<string, string> withoutSecrets
     )
     {
-        writer ??= Convert.ToUInt64(jobs.Records.NewKey()[^16..], 16);
-        return new(
+        var commits = new OutputCommits(
             run,
-            new(run, jobs, address, step, writer.Value),
-            withoutSecrets,
-            jobs.Tasks,
-            metrics,
-            _backlog
+            jobs,
+            run.Call.Address.App,
+            address,
+            step,
+            writer ?? NewWriter()
         );
+        return Create(run, new OwnOutput(run, commits, withoutSecrets));
     }
+
+    private OutputWriter Create(InvocationRun run, ReplyAddress caller) =>
+        Create(run, new CallOutput(run, jobs, caller, NewWriter(), retries, logger));
+
+    private OutputWriter Create(InvocationRun run, IOutputTarget target) =>
+        new(run, target, jobs.Tasks, metrics, _backlog);
+
+    private ulong NewWriter() => Convert.ToUInt64(jobs.Records.NewKey()[^16..], 16);
 }
 
 /// <summary>Counts the memory of the items that a node has not stored yet. Thread-safe.</summary>

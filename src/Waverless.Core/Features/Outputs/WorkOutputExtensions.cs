@@ -11,13 +11,16 @@ namespace Waverless.Outputs;
 /// <remarks>
 /// An item has at most 64 KiB, and an output 16 MiB. Sensitive values are masked. If an item cannot be
 /// stored, the attempt fails, even if its code catches the <see cref="InvocationRefusedException"/>.
+/// A function that a workflow calls appends to the workflow's output, and drops such items with a warning.
 /// </remarks>
 public static class WorkOutputExtensions
 {
     /// <summary>
     /// Appends a text that readers receive before the function commits. Does not wait for the store.
     /// </summary>
-    /// <returns>False if the invocation does not run a job, and therefore has no output.</returns>
+    /// <returns>
+    /// False if the invocation is neither a job nor the call of a workflow, or if the item is dropped.
+    /// </returns>
     /// <exception cref="ArgumentException">The text contains half of a surrogate pair.</exception>
     public static bool AppendOutput(this FunctionContext context, string text) =>
         Append(context, OutputText.Of(text));
@@ -70,12 +73,8 @@ public static class WorkOutputExtensions
         return host is IOutputGate gate ? gate.Append(text) : Append(host, OutputText.Of(text));
     }
 
-    private static bool Append(IInvocationHost host, OutputText item)
-    {
-        var writer = OutputWriters.Of(host);
-        writer?.Append(item);
-        return writer is not null;
-    }
+    private static bool Append(IInvocationHost host, OutputText item) =>
+        OutputWriters.Of(host)?.Append(item) == true;
 
     private static bool Append(FunctionContext context, OutputText item)
     {

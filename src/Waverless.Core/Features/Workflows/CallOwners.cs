@@ -41,8 +41,29 @@ internal sealed class CallOwners(CommitPipeline commits, JobRecords records) : I
         return null;
     }
 
-    public void Retry(in EventChange change, EventRecord record, long dueMs) =>
-        records.Rules.EndAttempt(change.Commit, change.Event.Job!.Caller!, record);
+    public void Retry(in EventChange change, EventRecord record, long dueMs)
+    {
+        var caller = change.Event.Job!.Caller!;
+        records.Rules.EndAttempt(change.Commit, caller, record);
+
+        // A throttled call is stored again with the same number of failed attempts.
+        if (
+            commits.Behaviors.ReportFailedWorkflows
+            && record.Attempt == OpenSteps.FailingErrorsMin
+            && record.Attempt > change.Event.Record.Attempt
+        )
+        {
+            var header = FailingCalls.MessageOf(caller.Step).Encode();
+            caller.Send(
+                change.Commit,
+                change.Lane.Partition.Id,
+                header,
+                default,
+                record,
+                commits.NowMs
+            );
+        }
+    }
 
     public void Bury(in EventChange change, DeadLetter letter)
     {

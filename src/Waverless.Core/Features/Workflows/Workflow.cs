@@ -164,8 +164,11 @@ public sealed record Workflow
     /// <summary>Whether a cancellation or termination came too late to change the outcome.</summary>
     internal bool HasLateStop { get; init; }
 
-    /// <summary>Name of the oldest open step that keeps failing. Null if there is none.</summary>
+    /// <summary>Name of an open step or call that keeps failing. Null if there is none.</summary>
     internal string? FailingStep { get; init; }
+
+    /// <summary>Ranges in which all open calls keep failing, in order. Null if there are none.</summary>
+    internal StepRange[]? FailingCalls { get; init; }
 
     /// <summary>Whether the event that began the run is a dead letter. A retry adds no second one.</summary>
     internal bool HasDeadEvent { get; init; }

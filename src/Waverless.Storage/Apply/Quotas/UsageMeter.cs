@@ -23,6 +23,7 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
 
     private Usage _change;
     private TenantMeter? _tenants;
+    private RecordMeter? _records;
 
     /// <summary>
     /// Measures how a commit changes the storage usage, and checks the result against the quota.
@@ -40,11 +41,21 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
             return decision;
         }
 
+        if (check.HasRecordQuota && CountRecords(state, commit, groupIsEmpty) is { } uncounted)
+        {
+            return uncounted;
+        }
+
         _change = default;
+        _records = state.Records;
+        _records?.Begin();
         _tenants = state.Tenants;
         _tenants?.Begin(commit);
         var quota = check.Quota;
-        if (commit.MutationCount == 0 || (quota is null && state.Usage is null && _tenants is null))
+        if (
+            commit.MutationCount == 0
+            || (quota is null && state.Usage is null && _tenants is null && _records is null)
+        )
         {
             return null;
         }
@@ -60,6 +71,11 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
         }
 
         Measure(commit);
+        if (check.HasRecordQuota && _records!.Check(commit) is { } excess)
+        {
+            return excess;
+        }
+
         if (quota is { } allowed)
         {
             return CheckQuota(state.Usage!.Value, allowed);
@@ -72,6 +88,7 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
     public void Apply(PartitionState state, RecordBatch batch)
     {
         _tenants?.Apply();
+        _records?.Apply();
         if (state.Usage is not { } usage || _change == default)
         {
             return;
@@ -128,6 +145,36 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
         return null;
     }
 
+    /// <summary>Counts the stored records of each prefix that a commit limits for the first time.</summary>
+    private ApplyDecision? CountRecords(PartitionState state, Commit commit, bool groupIsEmpty)
+    {
+        var records = state.Records ??= new();
+        for (var reader = commit.Read(); reader.TryRead(out var o); )
+        {
+            if (o.Tag != CommitTag.RecordQuota || records.HasCounted(o.Key))
+            {
+                continue;
+            }
+
+            if (!o.Key.EndsWith((byte)'/'))
+            {
+                return ApplyDecision.Reject(
+                    CommitRejection.Malformed,
+                    "commit: the prefix of a quota does not end with a slash"
+                );
+            }
+
+            if (!groupIsEmpty)
+            {
+                return new ApplyDecision(ApplyOutcome.WriteGroupFirst, default);
+            }
+
+            records.Count(keyspace, keys, o.Key);
+        }
+
+        return null;
+    }
+
     private void Measure(Commit commit)
     {
         var reader = commit.Read();
@@ -167,8 +214,9 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
         }
     }
 
-    private static bool IsCounted(in CommitOperation o) =>
-        o.Tag.IsMutation() && StorageRules.CountsTowardQuota(o.Area, o.Key);
+    private bool IsCounted(in CommitOperation o) =>
+        o.Tag.IsMutation()
+        && (StorageRules.CountsTowardQuota(o.Area, o.Key) || _records?.Covers(o.Key) == true);
 
     /// <summary>
     /// Returns the length of a key's value after an operation. -1 if the key is deleted, null if
@@ -200,6 +248,12 @@ internal sealed class UsageMeter(IKeyspace keyspace, PartitionKeys keys, OldValu
     {
         var before = old.TryGet(area, key, out var found) ? key.Length + found.ValueBytes : 0;
         var after = left < 0 ? 0 : key.Length + left;
+        if (!StorageRules.CountsTowardQuota(area, key))
+        {
+            _records!.Add(key, after - before);
+            return;
+        }
+
         var counted = area == KeyArea.Data ? (after > 0 ? 1 : 0) - (before > 0 ? 1 : 0) : 0;
         var change = new Usage(counted, after - before);
         _change += change;

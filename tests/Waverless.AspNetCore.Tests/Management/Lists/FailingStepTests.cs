@@ -2,6 +2,8 @@ using System.Text.Json.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Hosts;
 using Waverless.Hosting.Views;
+using Waverless.Outputs;
+using Waverless.Runtime;
 using Waverless.Workflows;
 
 namespace Waverless.AspNetCore.Management;
@@ -75,6 +77,60 @@ public sealed class FailingStepTests : IDisposable
 
         await Eventually.HoldsAsync(async () => await FindAlertAsync(cluster.Clients[1]) is null);
         _proceed.Release();
+    }
+
+    [FullRunFact]
+    [ExpectsLog(Faults.Functions)]
+    public async Task Every_node_shows_a_failing_call_and_its_output_while_a_step_runs()
+    {
+        var shipped = new TaskCompletionSource();
+        await using var cluster = await WebCluster.StartAsync(
+            2,
+            w =>
+                w.UseDefaults("1.3")
+                    .AddFunction(
+                        "bank/charge",
+                        (FunctionContext call, CancellationToken ct) =>
+                        {
+                            call.AppendOutput($"{call.Attempt}");
+                            return ChargeAsync(ct);
+                        },
+                        f => f.OnMessage().Retry(9, TimeSpan.FromMilliseconds(1))
+                    )
+                    .AddWorkflow(
+                        "shop/pay",
+                        (WorkflowContext flow, string _) =>
+                            Task.WhenAll(
+                                flow.Call("bank/charge"),
+                                flow.Step("ship", ct => shipped.Task.WaitAsync(ct))
+                            ),
+                        f => f.Timeout(TimeSpan.FromMinutes(5))
+                    )
+        );
+        var services = cluster.ServicesOf(1);
+        var id = await services.GetRequiredService<IWorkflows>().StartAsync("shop/pay", "");
+
+        _proceed.Release();
+        foreach (var client in cluster.Clients)
+        {
+            var alert = await Eventually.ReadAsync(
+                () => FindAlertAsync(client),
+                found => found is not null
+            );
+            Assert.Contains($"'bank/charge' in '{id}'", $"{alert!["text"]}");
+        }
+
+        _proceed.Release();
+        await Eventually.HoldsAsync(async () => await FindAlertAsync(cluster.Clients[1]) is null);
+        shipped.SetResult();
+        var items = services
+            .GetRequiredService<IWorkOutputs>()
+            .OfWorkflow("shop/pay", id)
+            .FollowAsync();
+        Assert.Equal(
+            ["1", "", "2", "", "3", "", "4", "succeeded"],
+            await items.Select(item => item.Text).ToListAsync()
+        );
     }
 
     private static async Task<bool> IsCountedAsync(WebCluster cluster, int node) =>

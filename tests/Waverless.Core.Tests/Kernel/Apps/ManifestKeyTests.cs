@@ -141,6 +141,7 @@ public sealed class ManifestKeyTests
         ["Limits.body"] = "fns: {f: {limits: {«body: 1MiB»}}}",
         ["Quota.bytes"] = "fns: {f: }\nquota: {«bytes: 1MiB»}",
         ["Quota.keys"] = "fns: {f: }\nquota: {«keys: 1»}",
+        ["Quota.output"] = "fns: {f: }\nquota: {«output: 1MiB»}",
         ["Timer.every"] = "fns: {f: {«timer: {every: 1s}»}}",
         ["Timer.cron"] = "fns: {f: {«timer: {cron: 0 3 * * *}»}}",
         ["Timer.zone"] = "fns: {f: {timer: {cron: 0 3 * * *«, zone: Europe/Berlin»}}}",

@@ -291,7 +291,7 @@ public sealed class WorkflowOutputTests : OutputHost
     }
 
     [Fact]
-    public async Task A_function_has_an_output_only_while_it_runs_as_a_job()
+    public async Task A_function_has_an_output_only_while_it_runs_as_a_job_or_for_a_workflow()
     {
         var accepted = new List<bool>();
         await StartAsync(w =>
@@ -312,9 +312,9 @@ public sealed class WorkflowOutputTests : OutputHost
         await Host.Invoke("app/work", ct: Ct);
         var id = await Flows.StartAsync("app/flow", 1, ct: Ct);
 
-        Assert.Equal("succeeded", await ReadAsync(Outputs.OfWorkflow("app/flow", id)));
+        Assert.Equal("a succeeded", await ReadAsync(Outputs.OfWorkflow("app/flow", id)));
         Assert.Equal("a succeeded", await ReadAsync(await RunJobAsync()));
-        Assert.Equal([false, false, true], accepted);
+        Assert.Equal([false, true, true], accepted);
     }
 
     private async Task TerminateAsync(string id)

@@ -92,6 +92,7 @@ internal static class WorkflowJson
             }
 
             WriteRanges(json, "revoked", workflow.Revoked);
+            WriteRanges(json, "failingCalls", workflow.FailingCalls);
             WriteRanges(json, "rewound", workflow.Rewound);
             if (workflow.EarlierCalls is not [])
             {
@@ -140,6 +141,7 @@ internal static class WorkflowJson
                     ? new StepRange(first.GetInt64(), json.GetProperty("undoneLast").GetInt64())
                     : null,
                 Revoked = Ranges(json, "revoked"),
+                FailingCalls = Ranges(json, "failingCalls"),
                 Rewound = Ranges(json, "rewound"),
                 EarlierCalls = json.TryGetProperty("calls", out var calls)
                     ? [.. calls.EnumerateArray().Chunk(3).Select(CallOf)]

@@ -3,8 +3,8 @@ namespace Waverless.Workflows;
 /// <summary>The steps of a run that have begun and not ended.</summary>
 internal sealed class OpenSteps
 {
-    /// <summary>Number of errors from which a step counts as failing.</summary>
-    private const int FailingErrorsMin = 3;
+    /// <summary>Number of errors from which a step or call counts as failing.</summary>
+    public const int FailingErrorsMin = 3;
 
     private static readonly Comparer<OpenStep> ByDueTime = Comparer<OpenStep>.Create(
         (one, other) => (one.DueMs, one.Number).CompareTo((other.DueMs, other.Number))

@@ -412,6 +412,12 @@ internal sealed class StepLoop(
                     waiting.Position.Revision
                 );
             }
+            else if (FailingCalls.StepOf(message) is { } failing)
+            {
+                FailingCalls.Add(journal, failing);
+                progress.Complete(waiting);
+                journal.MustSave = true;
+            }
             else if (InputOf(message, waiting.Record) is { } item)
             {
                 await progress.AcceptAsync(item, waiting);

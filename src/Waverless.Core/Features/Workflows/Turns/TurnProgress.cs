@@ -282,7 +282,7 @@ internal sealed class TurnProgress(
     /// <param name="step">The step whose writes are part of the commit. Null for none.</param>
     public async ValueTask CheckpointAsync(StepScope? step = null)
     {
-        if (journal.IsStatusOutdated || journal.Status.FailingStep != run.Open.FailingName)
+        if (journal.IsStatusOutdated || journal.Status.FailingStep != journal.FailingStepOf(run))
         {
             journal.PutUnfinished(run);
         }

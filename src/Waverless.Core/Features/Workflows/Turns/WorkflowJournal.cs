@@ -100,6 +100,9 @@ internal sealed class WorkflowJournal(
     public void CountUnread(WorkflowRun run) =>
         Status = Status with { Published = PublishedBy(run), UnreadEvents = UnreadOf(run) };
 
+    public string? FailingStepOf(WorkflowRun run) =>
+        run.Open.FailingName ?? FailingCalls.FindName(this, run);
+
     public void PutUnfinished(WorkflowRun run) =>
         Put(
             Status with
@@ -109,7 +112,7 @@ internal sealed class WorkflowJournal(
                     : WorkflowState.NeedsAttention,
                 Error = run.BlockedReason,
                 Published = PublishedBy(run),
-                FailingStep = run.Open.FailingName,
+                FailingStep = FailingStepOf(run),
                 UnreadEvents = UnreadOf(run),
                 StackTrace = run.Bug is { } bug ? ToStored(StackTraces.Of(bug)) : null,
                 WaitsFor = run.BlockedReason is null
@@ -130,6 +133,7 @@ internal sealed class WorkflowJournal(
         {
             ChangedAt = turn.Now,
             FailingStep = status.WaitsFor is [] or ["start"] ? null : status.FailingStep,
+            FailingCalls = status.HasEnded ? null : status.FailingCalls,
         };
         IsStatusOutdated = false;
         var key = WorkflowKeys.StatusOf(turn.Address.Function, turn.Id);

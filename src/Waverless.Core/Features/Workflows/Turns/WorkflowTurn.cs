@@ -377,6 +377,9 @@ internal sealed class WorkflowTurn(
             case WorkflowInputKind.Wake when turn.Input == WorkflowMessage.Sweep:
                 journal.Sweep();
                 return false;
+            case WorkflowInputKind.Wake when FailingCalls.StepOf(turn.Input) is { } failing:
+                FailingCalls.Add(journal, failing);
+                return false;
             case WorkflowInputKind.Rewind when journal.HasStarted:
                 inputs = lifecycle.Rewind(inputs);
                 return true;

@@ -118,6 +118,9 @@ public sealed record AppManifest
     /// <summary>Storage quota of the app. Null if only the node's limits apply.</summary>
     public AppQuota? Quota { get; init; }
 
+    /// <summary>Quota in bytes for the output of jobs and workflows. Null if unlimited.</summary>
+    internal long? OutputQuota { get; init; }
+
     /// <summary>
     /// Name of the scheduler that selects the nodes for the app's functions. Null if the app uses
     /// the cluster's default scheduler.

@@ -89,6 +89,11 @@ internal static class ManifestText
             );
         }
 
+        if (manifest.OutputQuota is { } bytes)
+        {
+            Line(text, $"output quota {bytes}");
+        }
+
         foreach (var pattern in manifest.Tenancy?.Shared ?? [])
         {
             Line(text, $"shared by tenants {pattern}");

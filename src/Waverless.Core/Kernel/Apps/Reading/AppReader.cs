@@ -65,7 +65,8 @@ internal sealed class AppReader
             Limits = seed.Limits,
             NamedLimits = [.. _context.NamedLimits],
             Partitions = partitions ?? manifest.Partitions,
-            Quota = QuotaReader.Read(_context, fields["quota"]),
+            Quota = QuotaReader.Read(_context, fields["quota"], out var outputQuota),
+            OutputQuota = outputQuota,
             Scheduler = SchedulerReader.Read(_context, fields["scheduler"]),
             Snapshot = ReadSnapshot(fields["snapshot"]),
             Drain = _context.Scalars.Duration(
@@ -202,22 +203,27 @@ internal sealed class AppReader
     private static FunctionManifest Seed { get; } = new() { Name = "" };
 }
 
-/// <summary>Reads <c>quota: {bytes, keys}</c>.</summary>
+/// <summary>Reads <c>quota: {bytes, keys, output}</c>.</summary>
 internal static class QuotaReader
 {
-    public static AppQuota? Read(ManifestContext context, YamlEntry? entry)
+    public static AppQuota? Read(ManifestContext context, YamlEntry? entry, out long? output)
     {
+        output = null;
         if (entry is null)
         {
             return null;
         }
 
         var fields = Fields.Of(entry.Value, ManifestKeys.Quota, "'quota'", context.Errors);
-        return new AppQuota
+        var quota = new AppQuota
         {
             Bytes = context.Scalars.Size(fields["bytes"], 0, long.MaxValue),
             Keys = context.Scalars.Integer(fields["keys"], 0, int.MaxValue),
         };
+        output = context.Scalars.Size(fields["output"], 0, long.MaxValue);
+
+        // A quota for output alone must not replace the host's default quota for data.
+        return output is not null && quota is { Bytes: null, Keys: null } ? null : quota;
     }
 }
 

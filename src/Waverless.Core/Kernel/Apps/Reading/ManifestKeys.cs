@@ -117,7 +117,7 @@ internal static class ManifestKeys
 
     public static ImmutableArray<string> Snapshot { get; } = ["warm_up"];
 
-    public static ImmutableArray<string> Quota { get; } = ["bytes", "keys"];
+    public static ImmutableArray<string> Quota { get; } = ["bytes", "keys", "output"];
 
     public static ImmutableArray<string> Timer { get; } =
     ["every", "cron", "zone", "misfire", "overlap"];

@@ -54,6 +54,10 @@ internal sealed class RetryPolicy(int attemptsMax, TimeSpan first, TimeSpan long
         return Jitter(delays.After(failedAttempts), rule.Jitter ?? RetryJitter.Equal);
     }
 
+    /// <summary>Returns whether an event is retried after the given number of failed attempts.</summary>
+    public bool HasAttemptsLeft(int failedAttempts, FunctionRetry retry, ErrorClass error) =>
+        failedAttempts < (Rules.RuleOf(retry, error).Attempts ?? attemptsMax);
+
     /// <summary>Returns the maximum retry delay for a rule that does not specify one.</summary>
     /// <remarks>
     /// By default, the rule uses the node's maximum delay. If the rule sets its own attempt limit,

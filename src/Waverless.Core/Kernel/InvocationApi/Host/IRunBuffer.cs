@@ -9,4 +9,7 @@ internal interface IRunBuffer
 
     /// <summary>Called after the close if a step has failed and will run again. Must not throw.</summary>
     ValueTask DiscardAsync();
+
+    /// <summary>Called after the close if the function of a run has failed. Must not throw.</summary>
+    ValueTask OnFailedAsync(in InvocationResult failure);
 }

@@ -331,15 +331,20 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
     public ValueTask<FunctionOutcome> FinishAsync(in InvocationResult result) =>
         run.Find<IRunBuffer>() is { } buffer ? FlushAsync(buffer, result) : FilterAsync(result);
 
-    private async ValueTask<FunctionOutcome> FlushAsync(
-        IRunBuffer buffer,
-        InvocationResult result
-    ) =>
-        await FilterAsync(
-            await buffer.CloseAsync() is { } failure && result.IsCompleted
-                ? InvocationResult.Fail(failure.Status, failure.Message)
-                : result
-        );
+    private async ValueTask<FunctionOutcome> FlushAsync(IRunBuffer buffer, InvocationResult result)
+    {
+        var failure = await buffer.CloseAsync();
+        if (!result.IsCompleted)
+        {
+            await buffer.OnFailedAsync(result);
+        }
+        else if (failure is not null)
+        {
+            result = InvocationResult.Fail(failure.Status, failure.Message);
+        }
+
+        return await FilterAsync(result);
+    }
 
     private ValueTask<FunctionOutcome> FilterAsync(in InvocationResult result) =>
         Filter is null

@@ -36,7 +36,10 @@ internal struct CommitMark
                 Conditions++;
                 ReadsBeforeWrite = true;
                 break;
-            case CommitTag.Quota or CommitTag.TenantQuota or CommitTag.RequireOpen:
+            case CommitTag.Quota
+            or CommitTag.TenantQuota
+            or CommitTag.RecordQuota
+            or CommitTag.RequireOpen:
                 ReadsBeforeWrite = true;
                 break;
             case CommitTag.DeferredMax or CommitTag.Writer or CommitTag.Relocate:

@@ -68,7 +68,7 @@ public ref struct CommitReader
             CommitTag.RequireAbsent or CommitTag.RequirePresent or CommitTag.Delete => ReadKey(
                 ref o
             ),
-            CommitTag.RequireRangeUnchanged => ReadKey(ref o)
+            CommitTag.RequireRangeUnchanged or CommitTag.RecordQuota => ReadKey(ref o)
                 && ReadValue(ref o)
                 && ReadNumber(ref o),
             CommitTag.Quota => ReadQuota(ref o),

@@ -73,6 +73,13 @@ public enum CommitTag : byte
     /// </summary>
     RequireOpen = 11,
 
+    /// <summary>
+    /// Limits the system records that begin with <c>Key</c>, which ends with a slash, to <c>Number</c> bytes.
+    /// <c>Value</c> names the records in the error. Only the built-in engines and their decorators receive
+    /// this operation.
+    /// </summary>
+    RecordQuota = 12,
+
     /// <summary>Writes a value.</summary>
     Put = 16,
 

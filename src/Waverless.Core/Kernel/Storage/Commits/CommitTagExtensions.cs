@@ -20,6 +20,7 @@ internal static class CommitTagExtensions
             is not (
                 CommitTag.Quota
                 or CommitTag.TenantQuota
+                or CommitTag.RecordQuota
                 or CommitTag.RequireOpen
                 or CommitTag.DeferredMax
                 or CommitTag.RequireEvent

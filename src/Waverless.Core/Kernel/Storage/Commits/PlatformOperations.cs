@@ -58,6 +58,14 @@ internal static class PlatformOperations
         public void EraseHistory(ReadOnlySpan<byte> key, ulong after, ulong until) =>
             commit.Buffer.Begin(CommitTag.Forget).Bytes(key).Number(after).Number(until);
 
+        /// <inheritdoc cref="CommitTag.RecordQuota"/>
+        public void LimitRecords(ReadOnlySpan<byte> prefix, string name, long bytes) =>
+            commit
+                .Buffer.Begin(CommitTag.RecordQuota)
+                .Bytes(prefix)
+                .Bytes(System.Text.Encoding.UTF8.GetBytes(name))
+                .Number((ulong)bytes);
+
         /// <inheritdoc cref="CommitTag.RequireOpen"/>
         public void RequireOpen(ReadOnlySpan<byte> fence, long version) =>
             commit.Buffer.Begin(CommitTag.RequireOpen).Bytes(fence).Number((ulong)version);

@@ -1,0 +1,71 @@
+using System.Globalization;
+
+namespace Waverless.Workflows;
+
+/// <summary>Tracks the calls that keep failing, whose attempts are not part of the history.</summary>
+internal static class FailingCalls
+{
+    private const string MessageName = "failing";
+    private const int RangesMax = 100;
+
+    /// <summary>Returns the message that reports a call. Earlier releases treat it as a plain wake.</summary>
+    /// <remarks>The step is in the type, because a wake with a step is a check of limits.</remarks>
+    public static WorkflowInput MessageOf(long step) =>
+        new(WorkflowInputKind.Wake, 0, MessageName, step.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>Returns the step that a message reports. Null for any other message.</summary>
+    public static long? StepOf(WorkflowInput message) =>
+        message is { Kind: WorkflowInputKind.Wake, Name: MessageName }
+        && long.TryParse(message.Type, CultureInfo.InvariantCulture, out var step)
+            ? step
+            : null;
+
+    /// <summary>Adds a call to the status, unless the call has responded.</summary>
+    public static void Add(WorkflowJournal journal, long step)
+    {
+        var (status, lookup) = (journal.Status, journal.Lookup);
+        if (lookup.FindOpenCalls(step, step).FirstOrDefault() is not { } call)
+        {
+            return;
+        }
+
+        // Ranges keep the status small while all calls of a large fan-out fail.
+        var ranges = new List<StepRange>();
+        foreach (
+            var range in (status.FailingCalls ?? [])
+                .Where(one => lookup.FindNextOpenCall(one.First)?.Step <= one.Last)
+                .Append(new(step, step))
+                .OrderBy(one => one.First)
+        )
+        {
+            if (
+                ranges is [.., var last]
+                && !(lookup.FindNextOpenCall(last.Last + 1)?.Step < range.First)
+            )
+            {
+                ranges[^1] = last with { Last = Math.Max(last.Last, range.Last) };
+            }
+            else
+            {
+                ranges.Add(range);
+            }
+        }
+
+        journal.Put(
+            status with
+            {
+                FailingCalls = [.. ranges.Take(RangesMax)],
+                FailingStep = status.FailingStep ?? call.Name,
+            }
+        );
+    }
+
+    /// <summary>Returns the function of the oldest failing call that the code awaits, or null.</summary>
+    public static string? FindName(WorkflowJournal journal, WorkflowRun run) =>
+        journal
+            .Status.FailingCalls?.SelectMany(range =>
+                journal.Lookup.FindOpenCalls(range.First, range.Last)
+            )
+            .FirstOrDefault(call => run.Open.Contains(call.Step))
+            ?.Name;
+}
