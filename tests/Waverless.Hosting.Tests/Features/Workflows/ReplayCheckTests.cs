@@ -146,6 +146,6 @@ public sealed class ReplayCheckTests : IDisposable
         }
 
         await flow.Step(step, () => Task.FromResult(Interlocked.Increment(ref _steps)));
-        await flow.WaitForEvent($"{flow.NewGuid()}");
+        await flow.WaitForEvent(_ids > 0 ? "go" : $"{flow.NewGuid()}");
     }
 }
