@@ -12,6 +12,7 @@ internal sealed class Compensations(ReplayCursor cursor, StepClaims claims, RunI
     private Compensation? _running;
     private bool _hasBegunStep;
     private long _undoneFromBytes;
+    private Range _ownGuids;
 
     // The oldest step that has a compensation.
     private long? _firstUndone;
@@ -29,7 +30,7 @@ internal sealed class Compensations(ReplayCursor cursor, StepClaims claims, RunI
     public StepKey? UndoneKey => _running?.Key;
 
     /// <summary>What the next step begins to undo. Null unless it is a compensation's first step.</summary>
-    public Undoing? NextUndoes => _hasBegunStep ? null : _running?.ToUndoing();
+    public Undoing? NextUndoes => _hasBegunStep ? null : _running?.ToUndoing(_ownGuids);
 
     /// <summary>Adds a compensation for some steps. Null for the steps that directly precede it.</summary>
     public void Add(Func<Task> undo, List<BegunStep>? steps = null)
@@ -64,6 +65,7 @@ internal sealed class Compensations(ReplayCursor cursor, StepClaims claims, RunI
         Cause = error;
         Undone = _firstUndone is { } first ? new(first, cursor.LastBegun) : null;
         _undoneFromBytes = cursor.Bytes;
+        _ownGuids = ids.ReserveGuids();
         while (_pending is { Count: > 0 })
         {
             (_running, _hasBegunStep) = (_pending.Pop(), false);
@@ -103,13 +105,13 @@ internal sealed class Compensations(ReplayCursor cursor, StepClaims claims, RunI
         Range Guids
     )
     {
-        public Undoing ToUndoing()
+        public Undoing ToUndoing(Range ownGuids)
         {
             var keys = Steps.Select(step => step.Key).DefaultIfEmpty(Key).Select(RunIds.RangeOf);
             var guids = Steps is [] ? [] : Steps.Select(step => step.Guids).Append(Guids);
             return new(
                 [.. Steps.Select(step => step.Number)],
-                IdRange.Merge(keys.Concat(guids.Select(RunIds.RangeOfGuids)))
+                IdRange.Merge(keys.Concat(guids.Append(ownGuids).Select(RunIds.RangeOfGuids)))
             );
         }
     }

@@ -20,6 +20,8 @@ internal sealed class RunIds(List<HistoryItem> history)
     /// <summary>Whether the code has created ids that belong to no step yet.</summary>
     public bool HasNewGuids => Guids > _takenGuids;
 
+    private bool IsRenewed => history is [{ Renewed: [_, ..] }, ..];
+
     /// <summary>Returns the renewals that hold after a retry has removed the end of a history.</summary>
     /// <param name="items">The history before the retry, and the inputs that wait.</param>
     /// <param name="cut">Index of the first removed item.</param>
@@ -45,10 +47,23 @@ internal sealed class RunIds(List<HistoryItem> history)
     public string NextGuid(StepKey? undone)
     {
         var index = Guids++;
-        return undone is { Epoch: > 0 } step ? $"guid {index} undoing {step.Epoch}"
-            : EpochOf(GuidSeries, index) is > 0 and var epoch ? $"guid {index} {epoch}"
+        if (undone is { } step && IsRenewed)
+        {
+            // The index depends on how far the run got, so another run can use it for another step.
+            return $"guid {NextKey($"{GuidSeries} {step}").Occurrence} undoing {step}";
+        }
+
+        return EpochOf(GuidSeries, index) is > 0 and var epoch
+            ? $"guid {index} {epoch}"
             : $"guid {index}";
     }
+
+    /// <summary>Returns the indexes of the ids that compensations can create from now on.</summary>
+    /// <remarks>
+    /// Until the first renewal, compensations continue the series of the code, as in earlier releases.
+    /// A retry that gets further must not give those ids to its steps.
+    /// </remarks>
+    public Range ReserveGuids() => IsRenewed ? default : Guids..int.MaxValue;
 
     /// <summary>Returns the indexes of the ids that belong to no step yet.</summary>
     public Range TakeGuids()
