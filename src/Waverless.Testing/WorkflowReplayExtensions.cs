@@ -5,6 +5,7 @@ using Waverless.Flow;
 using Waverless.Hosting.Health;
 using Waverless.Kv;
 using Waverless.Nodes;
+using Waverless.Tenancy;
 using Waverless.Workflows;
 
 namespace Waverless.Testing;
@@ -32,6 +33,7 @@ public static class WorkflowReplayExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(host);
+        using var allTenants = TenantScope.BeginAcross();
         await host.Flow.PauseAsync(FlowTarget.ForApp(app), ct);
         var exports = host.Services.GetRequiredService<IAppExports>();
         await exports.ImportAsync(app, export, new() { Replace = true }, progress: null, ct);
@@ -50,11 +52,15 @@ public static class WorkflowReplayExtensions
                 var result = await WorkflowReplay.RunAsync(node, host.Time, run, home);
                 if ((result.IsCompleted ? result.Text : result.Error) is { Length: > 0 } reason)
                 {
+                    var tenant = WorkflowIds.TenantOf(run.StoredId) is null
+                        ? ""
+                        : $" (tenant '{run.PartitionKey}')";
                     mismatches.Add(
                         run with
                         {
                             State = WorkflowState.NeedsAttention,
-                            Error = reason,
+                            Error = reason + tenant,
+                            StackTrace = null,
                         }
                     );
                 }

@@ -47,8 +47,8 @@ public sealed class BadDayTests : IDisposable
                     + "step works Succeeded, step exhausts Failed, step exits Running",
                 await ReadAsync(host, "states")
             );
-            Assert.StartsWith(
-                "Degraded Running the events of day/job",
+            Assert.Matches(
+                "^Degraded +Running the events of day/job",
                 await ReadAsync(host, "health")
             );
             Assert.InRange(await ReadNumberAsync(host, "peak"), 1, CapMiB);

@@ -21,4 +21,7 @@ public sealed class StepFailedException : Exception
 
     /// <summary>Stack trace of the step's own exception. Null if there is none.</summary>
     internal string? StepStackTrace { get; init; }
+
+    /// <summary>Number of the failed step. Null if code has created the exception.</summary>
+    internal long? Number { get; init; }
 }

@@ -152,6 +152,9 @@ public sealed record Workflow
     /// </summary>
     internal StepRange? Undone { get; init; }
 
+    /// <summary>The step whose failure has started the compensations. Null if there is none.</summary>
+    internal long? FailedStep { get; init; }
+
     /// <summary>Steps whose calls must not start, also of earlier runs. Null if there are none.</summary>
     internal StepRange[]? Revoked { get; init; }
 

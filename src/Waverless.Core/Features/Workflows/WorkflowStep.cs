@@ -55,8 +55,14 @@ public sealed record WorkflowStep
     /// <summary>Whether a compensation has undone the step. A retry repeats it with new ids.</summary>
     public bool IsUndone { get; init; }
 
+    /// <summary><see cref="Child"/> as in records and messages.</summary>
+    internal string? StoredChild { get; init; }
+
     /// <summary>Null unless the step is the first of a compensation.</summary>
     internal Undoing? Undoes { get; init; }
+
+    /// <summary>Whether the compensation that begins with this step has returned.</summary>
+    internal bool HasReturned { get; init; }
 
     /// <summary>Number of the newest step at the time of the failure. 0 unless the step has failed.</summary>
     internal long FailedAfter { get; init; }

@@ -406,6 +406,7 @@ internal sealed class InferredRun : WorkflowRun
             try
             {
                 await undo();
+                Notes.AddReturned(Compensations.FirstStep);
             }
             catch (Exception failure)
             {

@@ -143,6 +143,9 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// <summary>Null unless the item is the first step of a compensation.</summary>
     public Undoing? Undoes { get; init; }
 
+    /// <summary>The first steps of the compensations that have returned after an input.</summary>
+    public long[] Returned { get; init; } = [];
+
     /// <summary>At the start of a run, the ids that retries have renewed.</summary>
     public IdRange[] Renewed { get; init; } = [];
 

@@ -26,6 +26,7 @@ internal sealed class HistoryRecord
     private const HistoryKind RenewedField = (HistoryKind)83;
     private const HistoryKind GuidsField = (HistoryKind)84;
     private const HistoryKind InCleanupField = (HistoryKind)85;
+    private const HistoryKind ReturnedField = (HistoryKind)86;
     private const int HeaderBytes = 2;
 
     /// <summary>
@@ -94,6 +95,11 @@ internal sealed class HistoryRecord
         if (item.Undoes is { } undoes)
         {
             WriteField(UndoesField, undoes.ToNumbers());
+        }
+
+        if (item.Returned is not [])
+        {
+            WriteField(ReturnedField, item.Returned);
         }
 
         if (item.Renewed is not [])
@@ -196,6 +202,7 @@ internal sealed class HistoryRecord
             InputDigestField => item with { InputDigest = entry.Name },
             UndoesField => item with { Undoes = Undoing.FromNumbers(NumbersIn(entry)) },
             RenewedField => item with { Renewed = IdRange.FromNumbers(NumbersIn(entry)) },
+            ReturnedField => item with { Returned = NumbersIn(entry) },
             GuidsField => item with { Guids = (int)number },
             InCleanupField => item with { IsInCleanup = true },
             _ => item,

@@ -60,6 +60,11 @@ internal static class WorkflowJson
                 json.WriteNumber("undoneLast", undone.Last);
             }
 
+            if (workflow.FailedStep is { } failed)
+            {
+                json.WriteNumber("failedStep", failed);
+            }
+
             if (workflow.Context.Priority != EventPosition.NormalPriority)
             {
                 json.WriteNumber("priority", workflow.Context.Priority);
@@ -139,6 +144,9 @@ internal static class WorkflowJson
                 EndedAt = Time(json, "ended"),
                 Undone = json.TryGetProperty("undoneFirst", out var first)
                     ? new StepRange(first.GetInt64(), json.GetProperty("undoneLast").GetInt64())
+                    : null,
+                FailedStep = json.TryGetProperty("failedStep", out var failed)
+                    ? failed.GetInt64()
                     : null,
                 Revoked = Ranges(json, "revoked"),
                 FailingCalls = Ranges(json, "failingCalls"),

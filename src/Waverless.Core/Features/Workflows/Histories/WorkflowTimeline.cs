@@ -17,6 +17,7 @@ internal sealed class WorkflowTimeline
 
     // For each event name, the number of events that have arrived but that no step has consumed yet.
     private readonly Dictionary<string, int> _unread = new(StringComparer.Ordinal);
+    private readonly List<long> _returned = [];
     private int _inputs;
     private long _lastStep;
     private bool _isCancelled;
@@ -30,15 +31,21 @@ internal sealed class WorkflowTimeline
             timeline.Add(item);
         }
 
-        foreach (var undone in Undoing.CompletedIn(timeline._steps).SelectMany(one => one.Steps))
+        timeline.Change(timeline._returned, step => step with { HasReturned = true });
+        var undone = Undoing.CompletedIn(timeline._steps).SelectMany(one => one.Steps);
+        timeline.Change(undone, step => step with { IsUndone = true });
+        return timeline._steps;
+    }
+
+    private void Change(IEnumerable<long> numbers, Func<WorkflowStep, WorkflowStep> change)
+    {
+        foreach (var number in numbers)
         {
-            if (timeline._stepIndexes.TryGetValue(undone, out var place))
+            if (_stepIndexes.TryGetValue(number, out var place))
             {
-                timeline._steps[place] = timeline._steps[place] with { IsUndone = true };
+                _steps[place] = change(_steps[place]);
             }
         }
-
-        return timeline._steps;
     }
 
     private void Add(HistoryItem item)
@@ -60,6 +67,7 @@ internal sealed class WorkflowTimeline
             _steps[place] = With(_steps[place], item);
         }
 
+        _returned.AddRange(item.Returned);
         foreach (var (kind, name) in item.Refused)
         {
             var step = CreateStep(new(kind, 0, item.TimeMs) { Name = name });
@@ -149,6 +157,7 @@ internal sealed class WorkflowTimeline
             StartedAt = Time(item.TimeMs),
             EndedAt = item.IsInstant || !item.IsStep ? Time(item.TimeMs) : null,
             DueAt = item.DueMs == 0 ? null : Time(item.DueMs),
+            StoredChild = item.Child,
             Undoes = item.Undoes,
             FailedAfter = item.IsRejected ? item.Step : 0,
             Input = item.IsRejected ? default : item.Data,

@@ -48,6 +48,15 @@ internal sealed class InputNotes(List<HistoryItem> history)
         }
     }
 
+    /// <summary>Records that the compensation with a first step has returned. 0 if it has no step.</summary>
+    public void AddReturned(long step)
+    {
+        if (step != 0 && NewInput is { } at)
+        {
+            history[at] = history[at] with { Returned = [.. history[at].Returned, step] };
+        }
+    }
+
     public void AddSpared(long step)
     {
         var at = NewInput!.Value;

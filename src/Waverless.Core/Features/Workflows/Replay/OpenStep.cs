@@ -153,7 +153,11 @@ internal sealed class OpenStep(HistoryItem item)
         {
             var text = System.Text.Encoding.UTF8.GetString(failed.Data.Span);
             _ended.TrySetException(
-                new StepFailedException(item.Name, text) { StepStackTrace = failed.StackTrace }
+                new StepFailedException(item.Name, text)
+                {
+                    StepStackTrace = failed.StackTrace,
+                    Number = item.Step,
+                }
             );
         }
         else

@@ -8,6 +8,9 @@ internal sealed class RunFailures
 {
     private readonly List<Exception> _failures = [];
 
+    /// <summary>Number of the step whose failure has left the code. Null if the cause is another.</summary>
+    public long? FailedStep => _failures is [var first, ..] ? StepFailureIn(first)?.Number : null;
+
     /// <summary>Returns the type and the message of an exception and of its inner exceptions.</summary>
     public static string TextOf(Exception failure) =>
         $"{failure.GetType().Name}: {failure.Message}"
@@ -35,9 +38,11 @@ internal sealed class RunFailures
             : TextOf(failure);
     }
 
+    private static StepFailedException? StepFailureIn(Exception failure) =>
+        failure as StepFailedException ?? failure.GetBaseException() as StepFailedException;
+
     private static string StackTraceOf(Exception failure) =>
-        (failure as StepFailedException ?? failure.GetBaseException())
-            is StepFailedException { StepStackTrace: { } trace } step
+        StepFailureIn(failure) is { StepStackTrace: { } trace } step
             ? $"{trace}\n--- The workflow awaited '{step.Step}' ---\n{StackTraces.Of(failure)}"
             : StackTraces.Of(failure);
 }

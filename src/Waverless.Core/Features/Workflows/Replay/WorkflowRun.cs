@@ -90,6 +90,9 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
     /// <summary>The unexpected exception that holds the run. Null if there is none.</summary>
     public Exception? Bug { get; protected set; }
 
+    /// <inheritdoc cref="RunFailures.FailedStep"/>
+    public long? FailedStep => _failures?.FailedStep;
+
     /// <inheritdoc cref="RunFailures.GetStackTrace"/>
     public string? StackTrace => _failures?.GetStackTrace(IsCancelled);
 

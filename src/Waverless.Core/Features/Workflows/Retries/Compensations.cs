@@ -10,7 +10,6 @@ internal sealed class Compensations(ReplayCursor cursor, StepClaims claims, RunI
 
     private Stack<Compensation>? _pending;
     private Compensation? _running;
-    private bool _hasBegunStep;
     private long _undoneFromBytes;
     private Range _ownGuids;
 
@@ -29,8 +28,11 @@ internal sealed class Compensations(ReplayCursor cursor, StepClaims claims, RunI
     /// <summary>The step that the running compensation undoes. Null if none is running.</summary>
     public StepKey? UndoneKey => _running?.Key;
 
+    /// <summary>Number of the running compensation's first step. 0 until it has begun one.</summary>
+    public long FirstStep { get; private set; }
+
     /// <summary>What the next step begins to undo. Null unless it is a compensation's first step.</summary>
-    public Undoing? NextUndoes => _hasBegunStep ? null : _running?.ToUndoing(_ownGuids);
+    public Undoing? NextUndoes => FirstStep != 0 ? null : _running?.ToUndoing(_ownGuids);
 
     /// <summary>Adds a compensation for some steps. Null for the steps that directly precede it.</summary>
     public void Add(Func<Task> undo, List<BegunStep>? steps = null)
@@ -47,7 +49,7 @@ internal sealed class Compensations(ReplayCursor cursor, StepClaims claims, RunI
     /// <summary>Adds a step other than output or a marker. Returns its key, if it has effects.</summary>
     public StepKey OnBegun(HistoryItem item)
     {
-        _hasBegunStep = true;
+        FirstStep = FirstStep == 0 ? item.Step : FirstStep;
         if (!item.HasEffects)
         {
             claims.Add(item.Step);
@@ -68,7 +70,7 @@ internal sealed class Compensations(ReplayCursor cursor, StepClaims claims, RunI
         _ownGuids = ids.ReserveGuids();
         while (_pending is { Count: > 0 })
         {
-            (_running, _hasBegunStep) = (_pending.Pop(), false);
+            (_running, FirstStep) = (_pending.Pop(), 0);
             yield return _running.Undo;
         }
     }

@@ -69,20 +69,22 @@ internal static class RetryPlanner
         if (steps.Find(one => one.Undoes?.Steps is []) is { } unclear)
         {
             return $"The compensation at step {unclear.Number} has no step of its own, so the history does "
-                + $"not show what it has undone. {ChooseStep} Declare compensations with Compensable.";
+                + "not show what it has undone, and a retry renews no id. Check the effects, and retry the "
+                + "workflow by its id. In the code, begin the undone step inside Compensable.";
         }
 
         // The code may have handled an earlier failure, and the steps after it must then not be repeated.
         var last = run.Undone?.Last ?? steps.LastOrDefault()?.Number;
         var failures = steps.FindAll(one => one.FailedAfter != 0);
         var unhandled = failures.Find(one => one.FailedAfter >= last)?.Number;
-        long?[] starts = [FindFirstUndone(run, steps), unhandled];
+        long?[] starts = [FindFirstUndone(run, steps), unhandled, run.FailedStep];
         var isUnclear = run.Undone is null
             ? failures is not [] && unhandled is null
             : failures.Exists(one => one.Number > last);
         step = isUnclear ? null : starts.Min();
         return isUnclear
-            ? $"The workflow continued after a failed step, or a compensation failed. {ChooseStep}"
+            ? $"The workflow continued after a failed step, or a compensation failed. {ChooseStep} To "
+                + "finish a failed compensation first, choose its failed step."
             : null;
     }
 }

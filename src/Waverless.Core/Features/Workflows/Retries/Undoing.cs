@@ -5,7 +5,7 @@ namespace Waverless.Workflows;
 /// <param name="Ids">The ids that a retry renews if the compensation has succeeded.</param>
 internal sealed record Undoing(long[] Steps, IdRange[] Ids)
 {
-    /// <summary>Returns the compensations all of whose steps have succeeded.</summary>
+    /// <summary>Returns the compensations that have returned, or all of whose steps have succeeded.</summary>
     public static List<Undoing> CompletedIn(IEnumerable<WorkflowStep> steps)
     {
         List<Undoing> completed = [];
@@ -14,7 +14,8 @@ internal sealed record Undoing(long[] Steps, IdRange[] Ids)
         {
             if (step.Undoes is { } next)
             {
-                completed.Add(current = next);
+                completed.Add(next);
+                current = step.HasReturned ? null : next;
             }
 
             if (current is not null && !step.HasSucceeded)

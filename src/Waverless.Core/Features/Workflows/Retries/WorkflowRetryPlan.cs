@@ -35,10 +35,18 @@ public static class WorkflowRetryExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(workflows);
-        return
-            await workflows.FindAsync(function, id, ct) is { } run
-            && await workflows.ReadHistoryAsync(function, id, ct) is { } steps
-            ? RetryPlanner.Plan(run, steps, step)
-            : null;
+        if (
+            await workflows.FindAsync(function, id, ct) is not { } run
+            || await workflows.ReadHistoryAsync(function, id, ct) is not { } steps
+        )
+        {
+            return null;
+        }
+
+        var plan = RetryPlanner.Plan(run, steps, step);
+        var own = (workflows as JoinedWorkflows)?.Own ?? workflows as NodeWorkflows;
+        return step is null && own is not null
+            ? await UnfinishedChildren.CheckAsync(own, plan, ct)
+            : plan;
     }
 }

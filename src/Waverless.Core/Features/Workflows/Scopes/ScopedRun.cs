@@ -434,6 +434,7 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
             try
             {
                 await RunCleanup(undo);
+                Notes.AddReturned(Compensations.FirstStep);
             }
             catch (Exception thrown)
             {

@@ -37,6 +37,7 @@ internal sealed class WorkflowLifecycle(
             Steps = run.Cursor.Steps,
             Published = journal.PublishedBy(run),
             Undone = run.Compensations.Undone,
+            FailedStep = run.Compensations.Undone is null ? null : run.FailedStep,
             RefusedSteps = WorkflowRuns.ReportNotes(turn, journal, run.Notes),
             ChangedInputs = WorkflowRuns.ReportChanges(turn, journal.Status, run),
         };
@@ -305,7 +306,11 @@ internal sealed class WorkflowLifecycle(
             );
         var renewed = RunIds.RenewedBy([.. history, .. waiting], cut);
         history[0] = RetriedStart(history[0]) with { Renewed = renewed };
-        List<HistoryItem> inputs = [.. later, .. waiting];
+        List<HistoryItem> inputs =
+        [
+            .. later.Select(item => item with { Returned = [] }),
+            .. waiting,
+        ];
         journal.Rewind(cut);
         journal.RemoveRecords();
         while (journal.HasUnsaved)

@@ -216,7 +216,10 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                 function,
                 $"'{function}' responded with status {result.HttpStatus}: "
                     + WorkflowLimits.Truncate(result.Text)
-            );
+            )
+            {
+                Number = ended.Step,
+            };
     }
 
     /// <summary>Sets the input of the next run, which has the same partition key.</summary>

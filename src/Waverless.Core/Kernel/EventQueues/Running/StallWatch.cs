@@ -134,7 +134,7 @@ internal sealed class StallWatch(
 
         if (late > 0)
         {
-            return $"{late} of its runs continue after their timeout, and {state.Waiting} events wait. "
+            return $"Runs continue after their timeout ({late} overdue, {state.Waiting} waiting). "
                 + "Make the function observe its CancellationToken, or raise its timeout. A restart ends "
                 + "the runs.";
         }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Exports;
 using Waverless.Runtime.Managed;
+using Waverless.Tenancy;
 using Waverless.Workflows;
 
 #pragma warning disable WVL026 // The workflows call methods of the test.
@@ -103,6 +104,34 @@ public sealed class ChangedInputTests
 
         Task<int> ReplayAsync() =>
             next.Host.ReplayWorkflowsAsync("app", new MemoryStream(export.ToArray()));
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.ImportPaused)]
+    public async Task A_replay_covers_all_tenants_and_names_them()
+    {
+        await using var flow = await FlowHost.StartAsync(
+            CodeOf("tea", 1),
+            waverless => waverless.UseDefaults("1.3").UseTenants(_ => { })
+        );
+        using (TenantScope.Begin("acme"))
+        {
+            await flow.BeginAsync(id: Id);
+        }
+
+        using var export = new MemoryStream();
+        using (TenantScope.BeginAcross())
+        {
+            await flow.Host.Services.GetRequiredService<IAppExports>().ExportAsync("app", export);
+        }
+
+        export.Position = 0;
+        flow.Code = CodeOf("milk", 1);
+        var changed = await Assert.ThrowsAsync<FailedEventsException>(() =>
+            flow.Host.ReplayWorkflowsAsync("app", export)
+        );
+
+        Assert.Equal($"{OtherInput} (tenant 'acme')", Assert.Single(changed.Workflows).Error);
     }
 
     private Func<WorkflowContext, string, Task<string>> CodeOf(string item, int ids) =>

@@ -181,6 +181,77 @@ public sealed class RetryIdTests : IAsyncDisposable
         Assert.Equal([1, 2, 1], "ship pay refund".Split().Select(name => KeysOf(name).Count));
     }
 
+    [Theory]
+    [InlineData("1.2")]
+    [InlineData("1.3")]
+    public async Task A_compensation_that_returns_has_undone_its_step_despite_a_lost_branch(
+        string level
+    )
+    {
+        await FailAsync(
+            async flow =>
+            {
+                await flow.Compensable(
+                    () => Send(flow, "pay"),
+                    () =>
+                        flow.Race(
+                            () => Send(flow, "refund"),
+                            () => flow.Sleep(TimeSpan.FromDays(1))
+                        )
+                );
+                await Send(flow, "ship");
+            },
+            level
+        );
+        await RetryAllAsync();
+
+        Assert.Equal("pay1 ship1 refund1 pay2 ship1 refund2", Requests);
+    }
+
+    [Fact]
+    public async Task A_compensation_that_returns_has_undone_its_step_despite_a_handled_failure()
+    {
+        _down.Add("void");
+        await FailAsync(async flow =>
+        {
+            await flow.Compensable(() => Send(flow, "pay"), () => VoidOrRefundAsync(flow));
+            await Send(flow, "ship");
+        });
+        _down.Clear();
+        await _flow.Workflows.RetryAsync(FlowHost.Function, Id, step: 1);
+        await _flow.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal("pay1 ship1 void1 refund1 pay2 ship1", Requests);
+
+        async Task VoidOrRefundAsync(WorkflowContext flow)
+        {
+            try
+            {
+                await Send(flow, "void");
+            }
+            catch (StepFailedException)
+            {
+                await Send(flow, "refund");
+            }
+        }
+    }
+
+    [Fact]
+    public async Task A_step_that_failed_before_the_undone_step_began_runs_again()
+    {
+        await FailAsync(flow => Task.WhenAll(PayLaterAsync(flow), Send(flow, "ship")));
+        _down.Clear();
+        await RetryAllAsync();
+
+        Assert.Equal("ship1 pay1 refund1 ship1 pay2", Requests);
+
+        async Task PayLaterAsync(WorkflowContext flow)
+        {
+            await flow.Sleep(TimeSpan.FromSeconds(10));
+            await flow.Compensable(() => Send(flow, "pay"), () => Send(flow, "refund"));
+        }
+    }
+
     [Fact]
     public async Task A_plan_lists_the_repeated_steps_and_changes_nothing()
     {

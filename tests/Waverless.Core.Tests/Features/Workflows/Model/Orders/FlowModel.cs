@@ -34,6 +34,12 @@ internal sealed class FlowModel(OrderModel model, string name, OrderPart program
     /// <summary>Whether compensations have run, and each of them has undone a step.</summary>
     public bool IsFullyUndone => _undos.Count > 0 && _undos.All(part => EntryOf(part)!.IsUndone);
 
+    private bool KeepsEffects =>
+        State == Terminated
+        || _history.Exists(entry =>
+            entry is { Undoes: not null, State: not Succeeded } || entry.Child?.KeepsEffects == true
+        );
+
     private FlowModel? OpenChild => _history.Find(entry => entry.Child?.State == Running)?.Child;
 
     /// <summary>Runs the code and then its compensations, until the workflow waits or ends.</summary>
@@ -110,7 +116,13 @@ internal sealed class FlowModel(OrderModel model, string name, OrderPart program
             (entry.IsUndone && model.Applies(OrderRule.UndoneStepIsRepeated))
             || (State == Failed && entry.State == Failed && GroupOf(entry) == GroupOf(code[^1]))
         );
-        return code[Math.Max(0, first)..];
+        var repeated = code[Math.Max(0, first)..];
+        return
+            State == Failed
+            && repeated.Exists(entry => entry.Child?.KeepsEffects == true)
+            && model.Applies(OrderRule.UnfinishedChild)
+            ? null
+            : repeated;
     }
 
     public void Retry(List<Entry> plan)

@@ -15,6 +15,7 @@ internal enum OrderRule
     ChildIsLeftToAncestor,
     CleanupIsSpared,
     FailedChildIsReported,
+    UnfinishedChild,
     RetryKeepsEvents,
     RepeatedRetry,
     Fallback,
