@@ -60,8 +60,8 @@ public sealed class BadDayTests : IDisposable
     [DeepRunTheory]
     [InlineData(false, 500_000)]
     [InlineData(true, 500_000)]
-    [InlineData(false, 20_000)]
-    [InlineData(true, 20_000)]
+    [InlineData(false, 100_000)]
+    [InlineData(true, 100_000)]
     public async Task A_backlog_survives_kills_and_drains_in_memory_that_does_not_grow_with_it(
         bool hasDatabase,
         int bytes
