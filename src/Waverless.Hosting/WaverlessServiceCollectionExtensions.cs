@@ -142,7 +142,13 @@ public static class WaverlessServiceCollectionExtensions
                     Options(provider).EventThreadsMax,
                     Environment.ProcessorCount,
                     provider.GetRequiredService<NodeLoggers>().CreateLogger("Waverless.Events")
-                ),
+                )
+                {
+                    Pressure = new(
+                        provider.GetService<Waverless.Concurrency.MemoryBudget>()
+                            ?? Waverless.Concurrency.MemoryBudget.OfProcess
+                    ),
+                },
                 provider.GetRequiredService<IMeterFactory>()
             )
         );

@@ -51,7 +51,7 @@ internal sealed partial class EventThreads(int threadsMax, int processors, ILogg
     /// <summary>Number of threads that this node has added to the pool's minimum.</summary>
     public int Reserved { get; private set; }
 
-    public bool IsFull => _count >= threadsMax;
+    public bool IsFull => _count >= ThreadsMax;
 
     /// <summary>Number of existing pool threads that neither events nor other work need.</summary>
     public int SpareThreads => Math.Max(0, ThreadPool.ThreadCount - _count - (2 * processors));
@@ -60,9 +60,14 @@ internal sealed partial class EventThreads(int threadsMax, int processors, ILogg
     public int ProcessorShare => ((processors - 1) / Math.Max(1, ComputingFunctions)) + 1;
 
     /// <summary>Number of threads for each function after the threads have run out.</summary>
-    public int ThreadShare => Math.Max(1, threadsMax / Math.Max(1, _functions.Count));
+    public int ThreadShare => Math.Max(1, ThreadsMax / Math.Max(1, _functions.Count));
+
+    /// <summary>Null if only the configured limit applies.</summary>
+    public HeapPressure? Pressure { get; init; }
 
     private int ComputingFunctions { get; set; }
+
+    private int ThreadsMax => Math.Min(threadsMax, Pressure?.ThreadsMax ?? threadsMax);
 
     /// <summary>Creates the state of a function with the given timeout.</summary>
     public IFunctionThreads CreateFunction(TimeSpan timeout) => new FunctionThreads(this, timeout);
@@ -87,7 +92,7 @@ internal sealed partial class EventThreads(int threadsMax, int processors, ILogg
         _peak = Math.Max(_peak, _count);
 
         // Invocations that have already started can occupy more threads than the limit for new events.
-        var needed = Math.Min(_count, 2 * threadsMax);
+        var needed = Math.Min(_count, 2 * ThreadsMax);
         if (needed > Reserved && !IsDisposed)
         {
             Reserve(needed);
@@ -288,6 +293,7 @@ internal sealed partial class EventThreads(int threadsMax, int processors, ILogg
     {
         lock (Lock)
         {
+            Pressure?.Sample();
             Reserve(Math.Min(Reserved, _peak));
             _peak = _count;
             if (_hasWork || Reserved > 0 || _functions.Count > 0)
