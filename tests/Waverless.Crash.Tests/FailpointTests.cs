@@ -11,7 +11,14 @@ namespace Waverless.Crash;
 /// number of random kills, and WAVERLESS_CHECK_SEED the random seed. Only a deep run visits all places.
 /// In other runs, WAVERLESS_FAILPOINT_SEED selects them.
 /// </summary>
-[ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter, LogId.WorkflowFailed)]
+[ExpectsLog(
+    LogId.FunctionThrew,
+    LogId.EventFailed,
+    LogId.DeadLetter,
+    LogId.WorkflowFailed,
+    LogId.EventsSuspected,
+    LogId.EventRunsAlone
+)]
 public sealed class FailpointTests(ITestOutputHelper output) : IDisposable
 {
     private const StringComparison Ordinal = StringComparison.Ordinal;

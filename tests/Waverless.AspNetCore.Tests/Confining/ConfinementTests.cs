@@ -53,7 +53,7 @@ public sealed class ConfinementTests
         // A new key in these mappings needs a decision in ConfinementCheck too.
         Assert.Equal(
             "memory timeout concurrency queue body backlog_per_key args clean_env temp writable_files "
-                + "bytes keys call answer respond_async paths stream header route",
+                + "bytes keys output call answer respond_async paths stream header route",
             string.Join(
                 ' ',
                 ManifestKeys

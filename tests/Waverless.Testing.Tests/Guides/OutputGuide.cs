@@ -11,6 +11,25 @@ namespace Waverless.Testing.Guides;
 public sealed class OutputGuide
 {
     [Fact]
+    public async Task A_job_appends_within_the_quota()
+    {
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+        {
+            waverless.AddFunction(
+                "shop/import",
+                (FunctionContext context) => context.AppendOutput("Done"),
+                f => f.OnMessage()
+            );
+            waverless.ConfigureApp("shop", app => app.OutputQuota(1L << 30));
+        });
+        var jobs = host.Services.GetRequiredService<IJobs>();
+
+        var job = await jobs.WaitAsync(await jobs.EnqueueAsync("shop/import"));
+
+        Assert.Equal((JobState.Succeeded, "true"), (job!.State, job.Result?.Text));
+    }
+
+    [Fact]
     public async Task A_reader_collects_the_lines_of_a_job()
     {
         var ct = TestContext.Current.CancellationToken;

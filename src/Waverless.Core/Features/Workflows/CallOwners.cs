@@ -53,7 +53,7 @@ internal sealed class CallOwners(CommitPipeline commits, JobRecords records) : I
             && record.Attempt > change.Event.Record.Attempt
         )
         {
-            var header = FailingCalls.MessageOf(caller.Step).Encode();
+            var header = FailingCallMessage.Of(caller.Step).Encode();
             caller.Send(
                 change.Commit,
                 change.Lane.Partition.Id,

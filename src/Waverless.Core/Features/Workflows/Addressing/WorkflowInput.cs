@@ -145,5 +145,9 @@ internal sealed record WorkflowInput(
     public static JobId SignalOf(string function, string id, PartitionId home) =>
         new($"{function}/{id}", home);
 
+    /// <summary>The workflow that has sent a start. Null if the start has another sender.</summary>
+    public ReplyAddress? Parent =>
+        Type is { } text ? ReplyAddress.Decode(Encoding.UTF8.GetBytes(text)) : null;
+
     public byte[] Encode() => EventHeaders.ForReceiver(Kind.ToString(), Step, Name, Type);
 }

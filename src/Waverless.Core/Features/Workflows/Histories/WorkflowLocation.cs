@@ -148,7 +148,7 @@ internal sealed class WorkflowLocation(
             {
                 Key = start.PartitionKey,
                 Context = start.Context,
-                Parent = WorkflowInput.Of(start) is { } input ? TurnInputs.ParentOf(input) : null,
+                Parent = WorkflowInput.Of(start)?.Parent,
             }
             : Status;
     }

@@ -71,6 +71,6 @@ internal sealed class WorkflowDirectory : IReceiverDirectory
     /// <summary>Returns the workflow that has sent a call or started a child. Otherwise null.</summary>
     private static ReplyAddress? SenderOf(EventRecord record) =>
         WorkflowInput.Of(record) is { IsStart: true } start
-            ? TurnInputs.ParentOf(start)
+            ? start.Parent
             : JobTag.Of(record)?.Caller;
 }

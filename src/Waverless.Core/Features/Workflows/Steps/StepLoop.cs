@@ -412,7 +412,7 @@ internal sealed class StepLoop(
                     waiting.Position.Revision
                 );
             }
-            else if (FailingCalls.StepOf(message) is { } failing)
+            else if (FailingCallMessage.StepOf(message) is { } failing)
             {
                 FailingCalls.Add(journal, failing);
                 progress.Complete(waiting);

@@ -1,24 +1,9 @@
-using System.Globalization;
-
 namespace Waverless.Workflows;
 
 /// <summary>Tracks the calls that keep failing, whose attempts are not part of the history.</summary>
 internal static class FailingCalls
 {
-    private const string MessageName = "failing";
     private const int RangesMax = 100;
-
-    /// <summary>Returns the message that reports a call. Earlier releases treat it as a plain wake.</summary>
-    /// <remarks>The step is in the type, because a wake with a step is a check of limits.</remarks>
-    public static WorkflowInput MessageOf(long step) =>
-        new(WorkflowInputKind.Wake, 0, MessageName, step.ToString(CultureInfo.InvariantCulture));
-
-    /// <summary>Returns the step that a message reports. Null for any other message.</summary>
-    public static long? StepOf(WorkflowInput message) =>
-        message is { Kind: WorkflowInputKind.Wake, Name: MessageName }
-        && long.TryParse(message.Type, CultureInfo.InvariantCulture, out var step)
-            ? step
-            : null;
 
     /// <summary>Adds a call to the status, unless the call has responded.</summary>
     public static void Add(WorkflowJournal journal, long step)

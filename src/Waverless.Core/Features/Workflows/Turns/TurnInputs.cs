@@ -20,7 +20,7 @@ internal static class TurnInputs
                         !turn.Input.Restarts
                         || status.WaitsFor is ["start" or WorkflowRecords.Restarting]
                     )
-                    && ParentOf(turn.Input) is null => turn.Input.Step
+                    && turn.Input.Parent is null => turn.Input.Step
                 == status.CreatedAt.ToUnixTimeMilliseconds(),
             _ when turn.Input is { IsStart: true, Type: WorkflowInput.IfStopped } => status
                 is null
@@ -69,12 +69,8 @@ internal static class TurnInputs
             CreatedAt = DateTimeOffset.FromUnixTimeMilliseconds(
                 turn.Input.Step != 0 ? turn.Input.Step : turn.Event.CreatedMs
             ),
-            Parent = ParentOf(turn.Input),
+            Parent = turn.Input.Parent,
         };
-
-    /// <summary>Returns the workflow that has sent a start. Null if the start has another sender.</summary>
-    public static ReplyAddress? ParentOf(WorkflowInput start) =>
-        start.Type is { } text ? ReplyAddress.Decode(Encoding.UTF8.GetBytes(text)) : null;
 
     /// <summary>
     /// Converts a message to a history item. Null if the message only resumes the workflow's code.

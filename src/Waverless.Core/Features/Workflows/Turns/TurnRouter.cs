@@ -301,7 +301,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         if (
             input.IsStart
             && status is not null
-            && TurnInputs.ParentOf(input) is null
+            && input.Parent is null
             && (
                 input is not { Kind: WorkflowInputKind.Start, Step: not 0 }
                 || TurnInputs.CanAffect(turn, status)

@@ -184,7 +184,7 @@ internal sealed class WorkflowTurn(
     /// <summary>Fails the parent's call, if a parent has sent a start whose id is taken.</summary>
     public static void RejectDuplicate(TurnContext turn)
     {
-        if (TurnInputs.ParentOf(turn.Input) is { } parent)
+        if (turn.Input.Parent is { } parent)
         {
             var error = $"There is already a workflow '{turn.LocalId}' of '{turn.Address}'.";
             turn.Outbox.Reply(
@@ -377,7 +377,7 @@ internal sealed class WorkflowTurn(
             case WorkflowInputKind.Wake when turn.Input == WorkflowMessage.Sweep:
                 journal.Sweep();
                 return false;
-            case WorkflowInputKind.Wake when FailingCalls.StepOf(turn.Input) is { } failing:
+            case WorkflowInputKind.Wake when FailingCallMessage.StepOf(turn.Input) is { } failing:
                 FailingCalls.Add(journal, failing);
                 return false;
             case WorkflowInputKind.Rewind when journal.HasStarted:

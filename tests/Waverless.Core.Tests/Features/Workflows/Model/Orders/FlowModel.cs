@@ -115,6 +115,7 @@ internal sealed class FlowModel(OrderModel model, string name, OrderPart program
         var first = code.FindIndex(entry =>
             (entry.IsUndone && model.Applies(OrderRule.UndoneStepIsRepeated))
             || (State == Failed && entry.State == Failed && GroupOf(entry) == GroupOf(code[^1]))
+            || (State == Failed && IsRethrown(entry))
         );
         var repeated = code[Math.Max(0, first)..];
         return
@@ -151,6 +152,10 @@ internal sealed class FlowModel(OrderModel model, string name, OrderPart program
     }
 
     private Entry? EntryOf(OrderPart part) => _history.Find(entry => entry.Part.Name == part.Name);
+
+    private bool IsRethrown(Entry entry) =>
+        entry is { State: Failed, Part: { IsRethrown: true, Fallback: { } fallback } }
+        && EntryOf(fallback)?.State == Succeeded;
 
     private string GroupOf(Entry entry) =>
         program.Parts.FirstOrDefault(part => part.Parts.Contains(entry.Part))?.Name
