@@ -70,7 +70,8 @@ internal sealed class Compensations(ReplayCursor cursor, StepClaims claims, RunI
         _ownGuids = ids.ReserveGuids();
         while (_pending is { Count: > 0 })
         {
-            (_running, FirstStep) = (_pending.Pop(), 0);
+            _running = _pending.Pop();
+            FirstStep = 0;
             yield return _running.Undo;
         }
     }

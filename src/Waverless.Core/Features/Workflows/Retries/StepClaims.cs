@@ -23,7 +23,12 @@ internal sealed class StepClaims(List<HistoryItem> history, ReplayCursor cursor)
     }
 
     /// <summary>Adds a pause or a wait, which ends the steps that a claim can take.</summary>
-    public void Add(long number) => (Last, _unseen, _shared) = (number, cursor.Position, default);
+    public void Add(long number)
+    {
+        Last = number;
+        _unseen = cursor.Position;
+        _shared = default;
+    }
 
     public void Add(BegunStep step)
     {
