@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Net.Http.Headers;
-using Waverless.AspNetCore.Tenancy;
 using Waverless.AspNetCore.Users;
 using Waverless.Compatibility;
 using Waverless.Flow;
@@ -56,19 +55,8 @@ internal sealed class RequestSenders : IStartupFilter
             http.Response.Headers.Append(HeaderNames.Vary, header);
         }
 
-        var sender = new AmbientSender(
-            () => Read(http, rules, static (http, _) => http.RequestServices),
-            () => CallerIdentity.UserOf(http),
-            isolation
-        )
-        {
-            Owner = () =>
-                Read(http, rules, static (http, rules) => rules.Callers.OwnerOfWork(http)),
-            Tenant = rules.Tenants is null
-                ? null
-                : () =>
-                    Read(http, rules, static (http, rules) => rules.Tenants!.OfRequest(http).Key),
-        };
+        var reader = new RequestReader(http, rules);
+        var sender = reader.CreateSender(isolation);
         AmbientContext.Enter(default, sender);
         try
         {
@@ -81,19 +69,8 @@ internal sealed class RequestSenders : IStartupFilter
             {
                 AmbientContext.End();
             }
-        }
-    }
 
-    // A request can send from several threads, but HttpContext creates its scope and items without a lock.
-    private static T Read<T>(
-        HttpContext http,
-        MappedRules rules,
-        Func<HttpContext, MappedRules, T> read
-    )
-    {
-        lock (http)
-        {
-            return read(http, rules);
+            reader.Detach(AmbientContext.Current!.Sender);
         }
     }
 }

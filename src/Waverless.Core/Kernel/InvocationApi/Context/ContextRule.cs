@@ -76,30 +76,23 @@ internal sealed class ContextRule(Behaviors behaviors)
     )
     {
         var ambient = AmbientContext.Current;
-        var context = TenantSource is null
-            ? Narrow(ambient?.Inherited ?? default, "An injected service")
-            : TenantContext;
-        var baggage = context.Baggage;
-        if (TenantSource is null && baggage.Tenant is not null && ambient!.HasSelection)
+        while (true)
         {
-            throw new InvalidOperationException(
-                "The calling code has a TenantScope, but the host has no tenants. Call UseTenants."
-            );
-        }
-
-        foreach (var source in Sources)
-        {
-            if (!hasOwner || source.Tag != BaggageTag.Owner)
+            // A request can end during the read. The connection of a hub then has a copy of its values.
+            var sender = ambient?.Sender;
+            try
             {
-                baggage = source.AddTo(baggage, user, ambient?.Sender);
+                var context = ReadHost(ambient, scope, user, hasOwner);
+                if (ReferenceEquals(sender, ambient?.Sender))
+                {
+                    return context;
+                }
+            }
+            catch (Exception) when (!ReferenceEquals(sender, ambient?.Sender))
+            {
+                // The scope of the request was disposed.
             }
         }
-
-        return WithFormat(context) with
-        {
-            Trace = Activity.Current is { } activity ? TraceRef.From(activity.Context) : default,
-            Baggage = ReadsScopes ? Read(baggage, ambient?.Sender?.Scope(), scope) : baggage,
-        };
     }
 
     /// <summary>Returns the values that a request to a function names itself.</summary>
@@ -187,6 +180,39 @@ internal sealed class ContextRule(Behaviors behaviors)
         }
 
         return baggage.WithHeaders(headers);
+    }
+
+    private WorkContext ReadHost(
+        AmbientContext? ambient,
+        IServiceProvider? scope,
+        ClaimsPrincipal? user,
+        bool hasOwner
+    )
+    {
+        var context = TenantSource is null
+            ? Narrow(ambient?.Inherited ?? default, "An injected service")
+            : TenantContext;
+        var baggage = context.Baggage;
+        if (TenantSource is null && baggage.Tenant is not null && ambient!.HasSelection)
+        {
+            throw new InvalidOperationException(
+                "The calling code has a TenantScope, but the host has no tenants. Call UseTenants."
+            );
+        }
+
+        foreach (var source in Sources)
+        {
+            if (!hasOwner || source.Tag != BaggageTag.Owner)
+            {
+                baggage = source.AddTo(baggage, user, ambient?.Sender);
+            }
+        }
+
+        return WithFormat(context) with
+        {
+            Trace = Activity.Current is { } activity ? TraceRef.From(activity.Context) : default,
+            Baggage = ReadsScopes ? Read(baggage, ambient?.Sender?.Scope(), scope) : baggage,
+        };
     }
 }
 
