@@ -19,7 +19,9 @@ public sealed class LateWorkTests(Databases databases)
 
     public static TheoryData<string> All => HostSendTests.All;
 
+    // EF Core logs an error if the cancelled token reaches the start of the transaction or its savepoint.
     [FullRunTheory, MemberData(nameof(All))]
+    [ExpectsLog(FunctionRowTests.TransactionFailed)]
     public async Task The_first_write_can_follow_the_timeout_unless_it_gets_the_token(
         string provider
     )
