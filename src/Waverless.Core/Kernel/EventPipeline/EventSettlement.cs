@@ -1,3 +1,4 @@
+using System.Text;
 using Waverless.Apps;
 using Waverless.Diagnostics;
 using Waverless.Invocations;
@@ -192,12 +193,24 @@ internal sealed class EventSettlement(
     }
 
     /// <summary>Ends an event that has ended the process repeatedly, whatever attempts are left.</summary>
-    public async ValueTask BlameAsync(FunctionLane lane, PendingEvent pending, EventTarget function)
+    public async ValueTask BlameAsync(
+        FunctionLane lane,
+        PendingEvent pending,
+        EventTarget function,
+        bool isWorkflow = false
+    )
     {
         var text =
             $"Crashed: A process has ended {pending.Suspicion.Deaths} times while it ran this event of "
             + $"'{function.Address}', {Suspicion.DeathsAloneMax} of them while no other event was running. "
             + "Look for a stack overflow, Environment.Exit or a lack of memory in the output of the host.";
+        if (isWorkflow && pending.Record.OrderingKey is { IsEmpty: false } key)
+        {
+            var id = EventHeaders.WithoutScope(Encoding.UTF8.GetString(key.Span));
+            text +=
+                $" The workflow '{id}' waits until you replay the event or terminate the workflow.";
+        }
+
         if (!await TryDropAsync(lane, pending))
         {
             parts.Metrics.Failed(lane.Address, ErrorClass.Other);

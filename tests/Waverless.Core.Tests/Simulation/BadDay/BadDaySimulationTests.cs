@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Jobs;
@@ -191,6 +192,12 @@ internal sealed class BadDaySimulation
             _orders.Count(order => order.Conduct == Conduct.Exits),
             letters.Letters.Count(letter =>
                 letter.Record.LastError?.StartsWith("Crashed", StringComparison.Ordinal) == true
+            )
+        );
+        Assert.Equal(
+            _orders.Count(order => order is (Conduct.Exits, "step" or "code")),
+            letters.Letters.Count(letter =>
+                Regex.IsMatch($"{letter.Record.LastError}", @"workflow '\d+' waits")
             )
         );
         foreach (

@@ -19,8 +19,5 @@ internal static class WorkflowIds
     /// <summary>Returns the tenant in a stored id. Null if it contains none.</summary>
     public static string? TenantOf(string stored) => EventHeaders.ScopeOf(stored);
 
-    public static string Local(string stored) => stored[PrefixLength(stored)..];
-
-    private static int PrefixLength(string stored) =>
-        stored is [Separator, ..] ? stored.IndexOf(Separator, 1) + 1 : 0;
+    public static string Local(string stored) => EventHeaders.WithoutScope(stored);
 }

@@ -75,7 +75,12 @@ internal sealed partial class IsolationStage(
         if (pending.Suspicion.IsCulprit)
         {
             isolation.HasFoundCulprit = true;
-            await settlement.BlameAsync(lane, pending, EventTarget.Of(function));
+            await settlement.BlameAsync(
+                lane,
+                pending,
+                EventTarget.Of(function),
+                function.Manifest.IsWorkflow
+            );
             return EarlyEnd.Settled;
         }
 

@@ -18,6 +18,10 @@ internal static class EventHeaders
             ? id[1..end]
             : null;
 
+    /// <summary>Returns the id of a receiver as users know it.</summary>
+    public static string WithoutScope(string id) =>
+        id is [ScopeSeparator, ..] ? id[(id.IndexOf(ScopeSeparator, 1) + 1)..] : id;
+
     private const int Lines = 5;
 
     /// <summary>Returns whether the key of a message has any of the traits.</summary>
