@@ -13,11 +13,11 @@ internal sealed class HeapPressure(MemoryBudget budget)
     private const long BytesPerThread = 32 << 20;
     private const int ThreadsMin = 8;
 
-    /// <summary>Time after the last full collection of a filled heap for which the limit holds.</summary>
+    /// <summary>Longest time between full collections of a filled heap at which the limit holds.</summary>
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(2);
 
     private int _collections;
-    private long _since;
+    private long? _since;
 
     /// <summary>The current limit. The maximum value if there is none.</summary>
     public int ThreadsMax { get; private set; } = int.MaxValue;
@@ -28,17 +28,20 @@ internal sealed class HeapPressure(MemoryBudget budget)
     /// <summary>Adds the number of full collections and the size of the heap at a time.</summary>
     public void Add(int collections, long heapBytes, long timestamp)
     {
-        if (collections != _collections && heapBytes > budget.HeapBytes / 8)
-        {
-            _since = timestamp;
-            ThreadsMax = (int)
-                Math.Clamp(budget.HeapBytes / BytesPerThread, ThreadsMin, int.MaxValue);
-        }
-        else if (Stopwatch.GetElapsedTime(_since, timestamp) > Duration)
+        var isRecent =
+            _since is { } since && Stopwatch.GetElapsedTime(since, timestamp) <= Duration;
+        var hasCollected = collections != _collections && heapBytes > budget.HeapBytes / 8;
+        if (!isRecent)
         {
             ThreadsMax = int.MaxValue;
         }
+        else if (hasCollected)
+        {
+            ThreadsMax = (int)
+                Math.Clamp(budget.HeapBytes / BytesPerThread, ThreadsMin, int.MaxValue);
+        }
 
+        _since = hasCollected ? timestamp : _since;
         _collections = collections;
     }
 }
