@@ -10,6 +10,9 @@ internal static class StoreMemory
     /// <summary>Largest default size of the block cache, and of each of the three write buffers.</summary>
     public static long BufferBytesMax => Math.Max(1 << 20, Bytes / 4);
 
+    /// <summary>Number of concurrent reads of events. Each holds a block of every table level.</summary>
+    public static int EventReadsMax => (int)Math.Clamp(Bytes / (32 << 20), 2, 1024);
+
     /// <summary>Limit for the keys that all partitions together keep on the .NET heap.</summary>
     public static long KeyBytesMax => Bytes / 8;
 }

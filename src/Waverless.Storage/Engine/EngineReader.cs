@@ -16,6 +16,7 @@ internal sealed class EngineReader(
     LoggedPartitions? logged
 )
 {
+    private readonly SemaphoreSlim _eventReads = new(StoreMemory.EventReadsMax);
     private volatile bool _closed;
 
     public bool IsClosed => _closed;
@@ -200,22 +201,30 @@ internal sealed class EngineReader(
     }
 
     /// <summary>See <see cref="IStorageEngine.ReadEventsAsync"/>.</summary>
-    public ValueTask<IReadOnlyList<StoredEvent>> ReadEventsAsync(
+    public async ValueTask<IReadOnlyList<StoredEvent>> ReadEventsAsync(
         PartitionId p,
         EventQuery query,
         EventPosition after,
         int limit
     )
     {
-        ThrowIfClosed();
-        if (directory.Find(p) is not { } partition)
+        await _eventReads.WaitAsync();
+        try
         {
-            return new((IReadOnlyList<StoredEvent>)[]);
-        }
+            ThrowIfClosed();
+            if (directory.Find(p) is not { } partition)
+            {
+                return [];
+            }
 
-        using var confirmed = partition.OpenConfirmed(query.State);
-        var reader = new EventReader(confirmed ?? context.Keyspace, partition.Keys);
-        return new(reader.Read(query, after, limit));
+            using var confirmed = partition.OpenConfirmed(query.State);
+            var reader = new EventReader(confirmed ?? context.Keyspace, partition.Keys);
+            return reader.Read(query, after, limit);
+        }
+        finally
+        {
+            _eventReads.Release();
+        }
     }
 
     /// <summary>See <see cref="IStorageEngine.ReadEventFunctionsAsync"/>.</summary>

@@ -22,7 +22,8 @@ internal struct SpareBuffer
         _small = buffer.Length <= KeptBytesMax ? buffer : _small;
         if (_large is null || !_large.TryGetTarget(out var larger) || larger.Length < neededBytes)
         {
-            larger = new byte[Math.Max(neededBytes, buffer.Length * 2)];
+            // Small records follow a large one, and must not double the buffer again.
+            larger = new byte[Math.Max(neededBytes + KeptBytesMax, buffer.Length * 2)];
         }
 
         buffer.AsSpan(0, usedBytes).CopyTo(larger);

@@ -23,7 +23,7 @@ internal sealed record MemoryBudget(long HeapBytes)
     public long EventBytes => HeapBytes / 6;
 
     /// <summary>Payloads of running events. Functions copy them, for example into strings.</summary>
-    public long RunningBytes => HeapBytes / 16;
+    public long RunningBytes => HeapBytes / 32;
 
     /// <summary>Workflows that stay in memory while they wait.</summary>
     public long WorkflowBytes => HeapBytes / 16;

@@ -316,7 +316,7 @@ internal sealed class LaneQueue(
         var room =
             bytes <= EventMemory.SmallPayloadBytes
                 ? bytesMax
-                : Math.Min(bytesMax, index.Memory.Node.LaneBytes / 2);
+                : Math.Min(bytesMax, index.Memory.Node.PayloadBytes);
         var watchedRoom = index.Memory.Node.IsExhausted ? room : bytesMax;
         return bytes == 0
             || _payloadBytes + bytes <= room / 4 * 3

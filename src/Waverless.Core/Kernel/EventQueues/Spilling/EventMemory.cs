@@ -42,6 +42,10 @@ internal sealed class EventMemory(MemoryBudget budget)
     public long LaneBytes =>
         Math.Max(LaneEventsMin * BytesPerEvent, (LanesBytesMax - WaitingBytes) / 2);
 
+    /// <summary>Size of the payloads that one lane may keep. They use an eighth of the budget.</summary>
+    public long PayloadBytes =>
+        Math.Max(LaneEventsMin * BytesPerEvent, ((_waitingMax / 8) - WaitingBytes) / 2) / 2;
+
     /// <summary>Size of the retries that one lane may keep. It shrinks later than that of events.</summary>
     public long RetryBytes => Math.Max(LaneBytes, (_waitingMax - WaitingBytes) / 32);
 
