@@ -32,10 +32,25 @@ public sealed class WorkflowChildHandle<T>
     /// The child has failed, was terminated, or was cancelled through this handle or its id.
     /// </exception>
     /// <exception cref="OperationCanceledException">The workflow or the branch was cancelled.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The caller is the work of <c>Compensable</c>, and that work has not started the child.
+    /// </exception>
     public async Task<T?> WaitForResult()
     {
         var run = _flow.Turn.Run;
         run.EnsureCurrent();
+        if (
+            run.Claims.Work is { IsOpen: true } work
+            && !work.Steps.Exists(step => step.Number == _call.Number)
+        )
+        {
+            throw new InvalidOperationException(
+                $"The work of Compensable waits for the child '{Id}', which it has not started, so a retry "
+                    + "could not repeat the child. Start the child inside the work. If the compensation "
+                    + "does not undo the child, wait before you call Compensable."
+            );
+        }
+
         if (!_call.Ended.IsCompleted)
         {
             // A task resumes only its first awaiter on the workflow's thread, so each wait has its own task.

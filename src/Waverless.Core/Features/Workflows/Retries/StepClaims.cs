@@ -15,11 +15,14 @@ internal sealed class StepClaims(List<HistoryItem> history, ReplayCursor cursor)
     /// <summary>Number of the last step, apart from output and markers. 0 if there is none.</summary>
     public long Last { get; private set; }
 
-    /// <summary>Returns a list that receives the steps of the calling method and its callees.</summary>
-    public List<BegunStep> BeginWork()
+    /// <summary>The innermost work that contains the calling code. Null if there is none.</summary>
+    public CompensableWork? Work => _work?.Value;
+
+    /// <summary>Returns a work that receives the steps of the calling method and its callees.</summary>
+    public CompensableWork BeginWork()
     {
         _work ??= new();
-        return (_work.Value = new([], _work.Value)).Steps;
+        return _work.Value = new(Work);
     }
 
     /// <summary>Adds a pause or a wait, which ends the steps that a claim can take.</summary>
@@ -33,12 +36,12 @@ internal sealed class StepClaims(List<HistoryItem> history, ReplayCursor cursor)
     public void Add(BegunStep step)
     {
         Add(step.Number);
-        if (_work?.Value is null)
+        if (Work is null)
         {
             _unclaimed[step.Number] = step;
         }
 
-        for (var work = _work?.Value; work is not null; work = work.Outer)
+        for (var work = Work; work is not null; work = work.Outer)
         {
             work.Steps.Add(step);
         }
@@ -66,8 +69,21 @@ internal sealed class StepClaims(List<HistoryItem> history, ReplayCursor cursor)
         _shared.Left--;
         return _shared.Steps;
     }
+}
 
-    private sealed record CompensableWork(List<BegunStep> Steps, CompensableWork? Outer);
+/// <summary>The work of a call of <c>Compensable</c>, which disposes it at its end.</summary>
+internal sealed class CompensableWork(CompensableWork? outer) : IDisposable
+{
+    private bool _hasEnded;
+
+    public CompensableWork? Outer => outer;
+
+    public List<BegunStep> Steps { get; } = [];
+
+    /// <summary>Whether this work or an outer one can still add its compensation.</summary>
+    public bool IsOpen => !_hasEnded || outer is { IsOpen: true };
+
+    public void Dispose() => _hasEnded = true;
 }
 
 /// <summary>A step, call or write that a compensation can undo.</summary>

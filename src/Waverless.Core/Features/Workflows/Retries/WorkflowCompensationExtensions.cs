@@ -12,6 +12,7 @@ public static class WorkflowCompensationExtensions
     /// <param name="work">Workflow code, usually one step or call.</param>
     /// <param name="undo">Workflow code that receives the result and undoes the work.</param>
     /// <returns>The result of the work.</returns>
+    /// <exception cref="InvalidOperationException">The work has begun no step, call or write.</exception>
     public static async Task<T> Compensable<T>(
         this WorkflowContext flow,
         Func<Task<T>> work,
@@ -19,10 +20,9 @@ public static class WorkflowCompensationExtensions
     )
     {
         var run = RunOf(flow, work, undo);
-        var steps = run.Claims.BeginWork();
+        using var begun = run.Claims.BeginWork();
         var result = await work();
-        run.EnsureCurrent();
-        run.Compensations.Add(() => undo(result), steps);
+        Add(run, begun, () => undo(result));
         return result;
     }
 
@@ -30,6 +30,7 @@ public static class WorkflowCompensationExtensions
     /// <param name="flow">Context of the workflow.</param>
     /// <param name="work">Workflow code, usually one step or call.</param>
     /// <param name="undo">Workflow code that undoes the work.</param>
+    /// <inheritdoc cref="Compensable{T}" path="/exception"/>
     public static async Task Compensable(
         this WorkflowContext flow,
         Func<Task> work,
@@ -37,10 +38,24 @@ public static class WorkflowCompensationExtensions
     )
     {
         var run = RunOf(flow, work, undo);
-        var steps = run.Claims.BeginWork();
+        using var begun = run.Claims.BeginWork();
         await work();
+        Add(run, begun, undo);
+    }
+
+    private static void Add(WorkflowRun run, CompensableWork work, Func<Task> undo)
+    {
         run.EnsureCurrent();
-        run.Compensations.Add(undo, steps);
+        if (work.Steps is [])
+        {
+            throw new InvalidOperationException(
+                "The work of Compensable has begun no step, call or write, so a retry could not repeat "
+                    + "what its compensation undoes. Begin the step inside the work. If there may be "
+                    + "nothing to do, check that before you call Compensable."
+            );
+        }
+
+        run.Compensations.Add(undo, work.Steps);
     }
 
     private static WorkflowRun RunOf(WorkflowContext flow, Delegate work, Delegate undo)

@@ -1,0 +1,134 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Workflows;
+
+#pragma warning disable WVL026 // The workflows call methods of the test.
+
+namespace Waverless.Testing.Workflows.Retries;
+
+/// <summary>The work of <c>Compensable</c> is undone and repeated as a whole, or it is refused.</summary>
+public sealed class CompensableWorkTests : IAsyncDisposable
+{
+    private const string Id = "one";
+
+    private readonly ConcurrentQueue<string> _effects = [];
+    private FlowHost _flow = null!;
+    private bool _isClosed = true;
+
+    private string Effects => string.Join(' ', _effects);
+
+    public ValueTask DisposeAsync() => _flow.DisposeAsync();
+
+    [Theory]
+    [InlineData("1.2", false, WorkflowState.Failed)]
+    [InlineData("1.3", false, WorkflowState.NeedsAttention)]
+    [InlineData("1.3", true, WorkflowState.NeedsAttention)]
+    [ExpectsLog(LogId.WorkflowFailed, LogId.WorkflowStuck)]
+    public async Task Work_that_only_returns_an_earlier_task_is_refused(
+        string level,
+        bool hasEnded,
+        WorkflowState state
+    )
+    {
+        await BeginAsync(
+            level,
+            async flow =>
+            {
+                var paying = Note(flow, "pay");
+                await (hasEnded ? paying : Task.CompletedTask);
+                await flow.Compensable(() => paying, () => Note(flow, "refund"));
+                await Ship(flow);
+            }
+        );
+
+        var run = await _flow.FindAsync(Id);
+        Assert.Equal((state, "pay"), (run.State, Effects));
+        Assert.Contains("has begun no step, call or write", run.Error);
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.WorkflowStuck)]
+    public async Task Work_that_waits_for_an_earlier_child_is_refused_despite_its_own_write()
+    {
+        await BeginAsync(
+            "1.3",
+            async flow =>
+            {
+                var child = await flow.StartChild("bank/pay", "");
+                await flow.Compensable(() => ConfirmAsync(child), () => Note(flow, "refund"));
+            }
+        );
+
+        Assert.Contains("which it has not started", (await _flow.FindAsync(Id)).Error);
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
+    public async Task A_child_that_the_work_has_started_is_undone_and_repeated()
+    {
+        await BeginAsync(
+            "1.3",
+            async flow =>
+            {
+                await flow.Compensable(
+                    async () => await ConfirmAsync(await flow.StartChild("bank/pay", "")),
+                    () => Note(flow, "refund")
+                );
+                await Ship(flow);
+            }
+        );
+        await RetryAsync();
+
+        Assert.Equal("pay refund pay ship", Effects);
+    }
+
+    private static async Task ConfirmAsync<T>(WorkflowChildHandle<T> child)
+    {
+        child.RaiseEvent("confirmed");
+        await child.WaitForResult();
+    }
+
+    private Task Ship(WorkflowContext flow) =>
+        flow.Step("ship", () => _isClosed ? throw new StepFailedException("Closed.") : Add("ship"));
+
+    private Task Note(WorkflowContext flow, string name) => flow.Step(name, () => Add(name));
+
+    private Task Add(string effect)
+    {
+        _effects.Enqueue(effect);
+        return Task.CompletedTask;
+    }
+
+    private async Task PayAsync(WorkflowContext flow)
+    {
+        await flow.Compensable(() => Note(flow, "pay"), () => Note(flow, "void"));
+        await flow.WaitForEvent("confirmed", TimeSpan.FromMinutes(5));
+    }
+
+    private async Task BeginAsync(string level, Func<WorkflowContext, Task> code)
+    {
+        _flow = await FlowHost.StartAsync(
+            async (flow, _) =>
+            {
+                await code(flow);
+                return "";
+            },
+            waverless =>
+                waverless
+                    .UseDefaults(level)
+                    .AddWorkflow<string>("bank/pay", (flow, _) => PayAsync(flow))
+        );
+        await _flow.BeginAsync(id: Id);
+        await _flow.AdvanceAsync(TimeSpan.FromMinutes(10));
+    }
+
+    private async Task RetryAsync()
+    {
+        _isClosed = false;
+        var plan = await _flow.Workflows.PlanRetryAsync(FlowHost.Function, Id);
+        Assert.Null(plan!.Obstacle);
+        await _flow.Workflows.RetryAsync(FlowHost.Function, Id, plan.Step);
+        await _flow.AdvanceAsync(TimeSpan.FromMinutes(10));
+        await _flow.ResultAsync(Id);
+    }
+}
