@@ -286,6 +286,7 @@ internal sealed class InferredRun : WorkflowRun
         else
         {
             step.InputsAtStart = Cursor.Inputs;
+            step.Work = Claims.Work;
             Open.Add(step);
             Losers.Watch(step, Branches.Current);
         }
@@ -390,6 +391,11 @@ internal sealed class InferredRun : WorkflowRun
         catch (Exception failure)
         {
             error = Record(failure);
+        }
+
+        if (error is not null)
+        {
+            await Losers.FinishCompensableAsync();
         }
 
         var isCancelled = error is null && Cancellation.DiscardsResult(Setup.IsChild);

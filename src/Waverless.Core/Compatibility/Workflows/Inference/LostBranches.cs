@@ -14,6 +14,7 @@ internal sealed class LostBranches(InferredRun run)
     private readonly CancellationTokenSource _all = new();
     private readonly Queue<(OpenStep Step, HistoryItem Result)> _withheld = new();
     private TaskCompletionSource? _closed;
+    private TaskCompletionSource? _compensable;
 
     /// <summary>Whether the code has failed, or has ended after a cancellation.</summary>
     public bool HaveAllLost => _all.IsCancellationRequested;
@@ -64,6 +65,12 @@ internal sealed class LostBranches(InferredRun run)
         || Try(succeeds: false, result).Requests > 0
         || Try(succeeds: true, result).Thrown > 0;
 
+    /// <summary>Waits for the steps of <c>Compensable</c> in a failed run that stops no branch.</summary>
+    public Task FinishCompensableAsync() =>
+        !run.Cancellation.IsStrict && run.Open.All.Any(step => step.IsCompensable)
+            ? (_compensable = new()).Task
+            : Task.CompletedTask;
+
     /// <summary>Called when the code has ended. Completes when the lost branches have cleaned up.</summary>
     public Task CloseAsync(bool hasFailed)
     {
@@ -108,6 +115,12 @@ internal sealed class LostBranches(InferredRun run)
     /// <summary>Called when all branches wait.</summary>
     public void Settle()
     {
+        if (_compensable is { } finished && !run.Open.All.Any(step => step.IsCompensable))
+        {
+            _compensable = null;
+            run.Scheduler.Run(finished.SetResult);
+        }
+
         // The remaining code can only be waiting for a lost branch.
         if (
             _withheld.Count > 0
@@ -166,14 +179,12 @@ internal sealed class LostBranches(InferredRun run)
             run.Cancellation.IsRequested
         );
         var isEnd = HaveAllLost && run.Compensations.Cause is null;
+        var isOrphan = isEnd && !isCancelled && step.Item.Child is not null;
         if (!run.IsCurrent)
         {
             run.BlockedReason ??= OpenStep.ForeignTokenText;
         }
-        else if (
-            run.Open.Contains(step.Number)
-            && !(isEnd && !isCancelled && step.Item.Child is not null)
-        )
+        else if (run.Open.Contains(step.Number) && (!isOrphan || step.IsCompensable))
         {
             if (step.Origin?.Branch is { Lost.IsInRace: true } branch)
             {
@@ -189,6 +200,11 @@ internal sealed class LostBranches(InferredRun run)
             if (step.IsWait || !run.Cancellation.IsStrict)
             {
                 Throw(step);
+            }
+            else if (isOrphan)
+            {
+                run.Compensations.MarkUndone(step.Number);
+                run.Open.Stop(step);
             }
             else if (isEnd && (isCall || isCancelled))
             {

@@ -90,6 +90,12 @@ internal sealed class OpenStep(HistoryItem item)
     /// <summary>What the run knows about the code that has requested the step.</summary>
     public object? Place { get; set; }
 
+    /// <summary>The work of <c>Compensable</c> that has begun the step. Null if there is none.</summary>
+    public CompensableWork? Work { get; set; }
+
+    /// <summary>Whether the result of this step or call can still lead to a compensation.</summary>
+    public bool IsCompensable => !IsWait && Work is { IsOpen: true };
+
     /// <summary>Whether the step's token is cancelled when the step is no longer needed.</summary>
     public bool IsInterruptible { get; set; }
 

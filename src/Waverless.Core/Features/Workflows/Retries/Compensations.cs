@@ -42,9 +42,12 @@ internal sealed class Compensations(ReplayCursor cursor, StepClaims claims, RunI
         var first = steps is []
             ? new(claims.Last, ids.KeyOf(NoStep, 0), default)
             : steps.MinBy(step => step.Number);
-        _firstUndone = Math.Min(_firstUndone ?? long.MaxValue, first.Number);
+        MarkUndone(first.Number);
         (_pending ??= new()).Push(new(undo, steps, first.Key, ids.TakeGuids()));
     }
+
+    /// <summary>Makes a retry repeat a step that a compensation or its own cancellation undoes.</summary>
+    public void MarkUndone(long step) => _firstUndone = Math.Min(_firstUndone ?? step, step);
 
     /// <summary>Adds a step other than output or a marker. Returns its key, if it has effects.</summary>
     public StepKey OnBegun(HistoryItem item)

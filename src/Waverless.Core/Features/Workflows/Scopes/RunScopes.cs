@@ -80,11 +80,19 @@ internal sealed class RunScopes(WorkflowRun run)
     }
 
     /// <summary>Cancels what the ended code has not awaited, except for calls and children.</summary>
+    /// <remarks>After a failure, a child of <c>Compensable</c> must undo itself, or succeed first.</remarks>
     public void Close(bool hasFailed)
     {
         foreach (var step in Root.Cancel())
         {
-            if (step is { IsStopping: true } or { Item.Kind: HistoryKind.Call })
+            if (
+                hasFailed
+                && step is { IsStopping: false, IsCompensable: true, Item.Child: not null }
+            )
+            {
+                run.Compensations.MarkUndone(step.Number);
+            }
+            else if (step is { IsStopping: true } or { Item.Kind: HistoryKind.Call })
             {
                 continue;
             }

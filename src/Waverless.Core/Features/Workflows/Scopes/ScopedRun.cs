@@ -140,6 +140,7 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
         }
 
         step.InputsAtStart = Cursor.Inputs;
+        step.Work = Claims.Work;
         Open.Add(step);
         Scopes.Current.Add(step);
         (kind == HistoryKind.Wait ? Mailbox : null)?.AddWait(step);

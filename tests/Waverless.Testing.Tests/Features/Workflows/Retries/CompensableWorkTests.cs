@@ -12,6 +12,12 @@ public sealed class CompensableWorkTests : IAsyncDisposable
     private const string Id = "one";
 
     private readonly ConcurrentQueue<string> _effects = [];
+    private readonly TaskCompletionSource _isPaying = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+    private readonly TaskCompletionSource _hasFailed = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
     private FlowHost _flow = null!;
     private bool _isClosed = true;
 
@@ -82,6 +88,77 @@ public sealed class CompensableWorkTests : IAsyncDisposable
         Assert.Equal("pay refund pay ship", Effects);
     }
 
+    [Theory]
+    [InlineData("1.0", "pay refund")]
+    [InlineData("1.1", "pay refund")]
+    [InlineData("1.2", "pay void")]
+    [InlineData("1.3", "pay void")]
+    [ExpectsLog(LogId.WorkflowFailed)]
+    public async Task A_child_that_is_not_awaited_at_a_failure_is_undone_and_repeated(
+        string level,
+        string effects
+    )
+    {
+        await BeginAsync(
+            level,
+            async flow =>
+            {
+                var paying = flow.Compensable(
+                    () => flow.Call("bank/pay", ""),
+                    () => Note(flow, "refund")
+                );
+                await flow.Sleep(TimeSpan.FromMinutes(1));
+                await Ship(flow);
+                await paying;
+            }
+        );
+        Assert.Equal(effects, Effects);
+
+        await RetryAsync();
+
+        Assert.Equal($"{effects} pay ship", Effects);
+    }
+
+    [Theory]
+    [InlineData("1.1", "step")]
+    [InlineData("1.2", "step")]
+    [InlineData("1.3", "step")]
+    [InlineData("1.1", "bank/call")]
+    [InlineData("1.2", "bank/call")]
+    [InlineData("1.3", "bank/call")]
+    [InlineData("1.1", "bank/child")]
+    [InlineData("1.2", "bank/child")]
+    [InlineData("1.3", "bank/child")]
+    [ExpectsLog(LogId.WorkflowFailed)]
+    public async Task Work_that_succeeds_after_the_failure_is_undone(string level, string work)
+    {
+        await BeginAsync(
+            level,
+            async flow =>
+            {
+                var paying = flow.Compensable(
+                    () => work == "step" ? flow.Step("pay", PayLateAsync) : flow.Call(work, ""),
+                    () => Note(flow, "refund")
+                );
+                try
+                {
+                    await flow.Step("check", FailWhilePayingAsync);
+                }
+                finally
+                {
+                    _hasFailed.TrySetResult();
+                }
+
+                await paying;
+            }
+        );
+
+        Assert.Equal(
+            (WorkflowState.Failed, "pay refund"),
+            ((await _flow.FindAsync(Id)).State, Effects)
+        );
+    }
+
     private static async Task ConfirmAsync<T>(WorkflowChildHandle<T> child)
     {
         child.RaiseEvent("confirmed");
@@ -97,6 +174,19 @@ public sealed class CompensableWorkTests : IAsyncDisposable
     {
         _effects.Enqueue(effect);
         return Task.CompletedTask;
+    }
+
+    private async Task PayLateAsync()
+    {
+        _isPaying.TrySetResult();
+        await _hasFailed.Task;
+        await Add("pay");
+    }
+
+    private async Task FailWhilePayingAsync()
+    {
+        await _isPaying.Task;
+        throw new StepFailedException("Closed.");
     }
 
     private async Task PayAsync(WorkflowContext flow)
@@ -116,6 +206,8 @@ public sealed class CompensableWorkTests : IAsyncDisposable
             waverless =>
                 waverless
                     .UseDefaults(level)
+                    .AddFunction("bank/call", (string _) => PayLateAsync(), f => f.OnMessage())
+                    .AddWorkflow<string>("bank/child", (flow, _) => flow.Step("pay", PayLateAsync))
                     .AddWorkflow<string>("bank/pay", (flow, _) => PayAsync(flow))
         );
         await _flow.BeginAsync(id: Id);
