@@ -61,6 +61,39 @@ public sealed class RetryIdTests : IAsyncDisposable
     }
 
     [Theory]
+    [InlineData(true, "check1 pay1 ship1 refund1 check1 pay2 ship1 refund2")]
+    [InlineData(false, "check1 pay1 ship1 refund1 pay1 ship1 refund2")]
+    public async Task An_id_from_before_another_step_is_renewed_only_inside_the_work(
+        bool isInside,
+        string requests
+    )
+    {
+        await FailAsync(async flow =>
+        {
+            Guid? earlier = isInside ? null : await CheckAsync();
+            await flow.Compensable(
+                async () =>
+                {
+                    var key = earlier ?? await CheckAsync();
+                    await flow.Step("pay", () => RequestAsync("pay", key));
+                },
+                () => Send(flow, "refund")
+            );
+            await Send(flow, "ship");
+
+            async Task<Guid> CheckAsync()
+            {
+                var key = flow.NewGuid();
+                await flow.Step("check", () => RequestAsync("check", Guid.Empty));
+                return key;
+            }
+        });
+        await RetryAllAsync();
+
+        Assert.Equal(requests, Requests);
+    }
+
+    [Theory]
     [InlineData("nothing")]
     [InlineData("output")]
     [InlineData("change")]
