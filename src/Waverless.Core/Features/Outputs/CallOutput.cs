@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Events;
 using Waverless.History;
@@ -11,13 +10,12 @@ namespace Waverless.Outputs;
 
 /// <summary>Stores the items of a called function as the items of a step of the calling workflow.</summary>
 /// <remarks>Masks an item only after the workflow was read, because an append does not wait.</remarks>
-internal sealed partial class CallOutput(
+internal sealed class CallOutput(
     InvocationRun run,
     JobRuns jobs,
     ReplyAddress caller,
     ulong writer,
-    RetryPolicy retries,
-    ILogger logger
+    RetryPolicy retries
 ) : IOutputTarget
 {
     private OutputCommits? _commits;
@@ -28,8 +26,7 @@ internal sealed partial class CallOutput(
 
     public OutputText Prepare(OutputText item) => item;
 
-    public void ReportDropped(string reason) =>
-        LogDropped(logger, run.Call.Address, WorkflowIds.Local(caller.Id), caller.Workflow, reason);
+    public bool Drops(InvocationStatus failure) => true;
 
     public bool IsRetriedAfter(in InvocationResult failure) =>
         _commits is not null
@@ -61,19 +58,6 @@ internal sealed partial class CallOutput(
 
         await _commits!.AppendAsync(texts, bytes);
     }
-
-    [LoggerMessage(
-        1930,
-        LogLevel.Warning,
-        "Output of {Function} for workflow '{Workflow}' of {Caller} was dropped. {Reason}"
-    )]
-    private static partial void LogDropped(
-        ILogger logger,
-        FunctionAddress function,
-        string workflow,
-        FunctionAddress caller,
-        string reason
-    );
 
     private static InvocationRefusedException NotAwaited() =>
         new(InvocationStatus.NotFound, "The workflow no longer waits for the call.");

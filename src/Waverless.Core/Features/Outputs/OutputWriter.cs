@@ -7,14 +7,15 @@ namespace Waverless.Outputs;
 /// <summary>Buffers the items of one attempt. Items that arrive during a commit share the next one.</summary>
 /// <remarks>
 /// Thread-safe. A failure ends the writer, because a later item would follow a gap. It also fails the
-/// attempt, unless the output belongs to a calling workflow.
+/// attempt, unless the target drops the items.
 /// </remarks>
 internal sealed class OutputWriter(
     InvocationRun run,
     IOutputTarget target,
     BackgroundTasks tasks,
     OutputMetrics metrics,
-    OutputBacklog backlog
+    OutputBacklog backlog,
+    Action<string>? reportDropped
 ) : IRunBuffer
 {
     public const int ItemBytesMax = 64 * 1024;
@@ -44,7 +45,7 @@ internal sealed class OutputWriter(
             $"This attempt of '{call.Address}' has ended or was replaced, and can append no more output."
         );
 
-    /// <summary>Returns false if the item of a called function is dropped.</summary>
+    /// <summary>Returns false if the item is dropped.</summary>
     public bool Append(OutputText item)
     {
         WaitForRoom();
@@ -71,7 +72,7 @@ internal sealed class OutputWriter(
             );
             if (_failure is not null)
             {
-                return target is CallOutput
+                return target.Drops(_failure.Status)
                     ? false
                     : throw new InvocationRefusedException(_failure.Status, _failure.Message);
             }
@@ -100,9 +101,10 @@ internal sealed class OutputWriter(
         }
 
         await (writing ?? Task.CompletedTask);
-        if (_failure is not null && target is CallOutput call)
+        if (_failure is not null && target.Drops(_failure.Status))
         {
-            call.ReportDropped(_failure.Message);
+            // A step closes its writer twice.
+            Interlocked.Exchange(ref reportDropped, null)?.Invoke(_failure.Message);
             return null;
         }
 

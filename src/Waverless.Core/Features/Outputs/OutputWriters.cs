@@ -8,7 +8,7 @@ using Waverless.Workflows;
 namespace Waverless.Outputs;
 
 /// <summary>Gives an attempt its writer at the first item.</summary>
-internal sealed class OutputWriters(
+internal sealed partial class OutputWriters(
     JobRuns jobs,
     RetryPolicy retries,
     OutputMetrics metrics,
@@ -95,6 +95,19 @@ internal sealed class OutputWriters(
         }
     }
 
+    [LoggerMessage(
+        1930,
+        LogLevel.Warning,
+        "Output of {Function} for workflow '{Workflow}' of {Caller} was dropped. {Reason}"
+    )]
+    private static partial void LogDropped(
+        ILogger logger,
+        FunctionAddress function,
+        string workflow,
+        FunctionAddress caller,
+        string reason
+    );
+
     private static OutputWriters In(InvocationRun run) =>
         run.Catalog.Plugins.Find<OutputWriters>()!;
 
@@ -114,14 +127,36 @@ internal sealed class OutputWriters(
             step,
             writer ?? NewWriter()
         );
-        return Create(run, new OwnOutput(run, commits, withoutSecrets));
+        return Create(
+            run,
+            new OwnOutput(run, commits, withoutSecrets),
+            run.Call.Address,
+            address.Id
+        );
     }
 
     private OutputWriter Create(InvocationRun run, ReplyAddress caller) =>
-        Create(run, new CallOutput(run, jobs, caller, NewWriter(), retries, logger));
+        Create(
+            run,
+            new CallOutput(run, jobs, caller, NewWriter(), retries),
+            caller.Workflow,
+            caller.Id
+        );
 
-    private OutputWriter Create(InvocationRun run, IOutputTarget target) =>
-        new(run, target, jobs.Tasks, metrics, _backlog);
+    private OutputWriter Create(
+        InvocationRun run,
+        IOutputTarget target,
+        FunctionAddress owner,
+        string id
+    ) =>
+        new(
+            run,
+            target,
+            jobs.Tasks,
+            metrics,
+            _backlog,
+            reason => LogDropped(logger, run.Call.Address, WorkflowIds.Local(id), owner, reason)
+        );
 
     private ulong NewWriter() => Convert.ToUInt64(jobs.Records.NewKey()[^16..], 16);
 }

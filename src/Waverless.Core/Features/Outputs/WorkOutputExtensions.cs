@@ -12,6 +12,7 @@ namespace Waverless.Outputs;
 /// An item has at most 64 KiB, and an output 16 MiB. Sensitive values are masked. If an item cannot be
 /// stored, the attempt fails, even if its code catches the <see cref="InvocationRefusedException"/>.
 /// A function that a workflow calls appends to the workflow's output, and drops such items with a warning.
+/// A workflow's step does the same with items beyond the app's quota for output.
 /// </remarks>
 public static class WorkOutputExtensions
 {

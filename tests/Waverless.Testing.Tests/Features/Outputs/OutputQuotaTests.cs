@@ -74,6 +74,52 @@ public sealed class OutputQuotaTests : OutputHost
         Assert.Equal($"{Item} succeeded", await ReadAsync(Outputs.OfWorkflow("app/flow", id)));
     }
 
+    [Fact]
+    [ExpectsLog(LogId.CallOutputDropped, LogId.WorkflowFailed)]
+    public async Task The_quota_drops_the_items_of_steps_and_stops_no_refund()
+    {
+        List<string> refunds = [];
+        await StartAsync(w =>
+            w.ConfigureApp("app", app => app.OutputQuota(1500))
+                .AddWorkflow<string>("app/refund", RefundAsync)
+                .AddWorkflow<int>(
+                    "app/flow",
+                    async (flow, _) =>
+                    {
+                        await flow.Compensable(
+                            () => flow.Step("pay", () => flow.AppendOutput(Item)),
+                            async () =>
+                            {
+                                await RefundAsync(flow, "own");
+                                await flow.Call("app/refund", "child");
+                            }
+                        );
+                        throw new StepFailedException("Closed.");
+                    }
+                )
+        );
+
+        var id = await Flows.StartAsync("app/flow", 0, ct: Ct);
+        await Assert.ThrowsAsync<FailedEventsException>(() => Host.RunUntilIdleAsync(Ct));
+
+        Assert.Equal(["own", "child"], refunds);
+        Assert.Equal("Closed.", (await Flows.FindAsync("app/flow", id, Ct))!.Error);
+        Assert.Equal($"{Item} failed", await ReadAsync(Outputs.OfWorkflow("app/flow", id)));
+
+        async Task RefundAsync(WorkflowContext flow, string name)
+        {
+            await flow.AppendOutput(Item);
+            await flow.Step(
+                "refund",
+                async () =>
+                {
+                    await flow.AppendOutput(Item);
+                    refunds.Add(name);
+                }
+            );
+        }
+    }
+
     private async Task<int> SizeAsync()
     {
         var page = await Store.ScanAsync(
