@@ -137,7 +137,7 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// <summary>Null unless the item is an event that was sent together with a start.</summary>
     public NextStart? NextStart { get; init; }
 
-    /// <summary>Identifies the input of a call that is too large to keep. Null below level 1.3.</summary>
+    /// <summary>Identifies the input of a detached start or of a large call. Null below level 1.3.</summary>
     public string? InputDigest { get; init; }
 
     /// <summary>Null unless the item is the first step of a compensation.</summary>
@@ -204,7 +204,7 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
         Data.Length
         + (3 * Name.Length)
         + (Type?.Length ?? 0)
-        + (InputDigest?.Length ?? 0)
+        + (Kind == HistoryKind.Call ? InputDigest?.Length ?? 0 : 0)
         + (NextStart is { } next ? next.Input.Length + next.Status.Length : 0)
         + 24;
 

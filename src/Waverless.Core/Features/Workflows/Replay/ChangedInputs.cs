@@ -31,6 +31,15 @@ internal sealed class ChangedInputs(WorkflowRun run)
         }
     }
 
+    /// <summary>Checks the input of a detached start. The digest is null for other writes.</summary>
+    public void CheckStart(HistoryItem write, string? digest)
+    {
+        if (write.InputDigest is { } recorded && recorded != digest)
+        {
+            Report(write, "has started a workflow with another input than the code passes now");
+        }
+    }
+
     /// <summary>Checks the input that the code has passed for a recorded or new call.</summary>
     public void Check(HistoryItem call, ReadOnlySpan<byte> input, bool isNew)
     {

@@ -324,7 +324,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         Write(batch, start: name, name);
     }
 
-    private void Write(KvBatch batch, string? start, string name = "")
+    private void Write(KvBatch batch, string? start, string name = "", string? digest = null)
     {
         var step = run.Begin(
             HistoryKind.Write,
@@ -333,10 +333,19 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
             {
                 var copy = new KvBatch();
                 copy.Append(batch);
-                return AddEffects(item.Step, copy) is { } error ? item with { Data = error } : item;
+                return AddEffects(item.Step, copy) is { } error
+                    ? item with
+                    {
+                        Data = error,
+                    }
+                    : item with
+                    {
+                        InputDigest = digest,
+                    };
             },
             start: start
         );
+        run.ChangedInputs.CheckStart(step.Item, digest);
         if (!step.Item.Data.IsEmpty)
         {
             var error = Encoding.UTF8.GetString(step.Item.Data.Span);
@@ -355,7 +364,11 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                 IsUndeclared = true,
             }
         );
-        Write(batch, start: $"{target}/{Convert.ToHexString(SHA256.HashData(payload))}");
+        Write(
+            batch,
+            start: $"{target}/{Convert.ToHexString(SHA256.HashData(payload))}",
+            digest: run is ScopedRun ? ChangedInputs.DigestOf(payload) : null
+        );
     }
 
     /// <summary>Calls a function or starts a child workflow. The result arrives as a message.</summary>

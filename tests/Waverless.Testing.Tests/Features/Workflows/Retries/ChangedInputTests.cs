@@ -67,6 +67,45 @@ public sealed class ChangedInputTests
     }
 
     [Theory]
+    [InlineData("tea", false)]
+    [InlineData("milk", false)]
+    [InlineData("milk", true)]
+    [ExpectsLog(LogId.InputChanged, LogId.WorkflowStuck)]
+    public async Task The_input_of_a_detached_start_is_compared(string item, bool holds)
+    {
+        await using var flow = await FlowHost.StartAsync(
+            Starting("tea"),
+            waverless =>
+                waverless
+                    .UseDefaults("1.3")
+                    .AddWorkflow<string>("app/other", (_, _) => Task.CompletedTask),
+            holds ? f => f.HoldsOnChangedInput() : null
+        );
+        await flow.BeginAsync(id: Id);
+
+        flow.Code = Starting(item);
+        await flow.RaiseAsync(Id, "go");
+
+        var run = await flow.FindAsync(Id);
+        Assert.Equal(holds ? WorkflowState.NeedsAttention : WorkflowState.Succeeded, run.State);
+        Assert.Equal(
+            item != "tea",
+            (holds ? run.Error! : string.Concat(run.ChangedInputs)).Contains(
+                "Step 1, the write, has started a workflow with another input",
+                StringComparison.Ordinal
+            )
+        );
+
+        static Func<WorkflowContext, string, Task<string>> Starting(string input) =>
+            async (flow, _) =>
+            {
+                flow.StartDetached("other", input);
+                await flow.WaitForEvent("go");
+                return "";
+            };
+    }
+
+    [Theory]
     [InlineData("1.1")]
     [InlineData("1.3")]
     [ExpectsLog(LogId.ImportPaused)]
