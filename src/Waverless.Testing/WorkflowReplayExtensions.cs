@@ -2,6 +2,7 @@ using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Exports;
 using Waverless.Flow;
+using Waverless.Hosting.Exports;
 using Waverless.Hosting.Health;
 using Waverless.Kv;
 using Waverless.Nodes;
@@ -16,10 +17,13 @@ public static class WorkflowReplayExtensions
     /// <summary>
     /// Replays the unfinished workflows of an export with this host's code. Runs no step and no function.
     /// </summary>
-    /// <remarks>The export replaces the app's data, and the app stays paused.</remarks>
+    /// <remarks>
+    /// The export replaces the app's data, and the app stays paused. The export of a tenant replaces only
+    /// that tenant's data, and all apps stay paused.
+    /// </remarks>
     /// <param name="host">The host with the new code.</param>
     /// <param name="app">Name of the app.</param>
-    /// <param name="export">An export of the app.</param>
+    /// <param name="export">An export of the app, or of a tenant.</param>
     /// <param name="ct">Cancels the operation.</param>
     /// <returns>The number of replayed workflows.</returns>
     /// <exception cref="FailedEventsException">
@@ -34,11 +38,10 @@ public static class WorkflowReplayExtensions
     {
         ArgumentNullException.ThrowIfNull(host);
         using var allTenants = TenantScope.BeginAcross();
-        await host.Flow.PauseAsync(FlowTarget.ForApp(app), ct);
-        var exports = host.Services.GetRequiredService<IAppExports>();
-        await exports.ImportAsync(app, export, new() { Replace = true }, progress: null, ct);
-
         var node = host.Services.GetRequiredService<Node>();
+        await host.Flow.PauseAsync(FlowTarget.ForApp(app), ct);
+        await ImportAsync(host, node, app, export, ct);
+
         var layout = node.Catalog.Current.Apps[app].Partitions;
         var (count, mismatches) = (0, new List<Workflow>());
         foreach (
@@ -68,6 +71,36 @@ public static class WorkflowReplayExtensions
         }
 
         return mismatches is [] ? count : throw new FailedEventsException([], mismatches);
+    }
+
+    private static async Task ImportAsync(
+        WaverlessTestHost host,
+        Node node,
+        string app,
+        Stream export,
+        CancellationToken ct
+    )
+    {
+        using var file = new ImportFile(Array.MaxLength);
+        await file.LoadAsync(export, ct);
+        var options = new ImportOptions { Replace = true };
+        if (
+            file.TryRead()?.Text("tenant") is not { Length: > 0 } tenant
+            || host.Services.GetService<ITenants>() is not { } tenants
+        )
+        {
+            var exports = host.Services.GetRequiredService<IAppExports>();
+            await exports.ImportAsync(app, file.Rewind(), options, progress: null, ct);
+            return;
+        }
+
+        // The export of a tenant contains its work in all apps.
+        foreach (var name in node.Catalog.Current.Apps.Keys)
+        {
+            await host.Flow.PauseAsync(FlowTarget.ForApp(name), ct);
+        }
+
+        await tenants.ImportAsync(tenant, file.Rewind(), options, progress: null, ct);
     }
 
     private static async Task<IEnumerable<Workflow>> FindUnfinishedAsync(

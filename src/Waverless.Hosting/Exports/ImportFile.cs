@@ -18,6 +18,13 @@ internal sealed class ImportFile(long lineBytesMax) : IDisposable
         MoveTo(0, 1);
     }
 
+    /// <summary>Returns the whole file as a stream, which this object owns.</summary>
+    public Stream Rewind()
+    {
+        MoveTo(0, 1);
+        return _lines;
+    }
+
     public void MoveTo(long offset, long number) =>
         (_lines.Position, _number) = (offset, number - 1);
 

@@ -173,6 +173,40 @@ public sealed class ChangedInputTests
         Assert.Equal($"{OtherInput} (tenant 'acme')", Assert.Single(changed.Workflows).Error);
     }
 
+    [Fact]
+    [ExpectsLog(LogId.ImportPaused)]
+    public async Task The_export_of_one_tenant_is_replayed()
+    {
+        await using var old = await StartAsync();
+        foreach (var tenant in new[] { "acme", "globex" })
+        {
+            using var scope = TenantScope.Begin(tenant);
+            await old.BeginAsync(id: Id);
+        }
+
+        using var export = new MemoryStream();
+        using (TenantScope.BeginAcross())
+        {
+            await old.Host.Services.GetRequiredService<ITenants>().ExportAsync("acme", export);
+        }
+
+        await using var next = await StartAsync();
+        Assert.Equal(1, await ReplayAsync());
+
+        next.Code = CodeOf("milk", 1);
+        var changed = await Assert.ThrowsAsync<FailedEventsException>(ReplayAsync);
+        Assert.Equal($"{OtherInput} (tenant 'acme')", Assert.Single(changed.Workflows).Error);
+
+        Task<FlowHost> StartAsync() =>
+            FlowHost.StartAsync(
+                CodeOf("tea", 1),
+                waverless => waverless.UseDefaults("1.3").UseTenants(_ => { })
+            );
+
+        Task<int> ReplayAsync() =>
+            next.Host.ReplayWorkflowsAsync("app", new MemoryStream(export.ToArray()));
+    }
+
     private Func<WorkflowContext, string, Task<string>> CodeOf(string item, int ids) =>
         async (flow, _) =>
         {
