@@ -15,7 +15,8 @@ internal sealed class CallOutput(
     JobRuns jobs,
     ReplyAddress caller,
     ulong writer,
-    RetryPolicy retries
+    RetryPolicy retries,
+    CallerSecrets callers
 ) : IOutputTarget
 {
     private OutputCommits? _commits;
@@ -105,15 +106,9 @@ internal sealed class CallOutput(
         }
 
         // After ContinueAsNew or a restart, the history lacks the sensitive values of the call.
-        var records = new WorkflowRecords(caller.Workflow.Function, caller.Id);
-        var history = await records.LoadAsync(new(engine, location.Home), default);
-        var lookup = new HistoryLookup(history).Update();
-        if (lookup.FindStep(caller.Step) is not { Kind: HistoryKind.Call })
-        {
-            throw NotAwaited();
-        }
-
-        _secrets = lookup.SecretsOf(catalog, caller.Workflow);
+        _secrets =
+            await callers.FindAsync(new(engine, location.Home), catalog, caller)
+            ?? throw NotAwaited();
         _createdAt = status.CreatedAt;
         var address = OutputAddress.Of(status, caller.Workflow.Function);
         _commits = new(run, jobs, App, address, caller.Step, writer);

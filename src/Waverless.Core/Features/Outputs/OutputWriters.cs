@@ -17,6 +17,7 @@ internal sealed partial class OutputWriters(
 ) : IPlugin
 {
     private readonly OutputBacklog _backlog = new(bytesMax);
+    private readonly CallerSecrets _callers = new(bytesMax / 2);
 
     /// <summary>Returns null unless the invocation runs a job or the call of a workflow.</summary>
     public static OutputWriter? Of(IInvocationHost host)
@@ -138,7 +139,7 @@ internal sealed partial class OutputWriters(
     private OutputWriter Create(InvocationRun run, ReplyAddress caller) =>
         Create(
             run,
-            new CallOutput(run, jobs, caller, NewWriter(), retries),
+            new CallOutput(run, jobs, caller, NewWriter(), retries, _callers),
             caller.Workflow,
             caller.Id
         );

@@ -174,6 +174,69 @@ public sealed class CallOutputTests : OutputHost
     }
 
     [Fact]
+    public async Task Calls_read_a_long_history_once_and_mask_the_values_of_all_its_parts()
+    {
+        const int Calls = 100;
+        await StartAsync(w =>
+            w.AddFunction(
+                    "other/work",
+                    (FunctionContext call, string _) =>
+                    {
+                        call.AppendOutput("4711/5822/9876");
+                    },
+                    f => f.OnMessage()
+                )
+                .AddFunction(
+                    "other/card",
+                    (string _) => new { code = 9876 },
+                    f => f.OnMessage().Sensitive("code")
+                )
+                .AddWorkflow(
+                    "app/flow",
+                    async (WorkflowContext flow, JobOutputTests.Card _) =>
+                    {
+                        var card = flow.Call("other/card", "");
+                        for (var count = 0; count < Calls; count++)
+                        {
+                            await (count == Calls / 2 ? card : Task.CompletedTask);
+                            await flow.Call("other/work", new string('x', 1000));
+                        }
+                    }
+                )
+        );
+        var paused = Waverless.Flow.FlowTarget.ForFunction("other/card");
+        await Host.Flow.PauseAsync(paused, Ct);
+        var input = new ReadOnlyMemory<byte>([.. """{"pin":4711}"""u8]);
+        var id = await Flows.StartAsync("app/flow", input, ct: Ct);
+        await Host.RunUntilIdleAsync(Ct);
+        await Host.Flow.ResumeAsync(paused, Ct);
+        await Host.RunUntilIdleAsync(Ct);
+
+        Assert.InRange(Store.ScannedHistory, Calls, 10 * Calls);
+        Assert.Equal(
+            [("***/5822/9876", Calls / 2), ("***/5822/***", Calls / 2)],
+            await CountAsync()
+        );
+
+        await Flows.RetryAsync("app/flow", id, 0, new([.. """{"pin":5822}"""u8]), Ct);
+        await Host.RunUntilIdleAsync(Ct);
+
+        Assert.All(await CountAsync(), one => Assert.StartsWith("4711/***/", one.Text));
+
+        async Task<List<(string Text, int Count)>> CountAsync()
+        {
+            var items = await Outputs
+                .OfWorkflow("app/flow", id)
+                .FollowAsync(ct: Ct)
+                .ToListAsync(Ct);
+            var texts = items
+                .Where(item => item.Kind == WorkOutputKind.Data)
+                .CountBy(item => item.Text);
+            return [.. texts.Select(one => (one.Key, one.Value))];
+        }
+    }
+
+    [Fact]
     [ExpectsLog(LogId.CallOutputDropped)]
     public async Task An_item_that_is_too_large_ends_the_output_of_a_call_that_still_succeeds()
     {

@@ -84,11 +84,32 @@ public abstract class OutputHost : IAsyncLifetime
 
     internal sealed class WatchedStore(IStorageEngine inner) : DelegatingStorageEngine(inner)
     {
+        private int _scannedHistory;
+
         public int Appends { get; private set; }
+
+        /// <summary>Number of the records of histories that scans have returned.</summary>
+        public int ScannedHistory => _scannedHistory;
 
         public bool LosesResults { get; set; }
 
         public Task CanAppend { get; set; } = Task.CompletedTask;
+
+        public override async ValueTask<KvPage> ScanAsync(
+            PartitionId p,
+            KvRange range,
+            ReadOptions how,
+            CancellationToken ct
+        )
+        {
+            var page = await base.ScanAsync(p, range, how, ct);
+            if (range.From.Span.StartsWith("workflow-history/"u8))
+            {
+                Interlocked.Add(ref _scannedHistory, page.Entries.Count());
+            }
+
+            return page;
+        }
 
         public override async ValueTask<CommitResult> CommitAsync(
             PartitionId p,

@@ -99,6 +99,26 @@ internal sealed class WorkflowRecords(string function, string id)
         return history;
     }
 
+    /// <summary>Reads the records with received items from a number on.</summary>
+    public async ValueTask<List<ReadOnlyMemory<byte>>> ReadReceivedAsync(
+        RecordReader store,
+        int first
+    )
+    {
+        var range = KvRange.Prefix(new KvKey(_prefix)) with { From = new KvKey(KeyOf(first)) };
+        var entries = await store.ReadRangeAsync(range, CancellationToken.None);
+        return [.. entries.Select(entry => entry.Value).TakeWhile(stored => !IsWaiting(stored))];
+    }
+
+    /// <summary>Returns the items in such records.</summary>
+    /// <exception cref="InvocationRefusedException">The history is damaged.</exception>
+    public List<HistoryItem> Decode(List<ReadOnlyMemory<byte>> records)
+    {
+        List<HistoryItem> items = [];
+        records.ForEach(stored => Add(stored, items));
+        return items;
+    }
+
     /// <summary>
     /// Returns whether the stored history equals the history in this object. Compares only the end
     /// of the history. Every change appends the id of the event that caused it, so different
@@ -166,9 +186,11 @@ internal sealed class WorkflowRecords(string function, string id)
         _stored = _unchanged = _records.Count;
     }
 
+    private static bool IsWaiting(ReadOnlyMemory<byte> stored) => stored.Span is [_, not 0, ..];
+
     private void Add(ReadOnlyMemory<byte> stored, List<HistoryItem> history)
     {
-        var items = stored.Span is [_, not 0, ..] ? Waiting : history;
+        var items = IsWaiting(stored) ? Waiting : history;
         var known = Waiting.Count;
         _records.Add(
             HistoryRecord.Decode(stored, items, _causes)

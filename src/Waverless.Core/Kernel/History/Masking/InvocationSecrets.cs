@@ -48,6 +48,9 @@ internal sealed class InvocationSecrets
                 ];
     }
 
+    /// <summary>Approximate memory of the values and their spellings.</summary>
+    public long Bytes => _distinct.Concat(_values ?? []).Sum(value => 32 + (2L * value.Length));
+
     /// <summary>The function's sensitive fields at the time when the values were collected.</summary>
     private SensitiveFields? Fields { get; init; }
 
