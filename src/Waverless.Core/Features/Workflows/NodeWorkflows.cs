@@ -415,10 +415,20 @@ internal sealed class NodeWorkflows(
         var records = new WorkflowRecords(workflow.Function.Function, workflow.StoredId);
         var home = workflow.HomeIn(LayoutOf(workflow.Function.App));
         var history = await records.LoadAsync(new RecordReader(commits.Engine, home), ct);
-        return WorkflowTimeline.Of(
-            history.Concat(records.Waiting).Where(item => item.Name != HistoryItem.Restart)
-        );
+        var items = history.Concat(records.Waiting).Where(item => item.Name != HistoryItem.Restart);
+        return [.. WorkflowTimeline.Of(items).Select(WithReader)];
     }
+
+    private WorkflowStep WithReader(WorkflowStep call) =>
+        call.StoredChild is { } id
+            ? call with
+            {
+                ReadChild = async ct =>
+                    await FindStoredAsync(FunctionAddress.Parse(call.Name), id, ct) is { } child
+                        ? (child, await ReadStepsAsync(child, ct))
+                        : null,
+            }
+            : call;
 
     private async ValueTask<bool> SendAsync(
         Message message,

@@ -58,11 +58,17 @@ public sealed record WorkflowStep
     /// <summary><see cref="Child"/> as in records and messages.</summary>
     internal string? StoredChild { get; init; }
 
+    /// <summary>Null if there is no child.</summary>
+    /// <remarks>A decorator of <see cref="IWorkflows"/> cannot name the child of another tenant.</remarks>
+    internal ChildReader? ReadChild { get; init; }
+
     /// <summary>Null unless the step is the first of a compensation.</summary>
     internal Undoing? Undoes { get; init; }
 
-    /// <summary>Whether the compensation that begins with this step has returned.</summary>
-    internal bool HasReturned { get; init; }
+    /// <summary>
+    /// Whether the compensation that begins with this step has returned, or all its steps have succeeded.
+    /// </summary>
+    internal bool HasUndone { get; init; }
 
     /// <summary>Number of the newest step at the time of the failure. 0 unless the step has failed.</summary>
     internal long FailedAfter { get; init; }
@@ -72,3 +78,8 @@ public sealed record WorkflowStep
     /// <summary>Status and headers of a called function's response. Null if there are none.</summary>
     internal ResponseHead? Head { get; init; }
 }
+
+/// <summary>Reads the status and the steps of a child. Returns null if the child no longer exists.</summary>
+internal delegate ValueTask<(Workflow Child, IReadOnlyList<WorkflowStep> Steps)?> ChildReader(
+    CancellationToken ct
+);

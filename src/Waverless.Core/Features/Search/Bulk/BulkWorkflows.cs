@@ -89,7 +89,7 @@ internal sealed class BulkWorkflows(CommitPipeline commits, NodeWorkflows workfl
     )
     {
         var plan = RetryPlanner.Plan(run, await workflows.ReadStepsAsync(run, default), step: null);
-        plan = await UnfinishedChildren.CheckAsync(workflows, plan, default);
+        plan = await UnfinishedChildren.CheckAsync(plan, default);
         if (plan.Obstacle is { } obstacle)
         {
             return new(Error: obstacle);

@@ -17,7 +17,7 @@ internal sealed class WorkflowTimeline
 
     // For each event name, the number of events that have arrived but that no step has consumed yet.
     private readonly Dictionary<string, int> _unread = new(StringComparer.Ordinal);
-    private readonly List<long> _returned = [];
+    private readonly HashSet<long> _returned = [];
     private int _inputs;
     private long _lastStep;
     private bool _isCancelled;
@@ -31,10 +31,36 @@ internal sealed class WorkflowTimeline
             timeline.Add(item);
         }
 
-        timeline.Change(timeline._returned, step => step with { HasReturned = true });
-        var undone = Undoing.CompletedIn(timeline._steps).SelectMany(one => one.Steps);
-        timeline.Change(undone, step => step with { IsUndone = true });
+        foreach (var first in timeline.FindCompletedCompensations())
+        {
+            timeline.Change([first.Number], step => step with { HasUndone = true });
+            timeline.Change(first.Undoes!.Steps, step => step with { IsUndone = true });
+        }
+
         return timeline._steps;
+    }
+
+    /// <summary>Returns the first step of each compensation that has completed.</summary>
+    private List<WorkflowStep> FindCompletedCompensations()
+    {
+        List<WorkflowStep> completed = [];
+        var canFail = false;
+        foreach (var step in _steps.Where(step => step.Number != 0))
+        {
+            if (step.Undoes is not null)
+            {
+                completed.Add(step);
+                canFail = !_returned.Contains(step.Number);
+            }
+
+            if (canFail && !step.HasSucceeded)
+            {
+                completed.RemoveAt(completed.Count - 1);
+                canFail = false;
+            }
+        }
+
+        return completed;
     }
 
     private void Change(IEnumerable<long> numbers, Func<WorkflowStep, WorkflowStep> change)
@@ -67,7 +93,7 @@ internal sealed class WorkflowTimeline
             _steps[place] = With(_steps[place], item);
         }
 
-        _returned.AddRange(item.Returned);
+        _returned.UnionWith(item.Returned);
         foreach (var (kind, name) in item.Refused)
         {
             var step = CreateStep(new(kind, 0, item.TimeMs) { Name = name });

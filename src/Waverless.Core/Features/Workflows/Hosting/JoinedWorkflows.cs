@@ -16,9 +16,6 @@ internal sealed class JoinedWorkflows(
     IWorkOutbox? outbox
 ) : JoinedService(node, outbox), IWorkflows
 {
-    /// <summary>The node's own service, which joins no transaction.</summary>
-    public NodeWorkflows Own => workflows();
-
     public IWorkflows OutsideTransaction() => (IWorkflows)With(null);
 
     public IWorkflows InTransaction(DbTransaction transaction) => (IWorkflows)Within(transaction);

@@ -77,6 +77,8 @@ internal static class RetryPlanner
         var last = run.Undone?.Last ?? steps.LastOrDefault()?.Number;
         var failures = steps.FindAll(one => one.FailedAfter != 0);
         var unhandled = failures.Find(one => one.FailedAfter >= last)?.Number;
+
+        // Parallel steps can fail together, and the stored step is only the one whose exception was thrown.
         long?[] starts = [FindFirstUndone(run, steps), unhandled, run.FailedStep];
         var isUnclear = run.Undone is null
             ? failures is not [] && unhandled is null

@@ -33,8 +33,8 @@ internal sealed class RunIds(List<HistoryItem> history)
             return items[0].Renewed;
         }
 
-        var undone = Undoing.CompletedIn(WorkflowTimeline.Of(items));
-        return IdRange.Merge(items[0].Renewed.Concat(undone.SelectMany(one => one.Ids)));
+        var completed = WorkflowTimeline.Of(items).Where(step => step.HasUndone);
+        return IdRange.Merge(items[0].Renewed.Concat(completed.SelectMany(one => one.Undoes!.Ids)));
     }
 
     public static IdRange RangeOfGuids(Range guids) =>

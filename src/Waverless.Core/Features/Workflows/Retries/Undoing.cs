@@ -5,29 +5,6 @@ namespace Waverless.Workflows;
 /// <param name="Ids">The ids that a retry renews if the compensation has succeeded.</param>
 internal sealed record Undoing(long[] Steps, IdRange[] Ids)
 {
-    /// <summary>Returns the compensations that have returned, or all of whose steps have succeeded.</summary>
-    public static List<Undoing> CompletedIn(IEnumerable<WorkflowStep> steps)
-    {
-        List<Undoing> completed = [];
-        Undoing? current = null;
-        foreach (var step in steps.Where(step => step.Number != 0))
-        {
-            if (step.Undoes is { } next)
-            {
-                completed.Add(next);
-                current = step.HasReturned ? null : next;
-            }
-
-            if (current is not null && !step.HasSucceeded)
-            {
-                completed.RemoveAt(completed.Count - 1);
-                current = null;
-            }
-        }
-
-        return completed;
-    }
-
     public static Undoing FromNumbers(long[] numbers) =>
         numbers is [var count, .. var rest] && count >= 0 && count <= rest.Length
             ? new(rest[..(int)count], IdRange.FromNumbers(rest[(int)count..]))

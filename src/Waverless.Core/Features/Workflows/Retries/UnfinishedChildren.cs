@@ -1,5 +1,3 @@
-using Waverless.Apps;
-
 namespace Waverless.Workflows;
 
 /// <summary>Finds the descendants whose effects a retry would repeat, although they remain.</summary>
@@ -8,26 +6,20 @@ internal static class UnfinishedChildren
 {
     /// <summary>Refuses a plan with a terminated child, or one whose compensation has failed.</summary>
     public static async ValueTask<WorkflowRetryPlan> CheckAsync(
-        NodeWorkflows workflows,
         WorkflowRetryPlan plan,
         CancellationToken ct
     )
     {
         for (Queue<WorkflowStep> left = new(plan.Steps); left.TryDequeue(out var call); )
         {
-            if (
-                call.StoredChild is not { } id
-                || await workflows.FindStoredAsync(FunctionAddress.Parse(call.Name), id, ct)
-                    is not { } child
-            )
+            if (call.ReadChild is not { } read || await read(ct) is not var (child, steps))
             {
                 continue;
             }
 
-            var steps = await workflows.ReadStepsAsync(child, ct);
             var reason =
                 child.State == WorkflowState.Terminated ? "was terminated without its compensations"
-                : steps.Count(step => step.Undoes is not null) > Undoing.CompletedIn(steps).Count
+                : steps.Any(step => step is { Undoes: not null, HasUndone: false })
                     ? "has a compensation that did not succeed"
                 : null;
             if (reason is not null)

@@ -12,7 +12,10 @@ public sealed record WorkflowRetryPlan
     /// <summary>The recorded steps that would run again, in order.</summary>
     public IReadOnlyList<WorkflowStep> Steps { get; init; } = [];
 
-    /// <summary>Why the retry would be refused, and what to do instead. Null if it would not.</summary>
+    /// <summary>
+    /// Why the retry would be refused or would repeat the effects of a child, and what to do instead. Null
+    /// if there is no such reason.
+    /// </summary>
     public string? Obstacle { get; init; }
 }
 
@@ -43,10 +46,6 @@ public static class WorkflowRetryExtensions
             return null;
         }
 
-        var plan = RetryPlanner.Plan(run, steps, step);
-        var own = (workflows as JoinedWorkflows)?.Own ?? workflows as NodeWorkflows;
-        return step is null && own is not null
-            ? await UnfinishedChildren.CheckAsync(own, plan, ct)
-            : plan;
+        return await UnfinishedChildren.CheckAsync(RetryPlanner.Plan(run, steps, step), ct);
     }
 }

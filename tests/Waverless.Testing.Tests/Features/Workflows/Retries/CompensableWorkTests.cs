@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Workflows;
 
@@ -159,6 +160,42 @@ public sealed class CompensableWorkTests : IAsyncDisposable
         );
     }
 
+    [Theory]
+    [InlineData(false, null)]
+    [InlineData(false, 1L)]
+    [InlineData(true, null)]
+    [ExpectsLog(LogId.WorkflowFailed)]
+    public async Task Every_plan_reports_a_child_that_has_kept_its_effects(
+        bool isDecorated,
+        long? step
+    )
+    {
+        await BeginAsync("1.3", flow => flow.Call("bank/broken", ""));
+        var workflows = isDecorated ? Decorator.Of(_flow.Workflows) : _flow.Workflows;
+
+        var plan = await workflows.PlanRetryAsync(FlowHost.Function, Id, step);
+
+        Assert.Contains("has a compensation that did not succeed", plan!.Obstacle);
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
+    public async Task One_retry_repeats_all_parallel_failures_although_only_one_was_thrown()
+    {
+        await BeginAsync(
+            "1.3",
+            flow =>
+                Task.WhenAll(
+                    flow.Call("bank/late", ""),
+                    Ship(flow),
+                    flow.Compensable(() => Note(flow, "pay"), () => Note(flow, "refund"))
+                )
+        );
+        await RetryAsync();
+
+        Assert.Equal(["pay", "pay", "refund", "ship", "ship"], _effects.Order());
+    }
+
     private static async Task ConfirmAsync<T>(WorkflowChildHandle<T> child)
     {
         child.RaiseEvent("confirmed");
@@ -189,6 +226,18 @@ public sealed class CompensableWorkTests : IAsyncDisposable
         throw new StepFailedException("Closed.");
     }
 
+    private async Task PayWithoutRefundAsync(WorkflowContext flow)
+    {
+        await flow.Compensable(() => Note(flow, "pay"), () => Ship(flow));
+        await Ship(flow);
+    }
+
+    private async Task ShipLateAsync(WorkflowContext flow)
+    {
+        await flow.Sleep(TimeSpan.FromMinutes(1));
+        await Ship(flow);
+    }
+
     private async Task PayAsync(WorkflowContext flow)
     {
         await flow.Compensable(() => Note(flow, "pay"), () => Note(flow, "void"));
@@ -206,6 +255,8 @@ public sealed class CompensableWorkTests : IAsyncDisposable
             waverless =>
                 waverless
                     .UseDefaults(level)
+                    .AddWorkflow<string>("bank/broken", (flow, _) => PayWithoutRefundAsync(flow))
+                    .AddWorkflow<string>("bank/late", (flow, _) => ShipLateAsync(flow))
                     .AddFunction("bank/call", (string _) => PayLateAsync(), f => f.OnMessage())
                     .AddWorkflow<string>("bank/child", (flow, _) => flow.Step("pay", PayLateAsync))
                     .AddWorkflow<string>("bank/pay", (flow, _) => PayAsync(flow))
@@ -222,5 +273,21 @@ public sealed class CompensableWorkTests : IAsyncDisposable
         await _flow.Workflows.RetryAsync(FlowHost.Function, Id, plan.Step);
         await _flow.AdvanceAsync(TimeSpan.FromMinutes(10));
         await _flow.ResultAsync(Id);
+    }
+
+#pragma warning disable CA1852 // DispatchProxy derives from the class.
+    private class Decorator : DispatchProxy
+    {
+        private IWorkflows? _inner;
+
+        public static IWorkflows Of(IWorkflows inner)
+        {
+            var proxy = Create<IWorkflows, Decorator>();
+            ((Decorator)proxy)._inner = inner;
+            return proxy;
+        }
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
+            targetMethod!.Invoke(_inner, args);
     }
 }

@@ -119,8 +119,7 @@ internal sealed class FlowModel(OrderModel model, string name, OrderPart program
         );
         var repeated = code[Math.Max(0, first)..];
         return
-            State == Failed
-            && repeated.Exists(entry => entry.Child?.KeepsEffects == true)
+            repeated.Exists(entry => entry.Child?.KeepsEffects == true)
             && model.Applies(OrderRule.UnfinishedChild)
             ? null
             : repeated;
