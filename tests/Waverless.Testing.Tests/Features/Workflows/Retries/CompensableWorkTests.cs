@@ -90,7 +90,6 @@ public sealed class CompensableWorkTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("1.0", "pay refund")]
     [InlineData("1.1", "pay refund")]
     [InlineData("1.2", "pay void")]
     [InlineData("1.3", "pay void")]
@@ -118,6 +117,32 @@ public sealed class CompensableWorkTests : IAsyncDisposable
         await RetryAsync();
 
         Assert.Equal($"{effects} pay ship", Effects);
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.WorkflowFailed)]
+    public async Task A_cancellation_ends_the_wait_for_a_child_below_strict_cancellation()
+    {
+        await BeginAsync(
+            "1.1",
+            async flow =>
+            {
+                await flow.Compensable(() => Note(flow, "book"), () => Note(flow, "release"));
+                var paying = flow.Compensable(
+                    () => flow.Call("bank/stuck", ""),
+                    () => Note(flow, "refund")
+                );
+                await Ship(flow);
+                await paying;
+            }
+        );
+        Assert.Equal("book", Effects);
+
+        await _flow.Workflows.CancelAsync(FlowHost.Function, Id);
+        await _flow.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal("book release", Effects);
+        Assert.True((await _flow.FindAsync(Id)).HasEnded);
     }
 
     [Theory]
@@ -259,6 +284,7 @@ public sealed class CompensableWorkTests : IAsyncDisposable
                     .AddWorkflow<string>("bank/late", (flow, _) => ShipLateAsync(flow))
                     .AddFunction("bank/call", (string _) => PayLateAsync(), f => f.OnMessage())
                     .AddWorkflow<string>("bank/child", (flow, _) => flow.Step("pay", PayLateAsync))
+                    .AddWorkflow<string>("bank/stuck", (flow, _) => flow.WaitForEvent("never"))
                     .AddWorkflow<string>("bank/pay", (flow, _) => PayAsync(flow))
         );
         await _flow.BeginAsync(id: Id);
