@@ -143,22 +143,36 @@ internal sealed class EventRequests(
             patience -= parts.Time.GetElapsedTime(since);
         }
 
+        RunReply? reply = null;
         try
         {
-            return PeerCodec.Reply(
-                wire.Handout is { } handout
-                    ? await room.OccupyAsync(
-                        function,
-                        handout,
-                        () => RunAsync(from, function, wire, pending, patience, ct)
-                    )
-                    : await RunAsync(from, function, wire, pending, patience, ct)
-            );
+            reply = wire.Handout is { } handout
+                ? await room.OccupyAsync(
+                    function,
+                    handout,
+                    () => RunAsync(from, function, wire, pending, patience, ct)
+                )
+                : await RunAsync(from, function, wire, pending, patience, ct);
+            return PeerCodec.Reply(reply);
         }
         finally
         {
-            isolation.RemoveGuest(turn);
+            if (reply is { Overdue: true } && turn is not null)
+            {
+                _ = RemoveOverdueAsync(from, wire.Run, turn);
+            }
+            else
+            {
+                isolation.RemoveGuest(turn);
+            }
         }
+    }
+
+    /// <summary>An overdue suspect keeps its turn, because its owner still blames it for a crash.</summary>
+    private async Task RemoveOverdueAsync(NodeId owner, ulong run, IsolationTurn turn)
+    {
+        await _overdue.WhenEndedAsync(owner, run);
+        isolation.RemoveGuest(turn);
     }
 
     /// <summary>Tells the owner that its suspect is alone. Only then can a crash blame the suspect.</summary>
