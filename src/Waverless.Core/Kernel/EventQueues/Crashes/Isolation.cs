@@ -28,6 +28,9 @@ internal sealed class Isolation(BackgroundTasks tasks, FunctionQueues queues, Fu
 
     private readonly Lock _lock = new();
     private readonly List<IsolationTurn> _turns = [];
+
+    // This node's suspects that have outlasted their turn. Only the loop uses the list.
+    private readonly List<IsolationTurn> _expired = [];
     private TaskCompletionSource? _hold;
     private int _groupSize = 1;
     private bool _isLooping;
@@ -210,7 +213,7 @@ internal sealed class Isolation(BackgroundTasks tasks, FunctionQueues queues, Fu
         }
 
         var ended = AllEndedAsync(group);
-        var isHeld = IsHolding && await WaitForOthersAsync(ended, first.Limit);
+        var isHeld = IsHolding && await WaitForOthersAsync(ended, first);
         if (!isHeld)
         {
             StopHolding();
@@ -219,6 +222,7 @@ internal sealed class Isolation(BackgroundTasks tasks, FunctionQueues queues, Fu
         group.ForEach(turn => turn.Begin(isAlone: isHeld && group.Count == 1));
         if (!await WithinAsync(ended, isHeld ? first.Limit : Suspicion.FirstTurn))
         {
+            _expired.AddRange(group.Where(turn => !turn.IsGuest));
             foreach (var expired in group.ConvertAll(turn => turn.Expire()))
             {
                 await expired;
@@ -258,14 +262,14 @@ internal sealed class Isolation(BackgroundTasks tasks, FunctionQueues queues, Fu
         return group;
     }
 
-    private async Task<bool> WaitForOthersAsync(Task ended, TimeSpan limit)
+    private async Task<bool> WaitForOthersAsync(Task ended, IsolationTurn next)
     {
-        var poll = new Poll(tasks.Delays, PollDelays) { Timeout = limit };
-        await poll.UntilAsync(() => tasks.IsStopping || ended.IsCompleted || IsEmpty());
+        var poll = new Poll(tasks.Delays, PollDelays) { Timeout = next.Limit };
+        await poll.UntilAsync(() => tasks.IsStopping || ended.IsCompleted || IsEmptyFor(next));
 
         // Events that have ended must not run again if the suspect ends the process.
         await flush();
-        return IsEmpty();
+        return IsEmptyFor(next);
     }
 
     private async Task<bool> WithinAsync(Task ended, TimeSpan limit)
@@ -282,9 +286,14 @@ internal sealed class Isolation(BackgroundTasks tasks, FunctionQueues queues, Fu
         return false;
     }
 
-    private bool IsEmpty() =>
-        queues.QueuesOf(null).Sum(queue => queue.LocalRunning) + Volatile.Read(ref _guests)
-        <= Volatile.Read(ref _waiting);
+    /// <summary>Ignores a suspect that never ends, which would shield a later culprit.</summary>
+    private bool IsEmptyFor(IsolationTurn next)
+    {
+        _expired.RemoveAll(turn => turn.Ended.IsCompleted);
+        var ignored = next.HasDiedInTurn ? _expired.Count : 0;
+        var running = queues.QueuesOf(null).Sum(queue => queue.LocalRunning);
+        return running + Volatile.Read(ref _guests) <= Volatile.Read(ref _waiting) + ignored;
+    }
 
     private void StopHolding()
     {

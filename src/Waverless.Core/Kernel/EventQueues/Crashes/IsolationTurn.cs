@@ -18,6 +18,11 @@ internal sealed class IsolationTurn((int, bool, int) rank, Func<TimeSpan> limit)
 
     public (int, bool, int) Rank => rank;
 
+    public bool IsGuest => rank is (int.MinValue, _, _);
+
+    /// <summary>Whether the last process has ended during a turn of this suspect.</summary>
+    public bool HasDiedInTurn => !IsGuest && rank is (_, false, _);
+
     /// <summary>Completes when the suspect may run, with whether no other event is running.</summary>
     public Task<bool> Began => _began.Task;
 
