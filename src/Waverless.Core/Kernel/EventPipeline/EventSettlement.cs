@@ -1,4 +1,3 @@
-using System.Text;
 using Waverless.Apps;
 using Waverless.Diagnostics;
 using Waverless.Invocations;
@@ -51,6 +50,8 @@ internal sealed class EventSettlement(
                 lane.Complete(pending, outcome!.Value.CompletionCommitted);
                 lane.Release(pending);
                 return default;
+            case not null when pending.Suspicion.IsCulprit:
+                return BlameAsync(lane, pending, function);
             case not null when pending.Run is { IsCancelled: true, IsErased: false }:
                 return OnFailedAsync(lane, pending, function, result.Value);
             case null:
@@ -193,24 +194,9 @@ internal sealed class EventSettlement(
     }
 
     /// <summary>Ends an event that has ended the process repeatedly, whatever attempts are left.</summary>
-    public async ValueTask BlameAsync(
-        FunctionLane lane,
-        PendingEvent pending,
-        EventTarget function,
-        bool isWorkflow = false
-    )
+    public async ValueTask BlameAsync(FunctionLane lane, PendingEvent pending, EventTarget function)
     {
-        var text =
-            $"Crashed: A process has ended {pending.Suspicion.Deaths} times while it ran this event of "
-            + $"'{function.Address}', {Suspicion.DeathsAloneMax} of them while no other event was running. "
-            + "Look for a stack overflow, Environment.Exit or a lack of memory in the output of the host.";
-        if (isWorkflow && pending.Record.OrderingKey is { IsEmpty: false } key)
-        {
-            var id = EventHeaders.WithoutScope(Encoding.UTF8.GetString(key.Span));
-            text +=
-                $" The workflow '{id}' waits until you replay the event or terminate the workflow.";
-        }
-
+        var text = pending.Suspicion.Describe(function.Address, pending.Record);
         if (!await TryDropAsync(lane, pending))
         {
             parts.Metrics.Failed(lane.Address, ErrorClass.Other);

@@ -113,7 +113,7 @@ internal sealed class BadDayApp(ClusterSim sim)
     {
         var words = order.Split(' ');
         var number = int.Parse(words[1]);
-        Runs[number] = Runs.GetValueOrDefault(number) + 1;
+        Runs[number] = Runs.GetValueOrDefault(number) + (node.IsAlive ? 1 : 0);
         await sim.Loop.DelayAsync(number % 5 * 0.1);
         switch (Enum.Parse<Conduct>(words[0]))
         {

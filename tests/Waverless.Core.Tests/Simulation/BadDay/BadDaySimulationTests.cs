@@ -81,7 +81,12 @@ internal sealed class BadDaySimulation
             await SetPausedAsync(true);
             await SendAllAsync();
             var supervising = SuperviseAsync();
-            await SetPausedAsync(false);
+            for (var resumed = SetPausedAsync(false); !resumed.IsCompletedSuccessfully; )
+            {
+                // The first crash can come before the response.
+                await _sim.Loop.DelayAsync(30);
+                resumed = resumed.IsCompletedSuccessfully ? resumed : SetPausedAsync(false);
+            }
 
             // The outage lasts until all other work has ended.
             await UntilQuietAsync();
@@ -175,11 +180,20 @@ internal sealed class BadDaySimulation
     private async Task UntilQuietAsync()
     {
         var culprits = _orders.Count(order => order.Conduct == Conduct.Exits);
-        for (var before = -1; before != _app.Runs.Values.Sum() + _app.Deaths; )
+
+        // The owner of a remote run counts its deaths in memory, which another culprit can end.
+        var deathsMax = culprits * DeathsPerCulpritMax * (_app.Workers is null ? 1 : 2);
+        var wasHeld = false;
+        for (var before = -1; wasHeld || before != _app.Runs.Values.Sum() + _app.Deaths; )
         {
             before = _app.Runs.Values.Sum() + _app.Deaths;
             await _sim.Loop.DelayAsync(180);
-            Assert.InRange(_app.Deaths, 0, culprits * DeathsPerCulpritMax);
+            Assert.InRange(_app.Deaths, 0, deathsMax);
+
+            // The turn of a blocked suspect can last longer.
+            wasHeld = Failing.Any(work =>
+                work.Text.Contains("runs alone", StringComparison.Ordinal)
+            );
         }
     }
 
@@ -208,7 +222,7 @@ internal sealed class BadDaySimulation
         {
             var expected = conduct switch
             {
-                Conduct.Exits when function is "step" or "code" => "Running",
+                Conduct.Exits when function is "step" or "code" => "NeedsAttention",
                 Conduct.Works or Conduct.ReturnsLate or Conduct.Blocks or Conduct.Waits =>
                     "Succeeded",
                 _ => "Failed",

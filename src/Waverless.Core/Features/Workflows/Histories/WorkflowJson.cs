@@ -78,6 +78,7 @@ internal static class WorkflowJson
             Write(json, "fairnessKey", workflow.Context.FairnessKey);
             Write(json, "key", workflow.Key);
             Write(json, "start", workflow.IsReserved ? "reserved" : null);
+            Write(json, "held", workflow.HasCrashed ? "crashed" : null);
             Write(json, "anchor", workflow.Anchor);
             Write(json, "failing", workflow.FailingStep);
             Write(json, "error", workflow.Error);
@@ -178,6 +179,7 @@ internal static class WorkflowJson
                         : EventPosition.NormalPriority,
                 },
                 IsReserved = Text(json, "start") is not null,
+                HasCrashed = Text(json, "held") is not null,
                 Anchor = Text(json, "anchor"),
                 FailingStep = Text(json, "failing"),
                 Error = Text(json, "error"),

@@ -35,6 +35,9 @@ internal sealed class StepLoop(
     /// <summary>Whether other steps run, and no held input is stored where a result would wait.</summary>
     private bool CanRepeatAlone => Running.Count > 0 && run.HeldFrom is null;
 
+    /// <summary>Whether the code may end the process, and so lose the result that it receives.</summary>
+    private bool CanCrash => progress.IsSuspect && run.HeldFrom is null;
+
     /// <summary>
     /// Whether further steps must begin in another invocation, because this invocation has used half of its
     /// timeout, the workflow is paused or must wait for memory, or the node is stopping.
@@ -91,6 +94,7 @@ internal sealed class StepLoop(
                     }
 
                     runner.StartSteps();
+                    progress.OnStepsStarted();
                     _hasStartedSteps = true;
                 }
 
@@ -218,7 +222,7 @@ internal sealed class StepLoop(
             await (
                 end.Writes is { } writes
                     ? CommitWithStepAsync(outcome, writes, isParallel)
-                    : progress.AcceptAsync(outcome, null)
+                    : AcceptAsync(outcome)
             );
             await (end is { Writes: null, Middleware: not null } ? CommitHistoryAsync() : default);
             return true;
@@ -275,6 +279,27 @@ internal sealed class StepLoop(
         }
     }
 
+    private ValueTask AcceptAsync(HistoryItem outcome) =>
+        CanCrash && outcome.Kind == HistoryKind.Completed
+            ? CommitAndAcceptAsync(outcome)
+            : progress.AcceptAsync(outcome, null);
+
+    private async ValueTask CommitAndAcceptAsync(HistoryItem result)
+    {
+        progress.Keep(result);
+        await CommitAheadAsync(result, scope: null);
+        await progress.AcceptAsync(result, null);
+    }
+
+    /// <summary>Commits a result before the code receives it.</summary>
+    private async ValueTask CommitAheadAsync(HistoryItem result, StepScope? scope)
+    {
+        await progress.SaveAllAsync();
+        journal.Records.AppendWaiting($"step-{result.Step}", result);
+        await progress.CheckpointAsync(scope);
+        journal.Records.RemoveWaiting();
+    }
+
     private async ValueTask CommitWithStepAsync(
         HistoryItem outcome,
         StepScope scope,
@@ -283,13 +308,10 @@ internal sealed class StepLoop(
     {
         try
         {
-            if (isParallel && outcome.Kind == HistoryKind.Completed)
+            if ((isParallel || CanCrash) && outcome.Kind == HistoryKind.Completed)
             {
                 // The code cannot forget a result, so the result waits until the commit has succeeded.
-                await progress.SaveAllAsync();
-                journal.Records.AppendWaiting($"step-{outcome.Step}", outcome);
-                await progress.CheckpointAsync(scope);
-                journal.Records.RemoveWaiting();
+                await CommitAheadAsync(outcome, scope);
                 progress.Add(outcome);
                 journal.MustSave |= journal.History.Count > journal.Saved + 1;
                 return;

@@ -14,8 +14,10 @@ internal sealed class TurnProgress(
 {
     // Messages that this turn has received, by the position of their input in the history.
     private readonly Dictionary<int, PendingEvent> _taken = [];
-    private readonly int _savedAtStart = journal.Saved;
     private HashSet<EventId>? _seen;
+
+    // The first steps that a suspect has started. They include the steps that a crash has interrupted.
+    private long[]? _suspectSteps;
 
     // Messages that the next commit completes.
     private readonly List<PendingEvent> _completed = [];
@@ -41,6 +43,17 @@ internal sealed class TurnProgress(
 
     public bool IsEnding =>
         run.HasEnded || run.BlockedReason is not null || Termination is not null;
+
+    /// <summary>Whether the turn's message may have ended a process.</summary>
+    public bool IsSuspect => turn.Host.Source?.Event.SuspectRun is not null;
+
+    public void OnStepsStarted()
+    {
+        if (IsSuspect && Running.Count > 0)
+        {
+            _suspectSteps ??= [.. Running.Numbers];
+        }
+    }
 
     public bool HasSeen(PendingEvent message) => _seen?.Contains(message.Id) == true;
 
@@ -155,7 +168,10 @@ internal sealed class TurnProgress(
     /// <summary>Shows a corrected run as running before its next step begins.</summary>
     public void EndHold()
     {
-        if (run is ScopedRun && journal.Status.State == WorkflowState.NeedsAttention)
+        if (
+            journal.Status.HasCrashed
+            || (run is ScopedRun && journal.Status.State == WorkflowState.NeedsAttention)
+        )
         {
             journal.MustSave = journal.IsStatusOutdated = true;
         }
@@ -298,9 +314,9 @@ internal sealed class TurnProgress(
         }
 
         await turn.CommitBatchAsync(step);
-        if (turn.Host.Source?.Event.SuspectRun is { } suspect && journal.Saved > _savedAtStart)
+        if (_suspectSteps?.Any(run.Open.Contains) == false && !journal.HasUnsaved)
         {
-            await suspect.ProgressAsync();
+            await (turn.Host.Source?.Event.SuspectRun?.ProgressAsync() ?? Task.CompletedTask);
         }
 
         turn.Outbox.ResetSize();

@@ -111,6 +111,7 @@ internal sealed class WorkflowJournal(
                     ? WorkflowState.Running
                     : WorkflowState.NeedsAttention,
                 Error = run.BlockedReason,
+                HasCrashed = false,
                 Published = PublishedBy(run),
                 FailingStep = FailingStepOf(run),
                 UnreadEvents = UnreadOf(run),
@@ -134,6 +135,7 @@ internal sealed class WorkflowJournal(
             ChangedAt = turn.Now,
             FailingStep = status.WaitsFor is [] or ["start"] ? null : status.FailingStep,
             FailingCalls = status.HasEnded ? null : status.FailingCalls,
+            HasCrashed = status is { HasCrashed: true, State: WorkflowState.NeedsAttention },
         };
         IsStatusOutdated = false;
         var key = WorkflowKeys.StatusOf(turn.Address.Function, turn.Id);

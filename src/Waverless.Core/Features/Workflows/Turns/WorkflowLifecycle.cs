@@ -182,6 +182,25 @@ internal sealed class WorkflowLifecycle(
         }
     }
 
+    /// <summary>Commits the inputs and the error of a message that ends the process.</summary>
+    /// <remarks>Until the workflow is retried, further inputs are only stored.</remarks>
+    public ValueTask HoldCrashedAsync(List<HistoryItem> inputs, string error)
+    {
+        Keep(inputs);
+        journal.Put(
+            journal.Status with
+            {
+                State = WorkflowState.NeedsAttention,
+                HasCrashed = true,
+                Error = error,
+                StackTrace = null,
+                WaitsFor = [],
+            }
+        );
+        journal.Records.WriteTo(turn.Outbox.Batch.Commit);
+        return turn.CommitBatchAsync(step: null);
+    }
+
     /// <summary>Stores the new inputs without passing them to the code.</summary>
     public void Keep(List<HistoryItem> inputs)
     {

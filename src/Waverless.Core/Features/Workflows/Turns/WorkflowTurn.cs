@@ -243,6 +243,14 @@ internal sealed class WorkflowTurn(
             return null;
         }
 
+        if (turn.Host.Source?.Event.Suspicion is { IsCulprit: true } suspicion)
+        {
+            // The failure makes the message a dead letter.
+            var error = suspicion.Describe(turn.Address, turn.Event);
+            await lifecycle.HoldCrashedAsync(inputs, error);
+            throw new InvocationRefusedException(InvocationStatus.Unavailable, error);
+        }
+
         loaded = Resume(loaded, inputs);
         if (
             loaded.Run.DivergedAt is { } at

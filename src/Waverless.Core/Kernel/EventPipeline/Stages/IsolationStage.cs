@@ -69,19 +69,33 @@ internal sealed partial class IsolationStage(
         TimeSpan limit
     );
 
+    /// <summary>A workflow first stores the error in its status, in a run without its code.</summary>
+    private async ValueTask<EarlyEnd?> ConvictAsync(EventWork work)
+    {
+        var (function, lane, pending, _, _) = work;
+        isolation.HasFoundCulprit = true;
+        if (
+            function.Manifest.IsWorkflow
+            && pending.Record.Has(EventTraits.Addressed)
+            && pending.Suspicion.DeathsAlone == Suspicion.DeathsAloneMax
+        )
+        {
+            // Middleware still runs, and can be the cause.
+            var next = pending.Suspicion.AfterDeath(isInTurn: true, isAlone: true);
+            await lane.Partition.Marks.MarkAsync(lane, pending, next);
+            return null;
+        }
+
+        await settlement.BlameAsync(lane, pending, EventTarget.Of(function));
+        return EarlyEnd.Settled;
+    }
+
     private async ValueTask<EarlyEnd?> EnterAloneAsync(EventWork work)
     {
         var (function, lane, pending, _, _) = work;
         if (pending.Suspicion.IsCulprit)
         {
-            isolation.HasFoundCulprit = true;
-            await settlement.BlameAsync(
-                lane,
-                pending,
-                EventTarget.Of(function),
-                function.Manifest.IsWorkflow
-            );
-            return EarlyEnd.Settled;
+            return await ConvictAsync(work);
         }
 
         var turn = new IsolationTurn(pending.Suspicion.Rank, GetLimit);

@@ -1,3 +1,6 @@
+using System.Text;
+using Waverless.Apps;
+
 namespace Waverless.Events;
 
 /// <summary>The processes that have ended while they ran an event.</summary>
@@ -31,9 +34,27 @@ internal readonly record struct Suspicion(int Deaths, int DeathsAlone, bool Died
     /// <summary>Returns the duration of a turn, which grows so that a slow crash is found too.</summary>
     public TimeSpan TurnFor(TimeSpan timeout)
     {
-        var wanted = FirstTurn * Math.Pow(10, Math.Clamp(Deaths - SuspectDeaths, 0, 5));
+        // Another event ends the process twice before it is a suspect.
+        var rounds = (Deaths - SuspectDeaths + 1) / SuspectDeaths;
+        var wanted = FirstTurn * Math.Pow(10, Math.Clamp(rounds, 0, 5));
         var longest = timeout > LongestTurn ? timeout : LongestTurn;
         return wanted < longest ? wanted : longest;
+    }
+
+    /// <summary>Returns the error of a culprit.</summary>
+    public string Describe(FunctionAddress function, EventRecord record)
+    {
+        var text =
+            $"Crashed: A process has ended {Deaths} times while it ran this event of '{function}', "
+            + $"{DeathsAlone} of them while no other event was running. Look for a stack overflow, "
+            + "Environment.Exit or a lack of memory in the output of the host.";
+        if (!record.Has(EventTraits.Addressed))
+        {
+            return text;
+        }
+
+        var id = EventHeaders.WithoutScope(Encoding.UTF8.GetString(record.OrderingKey.Span));
+        return $"{text} The workflow '{id}' waits until you retry it, or replay the event.";
     }
 
     /// <summary>Returns the suspicion after another death.</summary>
