@@ -154,13 +154,18 @@ internal sealed class MachineChecks(NodeFolders folders, NodeDetails facts, Time
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return new Finding("disk flush", FindingStatus.Problem, e.Message)
-            {
-                Impact = "The node cannot write to the data folder.",
-                Fix = $"Give the node write access to {folder}.",
-            };
+            return ExplainWriteFailure(folder, e);
         }
     }
+
+    public static Finding ExplainWriteFailure(string folder, Exception failure) =>
+        new("disk flush", FindingStatus.Problem, failure.Message)
+        {
+            Impact = "The node cannot write to the data folder.",
+            Fix = DiskErrors.IsFull(failure)
+                ? $"Free space on the disk of {folder}, or enlarge the disk or its quota."
+                : $"Give the node write access to {folder}.",
+        };
 
     public static Finding CheckFlushTime(TimeSpan took)
     {

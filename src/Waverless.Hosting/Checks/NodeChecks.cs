@@ -3,6 +3,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Waverless.Cluster;
+using Waverless.Concurrency;
 using Waverless.Hosting.Cluster;
 using Waverless.Hosting.Health;
 using Waverless.Nodes;
@@ -211,7 +212,7 @@ internal sealed class NodeChecks(
             ? new Finding(
                 "background work",
                 FindingStatus.Problem,
-                string.Join(" ", failing.Take(NamedMax).Select(work => work.Text))
+                FailingWork.Describe(failing, NamedMax)
             )
             {
                 Impact = string.Join(" ", failing.Select(work => work.Kind.Impact).Distinct()),

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Waverless.Apps;
 using Waverless.Cluster;
+using Waverless.Concurrency;
 using Waverless.Hosting.Cluster;
 using Waverless.Nodes;
 
@@ -37,9 +38,7 @@ internal sealed class NodeReadyCheck(
             : node.Cluster?.DataAlert is { } concern ? Of(concern)
             : apps.All is { Count: > 0 } missing ? Of(missing)
             : node.Health.Failing is { Count: > 0 } failing
-                ? HealthCheckResult.Degraded(
-                    string.Join(" ", failing.Take(NamedMax).Select(work => work.Text))
-                )
+                ? HealthCheckResult.Degraded(FailingWork.Describe(failing, NamedMax))
             : node.Layouts.Changes.FirstOrDefault(change => change.IsBlocking) is { } change
                 ? HealthCheckResult.Degraded(change.Text)
             : node.Triggers.ArePaused

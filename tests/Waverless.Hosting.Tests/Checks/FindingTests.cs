@@ -45,6 +45,28 @@ public sealed class FindingTests
         Check(MachineChecks.CheckFlushTime(TimeSpan.FromMilliseconds(ms)), standing);
 
     [Theory]
+    [InlineData(28, "Free space")]
+    [InlineData(30, "write access")]
+    public void The_advice_for_a_failed_write_follows_the_error_code(int code, string advice) =>
+        Assert.Contains(
+            advice,
+            MachineChecks.ExplainWriteFailure("data", new IOException("", code)).Fix
+        );
+
+    [Theory]
+    [InlineData(2, "failed: x.")]
+    [InlineData(5, "failed: x. And 3 more.")]
+    public void A_list_of_failing_work_counts_the_entries_that_it_omits(int count, string end)
+    {
+        var work = new Concurrency.FailingWork(Concurrency.WorkKind.Progress, "a", 1, "x");
+
+        Assert.EndsWith(
+            end,
+            Concurrency.FailingWork.Describe([.. Enumerable.Repeat(work, count)], 2)
+        );
+    }
+
+    [Theory]
     [InlineData(100, "Ok")]
     [InlineData(10, "Warning")]
     [InlineData(-1, "Problem")]

@@ -217,4 +217,9 @@ internal sealed record FailingWork(WorkKind Kind, object Subject, long Failures,
 {
     /// <summary>A sentence that names the work and the reason.</summary>
     public string Text => $"{Kind.Title} {Subject} failed: {Reason.TrimEnd('.')}.";
+
+    /// <summary>Returns the sentences of the first entries, and the number of the others.</summary>
+    public static string Describe(IReadOnlyList<FailingWork> failing, int namedMax) =>
+        string.Join(" ", failing.Take(namedMax).Select(work => work.Text))
+        + (failing.Count > namedMax ? $" And {failing.Count - namedMax} more." : "");
 }
