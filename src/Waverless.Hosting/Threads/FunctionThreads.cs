@@ -199,9 +199,10 @@ internal sealed class FunctionThreads(EventThreads node, TimeSpan timeout) : IFu
     }
 
     /// <summary>Records the end of a stretch with its last <see cref="PoolThread.Since"/>.</summary>
-    public void OnStretchEnded(PoolThread thread, long since)
+    public void OnStretchEnded(PoolThread thread, Run run, long since)
     {
-        if (_score is > 0 and var score)
+        // A short clean-up would offset the long stretch of each run.
+        if (_score is > 0 and var score && !run.IsCleaningUp)
         {
             var isLong = Stopwatch.GetElapsedTime(Math.Abs(since)) >= LongStretch;
             _score = isLong ? Math.Min(ScoreMax, score + LongScore) : score - 1;
@@ -279,6 +280,8 @@ internal sealed class FunctionThreads(EventThreads node, TimeSpan timeout) : IFu
 
         public bool IsAbandoned { get; private set; }
 
+        public bool IsCleaningUp { get; private set; }
+
         /// <summary>Time for which the invocation was seen computing.</summary>
         public TimeSpan Computed { get; set; }
 
@@ -289,6 +292,15 @@ internal sealed class FunctionThreads(EventThreads node, TimeSpan timeout) : IFu
             _hasEnded = true;
             function.OnRunEnded(this);
             Exit();
+        }
+
+        public override void BeginCleanup()
+        {
+            if ((PoolThread.Current ?? PoolThread.Register()) is { Run: null } thread)
+            {
+                IsCleaningUp = true;
+                function.BeginStretch(thread, this, mayWait: false);
+            }
         }
 
         protected override void Enter()

@@ -102,7 +102,7 @@ internal sealed class PoolThread
         {
             var since = Interlocked.Exchange(ref _since, 0);
             _run = null;
-            run.Function.OnStretchEnded(this, since);
+            run.Function.OnStretchEnded(this, run, since);
         }
     }
 

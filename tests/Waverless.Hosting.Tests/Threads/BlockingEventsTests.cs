@@ -211,6 +211,38 @@ public sealed class BlockingEventsTests
         await Eventually.HoldsAsync(() => !node.Node.Overdue.Any());
     }
 
+    [FullRunFact]
+    [ExpectsLog(LogId.FunctionOverdue)]
+    public async Task A_service_that_blocks_in_Dispose_makes_its_run_overdue_until_it_returns()
+    {
+        await using var node = await TestNode.StartAsync(waverless =>
+        {
+            waverless.Services.AddScoped(_ => new Disposer(Block));
+            waverless
+                .AddFunction(
+                    "app/job",
+                    (FunctionContext context) =>
+                    {
+                        context.Services.GetRequiredService<Disposer>();
+                    },
+                    f => f.OnMessage().Timeout(TimeSpan.FromSeconds(2))
+                )
+                .Configure(options => options.DataFolder = null);
+        });
+
+        try
+        {
+            await node.Services.GetRequiredService<Jobs.IJobs>().EnqueueAsync("app/job");
+            await Eventually.HoldsAsync(() => _started > 0 && node.Node.Overdue.Any());
+        }
+        finally
+        {
+            _release.SetResult();
+        }
+
+        await Eventually.HoldsAsync(() => !node.Node.Overdue.Any());
+    }
+
     private void Block()
     {
         // The pool would notice a wait for a task by itself.
@@ -247,4 +279,9 @@ public sealed class BlockingEventsTests
                     (options.DataFolder, options.EventThreadsMax) = (null, threadsMax)
                 )
         );
+
+    private sealed class Disposer(Action dispose) : IDisposable
+    {
+        public void Dispose() => dispose();
+    }
 }

@@ -501,7 +501,7 @@ public sealed class FunctionContext : IInputErrors, Concurrency.IBlockingRun
     void Concurrency.IBlockingRun.ReportOverdue()
     {
         _resources.Environment.Overdue.Add(Call);
-        if (_gate.IsClosed)
+        if (_gate.IsClosed && !_resources.IsDisposing)
         {
             _resources.Environment.Overdue.Remove(Call);
         }

@@ -245,11 +245,11 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         }
         else if (context.Resources.Transaction is { } transaction && host is INodeHost committing)
         {
-            committing.Join(transaction, () => EndAsync(context), context);
+            committing.Join(transaction, EndLater(context, watched), context);
         }
         else
         {
-            await EndAsync(context);
+            await EndAsync(context, watched);
         }
 
         // A loop that the function has started can serve other keys.
@@ -447,14 +447,21 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
         await EndAsync(context);
     }
 
+    // A lambda in InvokeAsync would allocate its closure for every invocation.
+    private Func<ValueTask> EndLater(FunctionContext context, WatchedRun? watched) =>
+        () => EndAsync(context, watched);
+
     // The earliest context comes last, because it closes the connection that the others use.
-    private async ValueTask EndAsync(FunctionContext last)
+    private async ValueTask EndAsync(FunctionContext last, WatchedRun? watched = null)
     {
         for (var context = last; context is not null; context = context.Resources.Earlier)
         {
             try
             {
-                await context.Resources.ReleaseAsync();
+                await context.Resources.ReleaseAsync(
+                    context.Call.IsEventTriggered ? watched : null,
+                    context
+                );
             }
             catch (Exception e)
             {

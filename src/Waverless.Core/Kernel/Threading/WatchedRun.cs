@@ -82,6 +82,11 @@ internal abstract class WatchedRun
     /// <summary>Ends the invocation. Tasks that the function has left behind are not tracked.</summary>
     public abstract void End();
 
+    /// <summary>Watches the current thread after <see cref="End"/>, until <see cref="EndCleanup"/>.</summary>
+    public abstract void BeginCleanup();
+
+    public void EndCleanup() => Exit();
+
     /// <summary>Stops the function's waits for a thread of this invocation that will not return.</summary>
     public abstract void Abandon();
 

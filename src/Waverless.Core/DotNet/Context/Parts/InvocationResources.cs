@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Invocations;
 using Waverless.Kv.Logs;
@@ -24,6 +25,7 @@ internal struct InvocationResources(
     private IServiceScope? _scope;
     private bool _isReleased;
     private bool _isBorrowed;
+    private volatile bool _isDisposing;
 
     /// <summary>The invocation that has started the calling code. It may have ended.</summary>
     public static FunctionContext? Running
@@ -218,6 +220,9 @@ internal struct InvocationResources(
         && !environment.AreServicesDisposed()
         && Transactions is { IsUnreached: true };
 
+    /// <summary>Whether a watched thread is disposing the services.</summary>
+    public bool IsDisposing => _isDisposing;
+
     /// <inheritdoc cref="ITransactionScope.NeedsSave"/>
     public bool NeedsSave => Transactions is { NeedsSave: true };
 
@@ -251,6 +256,36 @@ internal struct InvocationResources(
         return _scope is null || _isBorrowed
             ? default
             : ScopeDisposal.RunAsync(new(_scope), environment, call);
+    }
+
+    /// <summary>Releases the resources. A service that blocks the thread makes the run overdue.</summary>
+    /// <param name="watched">The ended run of an event. Null if the thread is not watched.</param>
+    /// <param name="owner">The context of these resources.</param>
+    public ValueTask ReleaseAsync(WatchedRun? watched, IBlockingRun owner)
+    {
+        if (watched is null || _scope is null || _isBorrowed)
+        {
+            return ReleaseAsync();
+        }
+
+        // The report of an earlier block can still be on its way.
+        var wasOverdue = watched.Event is null;
+        _isDisposing = true;
+        watched.Event = owner;
+        watched.BeginCleanup();
+        try
+        {
+            return ReleaseAsync();
+        }
+        finally
+        {
+            _isDisposing = false;
+            watched.EndCleanup();
+            if (wasOverdue || watched.Event is null)
+            {
+                environment.Overdue.Remove(call);
+            }
+        }
     }
 
     /// <summary>
