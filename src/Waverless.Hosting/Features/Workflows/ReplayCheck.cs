@@ -1,8 +1,10 @@
+using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Nodes;
+using Waverless.Runtime.Managed;
 using Waverless.Workflows;
 
 namespace Waverless.Hosting.Health;
@@ -16,6 +18,17 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
 
+    private static readonly InvocationResult Skipped = Because(
+        $"{ReplayMarks.UnfinishedMax} processes have ended while they replayed workflows of this function, "
+            + "so this build no longer checks them. Look for endless recursion or an exit in the code "
+            + "outside steps, and deploy a new build."
+    );
+
+    private static readonly InvocationResult Blocked = Because(
+        "The replay has not returned within the function's timeout. Look for a wait or an endless loop "
+            + "in the code outside steps, and deploy a fix."
+    );
+
     private readonly long _startMs = time.GetUtcNow().ToUnixTimeMilliseconds();
     private readonly HashSet<PartitionId> _scanned = [];
     private readonly Dictionary<FunctionAddress, int> _counts = [];
@@ -24,11 +37,12 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
     private readonly Dictionary<FunctionAddress, Queue<string>> _unchecked = [];
     private readonly HashSet<FunctionAddress> _logged = [];
     private readonly HashSet<FunctionAddress> _changed = [];
+    private readonly Dictionary<FunctionAddress, ReplayMarks> _marks = [];
 
     // The code does not change, so only a changed workflow needs another replay.
     private readonly Dictionary<
         FunctionAddress,
-        (string Id, ulong Revision, InvocationResult Result)
+        (string Id, ulong Revision, Task<InvocationResult> Run)
     > _last = [];
 
     private IEnumerable<PartitionId> Unscanned => PartitionsOf(node).Except(_scanned);
@@ -138,9 +152,40 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
 
     private async Task CheckAsync(FunctionAddress function, Queue<string> ids)
     {
+        _marks.TryAdd(function, new(node, function));
+        try
+        {
+            await ReplayAllAsync(function, ids);
+        }
+        finally
+        {
+            // A replay that blocks can still end the process.
+            if (!IsBlocked(function))
+            {
+                await _marks[function].RemoveAsync(hasPassed: ids.Count == 0 && !Unscanned.Any());
+            }
+        }
+
+        if (ids.Count == 0)
+        {
+            _unchecked.Remove(function);
+            node.Health.Clear(HostWork.Replay, function);
+        }
+    }
+
+    private bool IsBlocked(FunctionAddress function) =>
+        _last.TryGetValue(function, out var last) && !last.Run.IsCompleted;
+
+    private async Task ReplayAllAsync(FunctionAddress function, Queue<string> ids)
+    {
         for (; node.IsReady && ids.TryPeek(out var stored); ids.Dequeue())
         {
-            var (id, result) = (WorkflowIds.Local(stored), await ReplayAsync(function, stored));
+            if (await ReplayAsync(function, stored) is not { } result)
+            {
+                return;
+            }
+
+            var id = WorkflowIds.Local(_marks[function].Culprit ?? stored);
             if (!result.IsCompleted)
             {
                 node.Health.Fail(HostWork.Replay, function, $"Workflow '{id}': {result.Error}");
@@ -165,13 +210,11 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
                 return;
             }
         }
-
-        _unchecked.Remove(function);
-        node.Health.Clear(HostWork.Replay, function);
     }
 
     /// <summary>Makes a dry run. Its response is the reason why the code cannot continue, or empty.</summary>
-    private async Task<InvocationResult> ReplayAsync(FunctionAddress address, string id)
+    /// <returns>Null if the marks of other hosts postpone the run.</returns>
+    private async Task<InvocationResult?> ReplayAsync(FunctionAddress address, string id)
     {
         if (
             !node.Catalog.Current.Apps.TryGetValue(address.App, out var app)
@@ -184,17 +227,44 @@ internal sealed class ReplayCheck(Node node, TimeProvider time)
             return InvocationResult.Completed();
         }
 
-        if (
-            _last.TryGetValue(address, out var last)
-            && last.Result.IsCompleted
-            && (last.Id, last.Revision) == (id, location.StatusRevision)
-        )
+        if (IsBlocked(address))
         {
-            return last.Result;
+            return Blocked;
         }
 
-        var result = await WorkflowReplay.RunAsync(node, time, status, location.Home);
-        _last[address] = (id, location.StatusRevision, result);
-        return result;
+        if (
+            _last.TryGetValue(address, out var last)
+            && (last.Id, last.Revision) == (id, location.StatusRevision)
+            && await last.Run is { IsCompleted: true } known
+        )
+        {
+            return known;
+        }
+
+        if (!await _marks[address].TryMarkAsync(id))
+        {
+            return _marks[address].Culprit is null ? null : Skipped;
+        }
+
+        var run = Task.Run(() => WorkflowReplay.RunAsync(node, time, status, location.Home));
+        _last[address] = (id, location.StatusRevision, run);
+        var limit = app.TryFind(address.Function, out var function)
+            ? function.Manifest.Limits.Timeout + OverdueRuns.GracePeriod
+            : Timeout.InfiniteTimeSpan;
+        if (!await run.EndsWithinAsync(limit, node.Parts.Delays))
+        {
+            return Blocked;
+        }
+
+        // A run that throws is repeated in the next round.
+        if (!run.IsCompletedSuccessfully)
+        {
+            _last.Remove(address);
+        }
+
+        return await run;
     }
+
+    private static InvocationResult Because(string reason) =>
+        InvocationResult.Completed(Encoding.UTF8.GetBytes(reason));
 }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.Hosting.Health;
 using Waverless.Hosting.Support;
+using Waverless.Kv;
 using Waverless.Workflows;
 
 namespace Waverless.Hosting.Workflows;
@@ -10,9 +11,11 @@ namespace Waverless.Hosting.Workflows;
 public sealed class ReplayCheckTests : IDisposable
 {
     private readonly TempFolder _folder = new();
+    private TimeSpan _timeout = TimeSpan.FromMinutes(5);
     private int _replays;
     private int _steps;
     private int _ids;
+    private Action<WorkflowContext>? _onReplay;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -99,6 +102,98 @@ public sealed class ReplayCheckTests : IDisposable
         Assert.Equal((0, 0), (_replays, node.Node.Health.Failing.Count));
     }
 
+    [FullRunFact]
+    public async Task A_check_that_three_processes_did_not_finish_is_skipped_and_reported()
+    {
+        await WriteAsync(1);
+        await InterruptChecksAsync(ReplayMarks.UnfinishedMax);
+        await using var node = await StartAsync("b", "pay");
+
+        await Eventually.HoldsAsync(() => node.Node.Health.Failing.Count > 0);
+
+        Assert.Matches(
+            "app/a .*Workflow '1': 3 processes have ended.*new build",
+            Assert.Single(node.Node.Health.Failing).Text
+        );
+        Assert.Contains(node.Log.Of(LogLevel.Error), line => line.Contains("'1' of app/a"));
+        Assert.Equal(0, _replays);
+    }
+
+    [FullRunTheory]
+    [InlineData(ReplayMarks.UnfinishedMax - 1, "b")]
+    [InlineData(ReplayMarks.UnfinishedMax, "renamed")]
+    public async Task After_fewer_ends_or_with_another_build_the_check_runs_and_removes_the_marks(
+        int ends,
+        string name
+    )
+    {
+        await WriteAsync(1);
+        await InterruptChecksAsync(ends);
+        await using var node = await StartAsync(name, "pay");
+
+        await Eventually.HoldsAsync(async () => (await ReadMarksAsync(node)).Count == 0);
+
+        Assert.Equal(1, _replays);
+        Assert.Empty(node.Node.Health.Failing);
+    }
+
+    [FullRunFact]
+    [ExpectsLog(LogId.FunctionOverdue)]
+    public async Task A_replay_that_blocks_is_reported_and_later_functions_are_checked()
+    {
+        await WriteAsync(1);
+        using var release = new ManualResetEventSlim();
+        _timeout = TimeSpan.FromSeconds(2);
+        _onReplay = flow => release.Wait(flow.Id == "1" ? Timeout.Infinite : 0);
+        await using var node = await StartAsync("b", "check");
+
+        try
+        {
+            await Eventually.HoldsAsync(() =>
+                node.Node.Health.Failing is [var first, var second]
+                && first.Reason.Contains("has not returned")
+                && second.Reason.Contains("step 'check'")
+            );
+        }
+        finally
+        {
+            release.Set();
+        }
+
+        await Eventually.HoldsAsync(() => node.Node.Health.Failing.Count == 1);
+    }
+
+    private static async Task<List<KvEntry>> ReadMarksAsync(TestNode node) =>
+        await new RecordReader(node.Node.Engine, FirstPartitionOf(node)).ReadRecordsAsync(
+            "replay-check/a/"u8.ToArray(),
+            Ct
+        );
+
+    private static PartitionId FirstPartitionOf(TestNode node) =>
+        node.Node.Catalog.Current.Apps["app"].Partitions.IdOf(0);
+
+    /// <summary>Leaves the marks that are stored during a replay of a, as a crash would.</summary>
+    private async Task InterruptChecksAsync(int count)
+    {
+        for (var ends = 1; ends <= count; ends++)
+        {
+            using var release = new ManualResetEventSlim();
+            _onReplay = flow => release.Wait(flow.Id == "1" ? Timeout.Infinite : 0);
+            await using var node = await StartAsync("b", "pay");
+            await Eventually.HoldsAsync(() => _replays > 0);
+            var marks = await ReadMarksAsync(node);
+            release.Set();
+            Assert.Equal(ends, marks.Count);
+            await Eventually.HoldsAsync(async () => (await ReadMarksAsync(node)).Count == 0);
+            var commit = new Commit();
+            marks.ForEach(mark => commit.Put(KeyArea.System, mark));
+            await node.Node.Commits.CommitQuietlyAsync(FirstPartitionOf(node), commit, Ct);
+            _replays = 0;
+        }
+
+        _onReplay = null;
+    }
+
     /// <summary>Leaves waiting workflows of the unchanged function a, and one of b.</summary>
     private async Task WriteAsync(int count)
     {
@@ -128,7 +223,11 @@ public sealed class ReplayCheckTests : IDisposable
                 .Configure(options => options.DataFolder = _folder["data"])
                 .Configure(options => options.Defaults = _ids > 0 ? "1.3" : options.Defaults)
                 .Configure(options => options.Compatibility.StrictReplay = isStrict)
-                .AddWorkflow<string>("app/a", (flow, _) => RunAsync(flow, "pay"))
+                .AddWorkflow<string>(
+                    "app/a",
+                    (flow, _) => RunAsync(flow, "pay"),
+                    f => f.Timeout(_timeout)
+                )
                 .AddWorkflow<string>(
                     $"app/{name}",
                     (flow, _) => RunAsync(flow, step),
@@ -139,6 +238,7 @@ public sealed class ReplayCheckTests : IDisposable
     private async Task RunAsync(WorkflowContext flow, string step)
     {
         Interlocked.Add(ref _replays, flow.Id == "0" ? 0 : 1);
+        _onReplay?.Invoke(flow);
         _ = flow.Services.GetRequiredService<TimeProvider>();
         for (var i = 0; i < _ids; i++)
         {
