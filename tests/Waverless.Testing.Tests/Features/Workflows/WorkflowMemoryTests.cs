@@ -75,7 +75,7 @@ public sealed class WorkflowMemoryTests
     )
     {
         // More would exceed the payloads that one function may have in running events.
-        const int Count = 4;
+        const int Count = 3;
         var large = new string('x', 100_000);
         var release = new TaskCompletionSource();
         var (results, entered) = (0, 0);

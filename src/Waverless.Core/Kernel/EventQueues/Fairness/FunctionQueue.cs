@@ -559,11 +559,11 @@ internal sealed class FunctionQueue : ILimitWaiter
             return urgent;
         }
 
-        while (_policy is { IsOpen: true, HasMemory: true } && _schedule.First is { } share)
+        while (_policy.IsOpen && _schedule.First is { } share)
         {
             if (_policy.Admits(share.Account) && _lanes[share.Lane].State.KeepsEligible(share))
             {
-                return share;
+                return _policy.HasMemoryFor(share) ? share : null;
             }
         }
 

@@ -49,9 +49,6 @@ internal sealed class StartPolicy(FunctionAddress address, FairSchedule schedule
     /// <summary>Whether no pause or limit holds back the whole function.</summary>
     public bool IsOpen => _wait is null && !IsHeld;
 
-    /// <summary>Whether the payloads of the running events leave room for another event.</summary>
-    public bool HasMemory => _runBytes == 0 || _runBytes < parts.Memory.RunBytes;
-
     public bool IsPaused => parts.Rules.IsPaused(address);
 
     private bool IsHeld => parts.Switch.IsHeld || !parts.Rules.IsLoaded || IsPaused;
@@ -195,6 +192,12 @@ internal sealed class StartPolicy(FunctionAddress address, FairSchedule schedule
 
         return null;
     }
+
+    /// <summary>Returns whether the payloads of the running events leave room for the next event.</summary>
+    public bool HasMemoryFor(LaneShare share) =>
+        _runBytes == 0
+        || _runBytes < parts.Memory.RunBytes
+        || share.First.StoredBytes < EventMemory.LargePayloadBytes;
 
     /// <summary>Counts the start of a run. Returns the size that <see cref="End"/> must free.</summary>
     public int Begin(PendingEvent first, List<PendingEvent>? batch)
