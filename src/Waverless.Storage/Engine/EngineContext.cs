@@ -102,6 +102,9 @@ internal sealed class EngineContext
     /// <summary>Limits the other checkpoints, because each one buffers its records.</summary>
     public Gate Checkpoints { get; } = new(concurrency: 4, queueMax: int.MaxValue);
 
+    /// <inheritdoc cref="StoreMemory.EventReadsMax"/>
+    public Gate EventReads { get; } = new(StoreMemory.EventReadsMax, queueMax: int.MaxValue);
+
     /// <summary>Memory for cached keys, and for the keys that the next checkpoints must write.</summary>
     public SharedBytes KeyBytes { get; init; } = new(StoreMemory.KeyBytesMax);
 

@@ -16,7 +16,6 @@ internal sealed class EngineReader(
     LoggedPartitions? logged
 )
 {
-    private readonly SemaphoreSlim _eventReads = new(StoreMemory.EventReadsMax);
     private volatile bool _closed;
 
     public bool IsClosed => _closed;
@@ -208,7 +207,7 @@ internal sealed class EngineReader(
         int limit
     )
     {
-        await _eventReads.WaitAsync();
+        await context.EventReads.EnterAsync(CancellationToken.None);
         try
         {
             ThrowIfClosed();
@@ -223,7 +222,7 @@ internal sealed class EngineReader(
         }
         finally
         {
-            _eventReads.Release();
+            context.EventReads.Exit();
         }
     }
 
