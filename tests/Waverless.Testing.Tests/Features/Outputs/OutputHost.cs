@@ -105,7 +105,7 @@ public abstract class OutputHost : IAsyncLifetime
             var page = await base.ScanAsync(p, range, how, ct);
             if (range.From.Span.StartsWith("workflow-history/"u8))
             {
-                Interlocked.Add(ref _scannedHistory, page.Entries.Count());
+                Interlocked.Add(ref _scannedHistory, page.Entries.Count);
             }
 
             return page;
