@@ -113,6 +113,10 @@ internal sealed class HistoryRecorder(
         var micros = (long)end.Micros;
         var nowMicros =
             (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+
+        // Other listeners have run since the end. Their time must not move the start behind that of a child.
+        var endedMicros =
+            nowMicros - (long)function.App.Time.GetElapsedTime(end.At).TotalMicroseconds;
         var isFull = function.Manifest.History == HistoryMode.Full;
         var payload = RequestInput.PayloadOf(call);
         var sensitive = isFull
@@ -177,7 +181,7 @@ internal sealed class HistoryRecorder(
                 }
                 : RecordedCaller.OnlyTenant(tenant),
             Attempt = call.Attempt,
-            StartedMicros = nowMicros - micros,
+            StartedMicros = endedMicros - micros,
             DurationMicros = micros,
             IsCold = end.IsCold,
             Placement = placement,
