@@ -1,5 +1,6 @@
 using Npgsql;
 using Waverless.Cluster;
+using Waverless.Hosting.Cluster;
 
 namespace Waverless.Storage.Postgres;
 
@@ -7,7 +8,7 @@ namespace Waverless.Storage.Postgres;
 /// Settings of a node whose data is in PostgreSQL. They can also be set in the section
 /// <c>Waverless:Postgres</c> of the host's configuration.
 /// </summary>
-public sealed class PostgresOptions
+public sealed class PostgresOptions : IRegistrationSettings
 {
     /// <summary>
     /// Npgsql connection string or <c>postgres://</c> URL. If it lists several hosts, the node uses

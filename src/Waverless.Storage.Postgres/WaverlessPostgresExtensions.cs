@@ -2,7 +2,6 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Npgsql;
-using Waverless.Cluster;
 using Waverless.Compatibility;
 using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
@@ -21,8 +20,6 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Extension methods that store the data of a node in PostgreSQL.</summary>
 public static class WaverlessPostgresExtensions
 {
-    private const string Section = WaverlessOptions.Section + ":Postgres";
-
     /// <summary>
     /// Stores all data in PostgreSQL. Hosts that use the same database form a cluster, which loses
     /// no data if a host stops or fails.
@@ -118,7 +115,10 @@ public static class WaverlessPostgresExtensions
             .AddOptions<PostgresOptions>()
             .Configure<IServiceProvider>(
                 (options, provider) =>
-                    Bind(provider.GetService<IConfiguration>()?.GetSection(Section), options)
+                    Bind(
+                        provider.GetService<IConfiguration>()?.GetSection(PostgresCluster.Section),
+                        options
+                    )
             );
         if (configure is not null)
         {
@@ -127,11 +127,7 @@ public static class WaverlessPostgresExtensions
 
         services.TryAddSingleton<ISharedDatabase>(provider => new PostgresCluster(
             provider.GetRequiredService<IOptions<PostgresOptions>>().Value,
-            provider.GetRequiredService<IOptions<WaverlessOptions>>().Value.ConfiguredClusterName,
-            provider.GetRequiredService<IOptions<WaverlessOptions>>().Value.Deadlines,
-            provider,
-            NodeClock.Of(provider),
-            provider.GetRequiredService<NodeLoggers>()
+            provider
         ));
 
         services.TryAddSingleton<ApplicationDatabase>();
@@ -157,57 +153,18 @@ public static class WaverlessPostgresExtensions
             ((FunctionDatabase)provider.GetRequiredService<ITransactionScope>()).Begin()
         );
 
-        // The node can reload its partitions from the database, so it needs no data folder.
-        return builder.Configure(options =>
-        {
-            if (options.DataFolder == WaverlessOptions.DataFolderDefault)
-            {
-                options.DataFolder = null;
-            }
-        });
+        return builder.Configure(DatabaseCluster.DropDefaultFolder);
     }
 
     private static SettingShape CreateShape() =>
-        SettingShape.Of<PostgresOptions>(
-            (nameof(PostgresOptions.Roles), SettingShape.Any),
-            (nameof(PostgresOptions.Tags), SettingShape.Any)
-        );
+        SettingShape.Of<PostgresOptions>(RegistrationSettings.Shapes);
 
     private static void Bind(IConfigurationSection? section, PostgresOptions options)
     {
-        if (section is null)
+        if (section is not null)
         {
-            return;
-        }
-
-        section.Bind(options);
-
-        // The binder skips a list in place of an enum, and a single value in place of a list.
-        if (
-            section.GetSection(nameof(options.Roles)).GetChildren().ToList() is [_, ..] roles
-            && string.IsNullOrEmpty(section[nameof(options.Roles)])
-        )
-        {
-            options.Roles = roles.Aggregate(
-                NodeRoles.None,
-                (all, role) =>
-                    Enum.TryParse<NodeRoles>(role.Value, ignoreCase: true, out var one)
-                        ? all | one
-                        : throw new InvalidOperationException(
-                            $"'{role.Path}' is '{role.Value}'; expected master, worker or meta."
-                        )
-            );
-        }
-
-        var tags = section[nameof(options.Tags)] ?? "";
-        foreach (
-            var tag in tags.Split(
-                ',',
-                StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries
-            )
-        )
-        {
-            options.Tags.Add(tag);
+            section.Bind(options);
+            RegistrationSettings.BindLists(section, options);
         }
     }
 }

@@ -16,6 +16,9 @@ internal sealed class ClusterDatabase
 
     public required NodeLease Lease { get; init; }
 
+    /// <summary>Section of the node's settings, for messages.</summary>
+    public string Section { get; init; } = "";
+
     /// <summary>Called if a read finds the lease expired. Returns whether the read is valid anyway.</summary>
     public Func<bool>? TryRenew { get; set; }
 

@@ -15,7 +15,7 @@ internal sealed record NodeAdmission(bool IsAdmitted, DataAlert? Alert)
 
     public bool IsDecided => IsAdmitted || Alert is not null;
 
-    public static NodeAdmission Of(Roster roster, PeerProbes probes)
+    public static NodeAdmission Of(Roster roster, PeerProbes probes, string section)
     {
         var self = roster.Self;
         var required = RequiredPeers(roster).ToList();
@@ -25,7 +25,7 @@ internal sealed record NodeAdmission(bool IsAdmitted, DataAlert? Alert)
             : required.Find(peer => peer.IsCutFrom(self) || probes.ErrorOf(peer.Id) is not null);
         if (cut is not null)
         {
-            return new(false, Describe(self, cut, probes.ErrorOf(cut.Id)));
+            return new(false, Describe(self, cut, probes.ErrorOf(cut.Id), section));
         }
 
         return (isConnected && self.IsOwner) || required.TrueForAll(p => probes.IsReached(p.Id))
@@ -52,14 +52,19 @@ internal sealed record NodeAdmission(bool IsAdmitted, DataAlert? Alert)
         return members.Concat(earlier);
     }
 
-    private static DataAlert Describe(RosterNode self, RosterNode peer, string? error)
+    private static DataAlert Describe(
+        RosterNode self,
+        RosterNode peer,
+        string? error,
+        string section
+    )
     {
         var (own, other) = (self.Registration.Node.Address, peer.Registration.Node.Address);
         var advice =
             IPAddress.TryParse(own.Host, out var ip) && IPAddress.IsLoopback(ip)
                 ? "This node has a loopback address. If the hosts are on different machines, set "
-                    + "'Waverless:Postgres:Address' to an address that the other hosts can reach."
-                : "Allow TCP and UDP between the hosts, or correct 'Waverless:Postgres:Address'.";
+                    + $"'{section}:Address' to an address that the other hosts can reach."
+                : $"Allow TCP and UDP between the hosts, or correct '{section}:Address'.";
         return new DataAlert(
             DataAlert.PeerUnreachable,
             $"This node ({own.Host}:{own.Port}) and node {peer.Id} ({other.Host}:{other.Port}) use "

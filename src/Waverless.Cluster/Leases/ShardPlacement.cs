@@ -124,7 +124,11 @@ internal sealed class ShardPlacement(LeaseParts parts, PeerProbes probes)
         }
 
         var (earlier, wantedShards) = (_admission, Handover.WantsShards);
-        _admission = Handover.Step(roster, NodeAdmission.Of(roster, probes), isLoading);
+        _admission = Handover.Step(
+            roster,
+            NodeAdmission.Of(roster, probes, parts.Database.Section),
+            isLoading
+        );
         var isPending = roster.Self.Registration is { IsReady: false, IsLeaving: false };
         parts.Apps.Update(roster, _plan, isJoining: isPending && _admission.IsAdmitted);
         probes.Probe(roster);

@@ -123,7 +123,10 @@ internal sealed class OpenTransactions(
         var outcome = LogOutcome.Unknown;
         try
         {
-            var head = new LogHead(entry.Partition, write.Log, write.Epoch, 0, write.Before);
+            var head = new LogHead(entry.Partition, write.Log, write.Epoch, 0, write.Before)
+            {
+                Position = write.Position,
+            };
             outcome = write.HasTicket
                 ? await ((IStagingLog)log).StageAsync(
                     head,

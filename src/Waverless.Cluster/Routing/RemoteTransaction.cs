@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Waverless.Cluster.Messages;
 using Waverless.Cluster.Messages.Wire;
 using Waverless.Cluster.Peers;
@@ -22,16 +23,29 @@ internal sealed class RemoteTransaction(PeerClient peers, NodeId runner, ulong i
 
     public bool IsIndependent { get; set; }
 
+    /// <summary>Lets the other node append a log entry. See <see cref="WriteAsync"/>.</summary>
+    public ValueTask<LogOutcome> AppendAsync(
+        LogHead head,
+        ulong before,
+        ulong revision,
+        ReadOnlyMemory<byte> records
+    ) =>
+        WriteAsync(
+            head,
+            new TransactionWrite
+            {
+                Before = before,
+                Revision = revision,
+                Position = head.Position,
+                Data = UnsafeByteOperations.UnsafeWrap(records),
+            }
+        );
+
     /// <summary>Lets the other node store a commit in its transaction, and commit the transaction.</summary>
     /// <param name="head">The partition's log.</param>
     /// <param name="write">The staged commit or the log entry.</param>
-    /// <param name="timeToSend">Time that is added to the timeout for the size of the commit.</param>
     /// <returns>The outcome. If it is unknown, the transaction can still commit later.</returns>
-    public async ValueTask<LogOutcome> WriteAsync(
-        LogHead head,
-        TransactionWrite write,
-        TimeSpan timeToSend
-    )
+    public async ValueTask<LogOutcome> WriteAsync(LogHead head, TransactionWrite write)
     {
         (write.Transaction, write.Log, write.Epoch) = (id, head.Id, head.Epoch);
         var response = await peers.RequestAsync(
@@ -39,7 +53,7 @@ internal sealed class RemoteTransaction(PeerClient peers, NodeId runner, ulong i
             ClusterMessages.TransactionWrite,
             write,
             TransactionWriteReply.Parser,
-            peers.Deadlines.CommitTimeout + timeToSend,
+            peers.Deadlines.CommitTimeout + ClusterDeadlines.TimeToSend(write.Data.Length),
             CancellationToken.None
         );
         if (response.Reply is { Outcome: not (uint)LogOutcome.Unknown } reply)

@@ -13,9 +13,6 @@ internal sealed class LogEntry(
     ReadOnlyMemory<byte> records
 ) : IValueTaskSource<LogOutcome>
 {
-    /// <summary>Slowest network over which a large entry is still sent in time.</summary>
-    private const int BytesPerSecondMin = 256 * 1024;
-
     private ManualResetValueTaskSourceCore<LogOutcome> _source = new()
     {
         RunContinuationsAsynchronously = true,
@@ -54,9 +51,6 @@ internal sealed class LogEntry(
 
     /// <summary>Completes when the outcome is known. May be awaited only once.</summary>
     public ValueTask<LogOutcome> Task => new(this, _source.Version);
-
-    /// <summary>Returns the time to add to a timeout for sending a number of bytes.</summary>
-    public static TimeSpan TimeToSend(int bytes) => TimeSpan.FromSeconds(bytes / BytesPerSecondMin);
 
     public void Complete(LogOutcome outcome) => _source.SetResult(outcome);
 

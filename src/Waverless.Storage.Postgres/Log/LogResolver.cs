@@ -1,4 +1,6 @@
 using Microsoft.Extensions.Logging;
+using Waverless.Cluster;
+using Waverless.Hosting.Cluster;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Postgres.Connections;
@@ -70,7 +72,7 @@ internal sealed class LogResolver(
 
     private LogOutcome ReportLoss(LogHead head, long stored, long expected)
     {
-        PostgresLogMessages.HistoryLost(logger, head.Partition, stored, expected);
+        DatabaseLog.HistoryLost(logger, head.Partition, stored, expected);
         return LogOutcome.HistoryLost;
     }
 
@@ -89,7 +91,7 @@ internal sealed class LogResolver(
                     .Commits.RunAsync(
                         attempt,
                         connections.Deadlines.RequestTimeout
-                            + LogEntry.TimeToSend(entry?.Bytes ?? 0),
+                            + ClusterDeadlines.TimeToSend(entry?.Bytes ?? 0),
                         CancellationToken.None
                     )
                     .ConfigureAwait(false);
@@ -107,7 +109,7 @@ internal sealed class LogResolver(
                     || time.GetElapsedTime(began) > connections.Deadlines.ResolveTimeout
                 )
                 {
-                    PostgresLogMessages.Unresolved(logger, head.Partition, e.Message);
+                    DatabaseLog.Unresolved(logger, head.Partition, e.Message);
                     return LogOutcome.Unknown;
                 }
             }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Waverless.Cluster;
 using Waverless.Concurrency;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Postgres.Connections;
@@ -160,7 +161,8 @@ internal sealed class LogWriter(
             return await connections
                 .RunAsync(
                     (session, ct) => EntryBatch.WriteAsync(session, entries, ct),
-                    commitTimeout + LogEntry.TimeToSend(entries.Sum(static entry => entry.Bytes)),
+                    commitTimeout
+                        + ClusterDeadlines.TimeToSend(entries.Sum(static entry => entry.Bytes)),
                     CancellationToken.None
                 )
                 .ConfigureAwait(false);

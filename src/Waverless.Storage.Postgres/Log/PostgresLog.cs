@@ -156,7 +156,8 @@ internal sealed class PostgresLog(
         return connections.Confirmed.TrackAsync(
             entry,
             within is FunctionTransaction transaction ? transaction.AppendAsync(entry, _writer)
-                : within is RemoteTransaction remote ? remote.AppendAsync(entry)
+                : within is RemoteTransaction remote
+                    ? remote.AppendAsync(head, before, revision, records)
                 : within is GroupMember ? new(LogOutcome.TransactionFailed)
                 : _writer.AppendAsync(entry)
         );

@@ -8,25 +8,6 @@ namespace Waverless.Storage.Postgres.Log;
 /// <summary>Stores the commits of this node's partitions in the transactions of other nodes.</summary>
 internal static class RemoteWrites
 {
-    /// <summary>
-    /// Appends a log entry. After an unknown outcome, the partition is loaded again. Only the new epoch keeps
-    /// the other node from appending the entry later.
-    /// </summary>
-    public static ValueTask<LogOutcome> AppendAsync(
-        this RemoteTransaction within,
-        LogEntry entry
-    ) =>
-        within.WriteAsync(
-            entry.Head,
-            new TransactionWrite
-            {
-                Before = (ulong)entry.Before,
-                Revision = (ulong)entry.Revision,
-                Data = UnsafeByteOperations.UnsafeWrap(entry.Records),
-            },
-            LogEntry.TimeToSend(entry.Bytes)
-        );
-
     /// <summary>Stages a commit. Without a response, finds the staged row or cancels the ticket.</summary>
     public static async ValueTask<LogOutcome> StageAsync(
         this RemoteTransaction within,
@@ -51,9 +32,7 @@ internal static class RemoteWrites
             Ticket = commit.Ticket,
             Data = UnsafeByteOperations.UnsafeWrap(commit.Encoded),
         };
-        var outcome = await within
-            .WriteAsync(head, write, LogEntry.TimeToSend(commit.Encoded.Length))
-            .ConfigureAwait(false);
+        var outcome = await within.WriteAsync(head, write).ConfigureAwait(false);
         return outcome == LogOutcome.Unknown
             ? await resolver.ResolveTicketAsync(head, commit.Ticket).ConfigureAwait(false)
             : outcome;

@@ -1,22 +1,13 @@
-using System.Collections.Concurrent;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Waverless.Cluster;
 using Waverless.Cluster.Leases;
 using Waverless.Concurrency;
-using Waverless.Kv;
-using Waverless.Messaging;
+using Waverless.Hosting.Cluster;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Database;
-using Waverless.Transport.Identity;
-using Waverless.Transport.Wires;
 
 namespace Waverless.Storage.Postgres.Registry;
 
-/// <summary>
-/// Accepts only the nodes that are registered in this node's database. Joining thus needs the right to
-/// write there, and hosts on a copy of the database stay out. Thread-safe.
-/// </summary>
+/// <summary>Finds the certificates of nodes in PostgreSQL.</summary>
 /// <param name="connections">Connections to the database.</param>
 /// <param name="format">Format of the tables.</param>
 /// <param name="atStart">The nodes that were registered when this node started.</param>
@@ -24,53 +15,12 @@ internal sealed class RegisteredPeers(
     PostgresConnections connections,
     int format,
     List<RegisteredNode> atStart
-) : IPeerRegistry
+) : DatabasePeers
 {
-    private const int AcceptedMax = 4096;
     private const int PollsMax = 20;
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
-    // Lets known nodes reconnect without a query, also while the database is unavailable.
-    private readonly ConcurrentDictionary<string, bool> _accepted = new(StringComparer.Ordinal);
-
-    public async ValueTask<bool> ContainsAsync(
-        NodeId node,
-        X509Certificate2 certificate,
-        Func<bool> isSigned,
-        CancellationToken ct
-    )
-    {
-        var hash = certificate.GetCertHashString(HashAlgorithmName.SHA256);
-        if (_accepted.ContainsKey(hash))
-        {
-            return true;
-        }
-
-        try
-        {
-            if (!await FindAsync(node, hash, isSigned, ct))
-            {
-                return false;
-            }
-        }
-        catch (StorageException e)
-        {
-            throw new WireException(
-                TransportErrorCode.Unreachable,
-                $"the registration of node {node} cannot be read: {e.InnerException?.Message}",
-                e
-            );
-        }
-
-        if (_accepted.Count >= AcceptedMax)
-        {
-            _accepted.Clear();
-        }
-
-        return _accepted[hash] = true;
-    }
-
-    private async Task<bool> FindAsync(
+    protected override async Task<bool> FindAsync(
         NodeId node,
         string hash,
         Func<bool> isSigned,

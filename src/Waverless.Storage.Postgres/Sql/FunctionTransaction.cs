@@ -1,5 +1,6 @@
 using Npgsql;
 using Waverless.Apps;
+using Waverless.Cluster;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
@@ -234,7 +235,7 @@ internal sealed class FunctionTransaction(
             await WhenIdle
                 .WaitAsync(
                     connections.Node.Deadlines.CommitTimeout
-                        + LogEntry.TimeToSend(commit.Encoded.Length)
+                        + ClusterDeadlines.TimeToSend(commit.Encoded.Length)
                 )
                 .ConfigureAwait(false);
         }
@@ -381,7 +382,8 @@ internal sealed class FunctionTransaction(
         {
             Timeout = (int)
                 (
-                    connections.Node.Deadlines.RequestTimeout + LogEntry.TimeToSend(entry.Bytes)
+                    connections.Node.Deadlines.RequestTimeout
+                    + ClusterDeadlines.TimeToSend(entry.Bytes)
                 ).TotalSeconds,
         };
         batch.BatchCommands.Add(new NpgsqlBatchCommand(connections.Node.LimitLocks));

@@ -1,20 +1,15 @@
 using NpgsqlTypes;
-using Waverless.Cluster.Deployment;
 using Waverless.Cluster.Placement;
-using Waverless.Events;
-using Waverless.Hosting;
+using Waverless.Hosting.Cluster;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 using Waverless.Storage.Postgres.Connections;
-using Waverless.Storage.Recovery;
 
 namespace Waverless.Storage.Postgres.Transfer;
 
 /// <summary>Copies a single node's store to a database, in one transaction.</summary>
 internal static class StoreAttachment
 {
-    private const int ReadBytes = 1024 * 1024;
-
     private const string AddPartition = """
         INSERT INTO wv_partition (app, number, shard, epoch, revision, flushed, incarnation)
         VALUES ($1, $2, $3, 0, $4, $4, $5) RETURNING id
@@ -30,45 +25,12 @@ internal static class StoreAttachment
         CancellationToken ct
     )
     {
-        var store = NodeFolders.StoreOf(dataFolder);
-        if (!ManifestFile.ExistsIn(store))
-        {
-            throw new StorageException(
-                StorageError.FolderUnusable,
-                $"{dataFolder} contains no store; expected the data folder of a node."
-            );
-        }
-
-        if (NodeFolders.RemovedIn(dataFolder).Min(StringComparer.Ordinal) is { } app)
-        {
-            // Without the removal, the cluster would run the kept events or serve partly deleted data.
-            throw new StorageException(
-                StorageError.FolderUnusable,
-                $"{dataFolder} contains data of the removed app '{app}'. Start the node, and deploy or "
-                    + "delete each app that 'waverless apps --removed' lists."
-            );
-        }
-
+        await using var store = await StoppedStore.OpenAsync(dataFolder, ct);
         await using var cluster = await StoppedCluster.OpenAsync(
             connectionString,
             mayCreate: true,
             ct
         );
-        await using var engine = new RocksDbStorageEngine(
-            new RocksDbStorageOptions { Folder = store }
-        );
-        await engine.OpenAsync(new NoListener(), TimeProvider.System, ct);
-
-        // The uploads are added to a copy of the metadata, because the folder must not change.
-        await using var metadata = new MemoryStorageEngine();
-        await metadata.OpenAsync(new NoListener(), TimeProvider.System, ct);
-        if (engine.Partitions.Contains(CatalogKeys.Partition))
-        {
-            CopyMetadata(engine, metadata);
-        }
-
-        await UploadTransfer.ToMetadataAsync(dataFolder, engine, metadata, ct);
-        var partitions = engine.Partitions.Union(metadata.Partitions).ToList();
         return await cluster.Connections.Loads.RunAsync(
             async (session, ct) =>
             {
@@ -84,32 +46,18 @@ internal static class StoreAttachment
                 }
 
                 var records = 0L;
-                foreach (var partition in partitions)
+                foreach (var partition in store.Partitions)
                 {
-                    IPartitionTransfer source =
-                        partition == CatalogKeys.Partition ? metadata : engine;
-                    using var export = source.Export(partition);
+                    using var export = store.Export(partition);
                     records += await CopyAsync(session, partition, export, ct);
                 }
 
                 await transaction.CommitAsync(CancellationToken.None);
-                return new PostgresTransferReport(partitions.Count, records);
+                return new PostgresTransferReport(store.Partitions.Count, records);
             },
             Timeout.InfiniteTimeSpan,
             ct
         );
-    }
-
-    private static void CopyMetadata(RocksDbStorageEngine from, MemoryStorageEngine to)
-    {
-        using var export = ((IPartitionTransfer)from).Export(CatalogKeys.Partition);
-        var import = ((IPartitionTransfer)to).Import(CatalogKeys.Partition, export.Incarnation);
-        for (List<MovedRecord> records = []; export.ReadNext(records, ReadBytes); records.Clear())
-        {
-            import.Write(records);
-        }
-
-        import.Complete();
     }
 
     private static async Task<long> CopyAsync(
@@ -130,7 +78,7 @@ internal static class StoreAttachment
         await using var copy = await session.Connection.BeginBinaryImportAsync(AddRecords, ct);
         var records = new List<MovedRecord>();
         var count = 0L;
-        while (export.ReadNext(records, ReadBytes))
+        while (export.ReadNext(records, StoppedStore.ReadBytes))
         {
             foreach (var record in records)
             {
@@ -147,15 +95,4 @@ internal static class StoreAttachment
         await copy.CompleteAsync(ct);
         return count;
     }
-}
-
-/// <summary>Ignores all commits, because the store is only copied.</summary>
-internal sealed class NoListener : ICommitListener
-{
-    public void OnCommitted(
-        PartitionId partition,
-        Revision revision,
-        Commit commit,
-        ReadOnlySpan<int> skippedOrdinals
-    ) { }
 }

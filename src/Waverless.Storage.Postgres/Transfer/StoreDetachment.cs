@@ -6,6 +6,7 @@ using Waverless.Cluster.Deployment;
 using Waverless.Cluster.Leases;
 using Waverless.Flow;
 using Waverless.Hosting;
+using Waverless.Hosting.Cluster;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Kv.Transfer;

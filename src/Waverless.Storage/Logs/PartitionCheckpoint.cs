@@ -54,6 +54,11 @@ internal sealed class PartitionCheckpoint(
     private readonly ProgressWatch _progress = new(context.Time);
     private readonly long _bytesMax = LogBytesOf(context.Limits);
 
+    // Null if the log takes the changed records.
+    private readonly WholeCheckpoint? _whole = source.Log.ReplacesCheckpoints
+        ? new(keys, head.CheckpointBytes)
+        : null;
+
     // Each purge waits for a checkpoint of its revision, and receives null or the reason of a failure.
     private readonly List<(ulong Revision, TaskCompletionSource<string?> Ended)> _purges = [];
     private ulong _purged;
@@ -231,7 +236,10 @@ internal sealed class PartitionCheckpoint(
         }
 
         var due = new DueEntries(revision) { Changed = _changed };
-        (_changed, _bytes, _entries) = (new ChangedKeys(revision), 0, 0);
+        _whole?.Add(new(_entries, _bytes));
+        _changed = _whole is null ? new ChangedKeys(revision) : null;
+        _bytes = 0;
+        _entries = 0;
         return due;
     }
 
@@ -285,9 +293,12 @@ internal sealed class PartitionCheckpoint(
     {
         try
         {
-            var isWritten = due.TakeChanged() is { } changed
-                ? await WriteChangedAsync(changed, due.Revision, openView)
-                : await CatchUpAsync(due.Revision, openView);
+            if (_whole is not null && !await IsWholeDueAsync(due.Revision, openView))
+            {
+                return true;
+            }
+
+            var isWritten = await WriteAsync(due, openView);
             if (!isWritten)
             {
                 // Usually another node owns the partition, and this copy is about to be deleted. A late
@@ -312,6 +323,58 @@ internal sealed class PartitionCheckpoint(
 
             return false;
         }
+    }
+
+    private Task<bool> WriteAsync(DueEntries due, Func<IKeyspaceView> openView)
+    {
+        if (_whole is not null)
+        {
+            return WriteWholeAsync(due.Revision, openView);
+        }
+
+        return due.TakeChanged() is { } changed
+            ? WriteChangedAsync(changed, due.Revision, openView)
+            : CatchUpAsync(due.Revision, openView);
+    }
+
+    // The caller can be the sequencer, which must not wait for the measurement.
+    private Task<bool> IsWholeDueAsync(ulong revision, Func<IKeyspaceView> openView) =>
+        Task.Run(() =>
+        {
+            using var view = openView();
+            return HasPurgeThrough(revision) || _whole!.IsDue(view);
+        });
+
+    private async Task<bool> WriteWholeAsync(ulong revision, Func<IKeyspaceView> openView)
+    {
+        await context.Checkpoints.EnterAsync(_closing.Token);
+        try
+        {
+            using var view = openView();
+            return await WatchAsync(
+                _whole!.WriteAsync(
+                    view,
+                    records => source.Log.CheckpointAsync(head, revision, WhileOpen(records))
+                )
+            );
+        }
+        finally
+        {
+            context.Checkpoints.Exit();
+        }
+    }
+
+    /// <summary>Throws if this node has deleted its copy, because records can then be missing.</summary>
+    private IEnumerable<MovedRecord> WhileOpen(IEnumerable<MovedRecord> records)
+    {
+        foreach (var record in records)
+        {
+            ThrowIfClosed();
+            _progress.Advance();
+            yield return record;
+        }
+
+        ThrowIfClosed();
     }
 
     private async Task<bool> WriteChangedAsync(

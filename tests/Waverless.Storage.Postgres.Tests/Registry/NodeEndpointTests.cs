@@ -1,5 +1,5 @@
 using System.Net;
-using Npgsql;
+using Waverless.Hosting.Cluster;
 
 namespace Waverless.Storage.Postgres.Registry;
 
@@ -10,10 +10,7 @@ public sealed class NodeEndpointTests
     [InlineData("localhost")]
     public async Task A_chosen_port_stays_bound(string? address)
     {
-        var endpoint = await NodeEndpoint.FindAsync(
-            new PostgresOptions { Address = address },
-            new NpgsqlConnectionStringBuilder("Host=localhost")
-        );
+        var endpoint = await NodeEndpoint.FindAsync(address, "Waverless:Postgres", "localhost");
 
         using var reservation = endpoint.Reservation;
         Assert.Equal(endpoint.Address.Port, ((IPEndPoint)reservation!.LocalEndPoint!).Port);

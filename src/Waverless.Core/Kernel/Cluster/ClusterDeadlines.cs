@@ -87,5 +87,8 @@ internal sealed record ClusterDeadlines(int Scale)
     /// <summary>Idle time after which the database aborts a transaction that blocks other nodes.</summary>
     public TimeSpan IdleLockTimeout => Seconds(5);
 
+    /// <summary>Returns the time to add to a timeout for sending bytes over a network of 256 KiB/s.</summary>
+    public static TimeSpan TimeToSend(int bytes) => TimeSpan.FromSeconds(bytes / (256 * 1024));
+
     private TimeSpan Seconds(double seconds) => TimeSpan.FromSeconds(seconds) * Scale;
 }

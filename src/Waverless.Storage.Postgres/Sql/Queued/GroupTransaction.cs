@@ -1,5 +1,6 @@
 using System.Data;
 using Npgsql;
+using Waverless.Cluster;
 using Waverless.Kv.Logs;
 using Waverless.Storage.Postgres.Connections;
 using Waverless.Storage.Postgres.Log;
@@ -68,7 +69,9 @@ internal sealed class GroupTransaction(FunctionConnections connections, List<Gro
         try
         {
             var bytes = staged.Sum(static member => member.Commit.Encoded.Length);
-            await committing.WaitAsync(Node.Deadlines.CommitTimeout + LogEntry.TimeToSend(bytes));
+            await committing.WaitAsync(
+                Node.Deadlines.CommitTimeout + ClusterDeadlines.TimeToSend(bytes)
+            );
         }
         catch (PostgresException e) when (FunctionTransaction.IsRolledBack(e))
         {

@@ -10,6 +10,9 @@ internal interface ISharedLog
     /// <summary>Null if nodes cannot follow this log.</summary>
     IReplicaLog? Replicas => null;
 
+    /// <summary>Whether each checkpoint replaces the previous one, and so needs all records.</summary>
+    bool ReplacesCheckpoints => false;
+
     /// <summary>Returns the partitions that have a log and belong to the given shards.</summary>
     /// <exception cref="StorageException">The database cannot be reached.</exception>
     Task<IReadOnlyList<LogHead>> FindAsync(IReadOnlyCollection<int> shards, CancellationToken ct);
@@ -31,12 +34,14 @@ internal interface ISharedLog
     Task<LogHead> ReadAsync(LogHead head, ILogReader reader, CancellationToken ct);
 
     /// <summary>Reads the oldest log entries that the checkpoint does not cover.</summary>
+    /// <remarks>Not called if <see cref="ReplacesCheckpoints"/> is true.</remarks>
     /// <param name="head">Head that was returned when the log was opened.</param>
     /// <param name="portion">Limits the entries that are read.</param>
     /// <param name="reader">Receives the entries in order.</param>
     /// <returns>Revision of the last entry that was read. Null if there was none.</returns>
     /// <exception cref="StorageException">The database cannot be reached.</exception>
-    Task<ulong?> ReadOldestAsync(LogHead head, LogPortion portion, ILogReader reader);
+    Task<ulong?> ReadOldestAsync(LogHead head, LogPortion portion, ILogReader reader) =>
+        throw new NotSupportedException();
 
     /// <summary>
     /// Deletes the remaining entries up to a revision that the checkpoint covers. Waits only briefly for
@@ -158,6 +163,12 @@ internal sealed record LogHead(
     /// The log's last revision when a replica was read. Records of a checkpoint can be as new as that.
     /// </summary>
     public ulong SeenRevision { get; init; }
+
+    /// <summary>Number of the last row, in a log that numbers its rows. Otherwise 0.</summary>
+    public long Position { get; init; }
+
+    /// <summary>Size of the checkpoint, in a log that replaces its checkpoints. Otherwise 0.</summary>
+    public long CheckpointBytes { get; init; }
 
     /// <summary>The commits that earlier owners have not moved to the log, ordered by ticket.</summary>
     public IReadOnlyList<StagedCommit> Staged { get; init; } = [];

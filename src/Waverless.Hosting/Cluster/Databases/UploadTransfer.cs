@@ -3,12 +3,11 @@ using Google.Protobuf;
 using Waverless.Apps;
 using Waverless.Cluster.Deployment;
 using Waverless.Cluster.Messages.Wire;
-using Waverless.Hosting;
 using Waverless.Hosting.Packages;
 using Waverless.Kv;
 using Waverless.Kv.Transfer;
 
-namespace Waverless.Storage.Postgres.Transfer;
+namespace Waverless.Hosting.Cluster;
 
 /// <summary>Copies uploaded apps between a data folder and an engine with a cluster's metadata.</summary>
 internal static class UploadTransfer

@@ -1,11 +1,9 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using Npgsql;
-using Waverless.Hosting.Cluster;
 using Waverless.Messaging;
 
-namespace Waverless.Storage.Postgres;
+namespace Waverless.Hosting.Cluster;
 
 /// <summary>The address on which a node listens for other nodes.</summary>
 /// <param name="Address">The address, without the node's id.</param>
@@ -16,13 +14,17 @@ internal sealed record NodeEndpoint(NodeAddress Address, Socket? Reservation = n
     /// Returns the configured address. The default is the local IP address through which this host
     /// reaches the database, with a free port.
     /// </summary>
+    /// <param name="address">The configured address, or null.</param>
+    /// <param name="section">Section of the settings.</param>
+    /// <param name="database">Hosts of the database, separated by commas.</param>
     /// <exception cref="ClusterSetupException">The configured address is invalid.</exception>
     public static async Task<NodeEndpoint> FindAsync(
-        PostgresOptions options,
-        NpgsqlConnectionStringBuilder database
+        string? address,
+        string section,
+        string database
     )
     {
-        if (options.Address is not { Length: > 0 } address)
+        if (string.IsNullOrEmpty(address))
         {
             var own = await FindOwnAsync(database);
             return Reserve(own.ToString(), own);
@@ -41,7 +43,7 @@ internal sealed record NodeEndpoint(NodeAddress Address, Socket? Reservation = n
             && port is > 0 and <= ushort.MaxValue
             ? new NodeEndpoint(new NodeAddress(default, host, port))
             : throw new ClusterSetupException(
-                $"'Waverless:Postgres:Address' is '{address}'; expected 'host:port' with a port from 1 "
+                $"'{section}:Address' is '{address}'; expected 'host:port' with a port from 1 "
                     + "to 65535, or 'host'."
             );
     }
@@ -58,9 +60,9 @@ internal sealed record NodeEndpoint(NodeAddress Address, Socket? Reservation = n
             );
 
     /// <summary>Returns this machine's address in the network of the database.</summary>
-    private static async Task<IPAddress> FindOwnAsync(NpgsqlConnectionStringBuilder database)
+    private static async Task<IPAddress> FindOwnAsync(string database)
     {
-        var host = (database.Host ?? "").Split(',')[0].Trim();
+        var host = database.Split(',')[0].Trim();
         if (IsLocal(host))
         {
             return IPAddress.Loopback;
@@ -70,7 +72,7 @@ internal sealed record NodeEndpoint(NodeAddress Address, Socket? Reservation = n
         {
             // Connecting a UDP socket sends nothing. It only selects the local address.
             using var socket = new Socket(SocketType.Dgram, ProtocolType.Udp);
-            await socket.ConnectAsync(host.Split(':')[0], database.Port);
+            await socket.ConnectAsync(host.Split(':')[0], port: 1);
             var own = ((IPEndPoint)socket.LocalEndPoint!).Address;
             return own.IsIPv4MappedToIPv6 ? own.MapToIPv4() : own;
         }
