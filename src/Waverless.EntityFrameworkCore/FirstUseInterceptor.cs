@@ -17,7 +17,7 @@ internal sealed class FirstUseInterceptor : IDbConnectionInterceptor, ISaveChang
         InterceptionResult result
     )
     {
-        if (FindUnopened(eventData) is not { } database)
+        if (BeginQuery(eventData) is not { } database)
         {
             return result;
         }
@@ -33,7 +33,7 @@ internal sealed class FirstUseInterceptor : IDbConnectionInterceptor, ISaveChang
         CancellationToken cancellationToken = default
     )
     {
-        if (FindUnopened(eventData) is not { } database)
+        if (BeginQuery(eventData) is not { } database)
         {
             return result;
         }
@@ -109,8 +109,16 @@ internal sealed class FirstUseInterceptor : IDbConnectionInterceptor, ISaveChang
             : database;
     }
 
+    /// <summary>Returns null if the query needs no transaction of a function.</summary>
+    private static FunctionDatabase? BeginQuery(ConnectionEventData opening)
+    {
+        var database = FindUnopened(opening);
+        (database as ContextDatabase)?.OnQuery();
+        return database as FunctionDatabase;
+    }
+
     /// <summary>Returns null outside of functions.</summary>
-    private static FunctionDatabase? FindUnopened(ConnectionEventData opening) =>
+    private static RunDatabase? FindUnopened(ConnectionEventData opening) =>
         ContextTransactions.Of(opening.Context) switch
         {
             // A new connection would commit each statement on its own.
@@ -124,6 +132,6 @@ internal sealed class FirstUseInterceptor : IDbConnectionInterceptor, ISaveChang
             { Database: { } database, CurrentAmbientTransaction: not null } => throw RefuseScope(
                 database
             ),
-            var transactions => transactions?.Database as FunctionDatabase,
+            var transactions => transactions?.Database,
         };
 }

@@ -124,6 +124,19 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
         }
     }
 
+    /// <summary>Records a query outside the transaction, whose rows can be newer than the keys.</summary>
+    public void OnQuery()
+    {
+        if (StepScope.Of(Context) is { } step)
+        {
+            step.HasQueried = true;
+        }
+        else if (!Context.Gate.IsClosed)
+        {
+            (Context.Host as INodeHost)?.JoinQueries();
+        }
+    }
+
     public void SaveBeforeCommit(IUnsavedChanges changes)
     {
         lock (_lock)

@@ -103,7 +103,7 @@ internal sealed class DatabaseCommit(
                 || run.Call.Replay?.Preview is not null
             )
             {
-                return await final.FinishAsync(result);
+                return await FindConflictAsync(result) ?? await final.FinishAsync(result);
             }
 
             if (
@@ -112,6 +112,11 @@ internal sealed class DatabaseCommit(
                 && !run.Call.IsEventTriggered
             )
             {
+                if (await FindConflictAsync(result) is { } outdated)
+                {
+                    return outdated;
+                }
+
                 // The function's response already reports that nothing has happened.
                 run.ReleaseLocks();
                 return new FunctionOutcome(result, false) { IsRolledBack = true };
@@ -121,15 +126,23 @@ internal sealed class DatabaseCommit(
             var hasChanges = await shared.CompleteAsync(
                 mayDefer: run.Call.CanRunAgain && (IsBoundToPartition || final.HasToCommit())
             );
+            if (
+                shared.Failure is null
+                && (final.HasToCommit() || (hasChanges && IsBoundToPartition))
+            )
+            {
+                shared.IsIndependent = run is { Transaction: null, Calls: null };
+                shared.OnStaged = OnStaged;
+                return await final.CommitAtomicAsync(run.EnsureTransaction(), result);
+            }
+
+            if (await FindConflictAsync(result) is { } changed)
+            {
+                return changed;
+            }
+
             if (shared.Failure is null)
             {
-                if (final.HasToCommit() || (hasChanges && IsBoundToPartition))
-                {
-                    shared.IsIndependent = run is { Transaction: null, Calls: null };
-                    shared.OnStaged = OnStaged;
-                    return await final.CommitAtomicAsync(run.EnsureTransaction(), result);
-                }
-
                 await shared.CommitAsync();
             }
 
@@ -151,6 +164,9 @@ internal sealed class DatabaseCommit(
             }
         }
     }
+
+    private ValueTask<FunctionOutcome?> FindConflictAsync(InvocationResult result) =>
+        shared.MayDependOnReads ? new FinalCommit(run).FindConflictAsync(result) : default;
 
     private FunctionOutcome Rejected(TransactionFailure failure)
     {

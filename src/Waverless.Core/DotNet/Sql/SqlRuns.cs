@@ -50,8 +50,15 @@ internal static class SqlRuns
         )
         {
             var run = RunOf(host);
-            run.Detach<DatabaseCommit>();
+            run.Detach<ICommitCoordinator>();
             run.Attach(new DatabaseCommit(run, transaction, release) { Owner = owner });
+        }
+
+        /// <summary>Called when the function queries rows without a transaction.</summary>
+        public void JoinQueries()
+        {
+            var run = RunOf(host);
+            run.Attach<ICommitCoordinator>(new QueryCommit(run));
         }
 
         /// <summary>Undoes the join. The caller must release the context that is returned.</summary>

@@ -19,6 +19,9 @@ internal interface ISharedTransaction : IExternalTransaction
     /// <summary>Called when the transaction has committed with a staged commit. Must not throw.</summary>
     Action? OnStaged { get; set; }
 
+    /// <summary>Whether a run with newer keys can end differently, and would repeat no rows.</summary>
+    sealed bool MayDependOnReads => Failure is null or { Status: InvocationStatus.Failed };
+
     /// <summary>Receives the result of the run before <see cref="CompleteAsync"/>.</summary>
     /// <param name="result">The result.</param>
     /// <param name="step">Identifies a step among those of its function. Null for a function.</param>

@@ -120,4 +120,7 @@ internal interface IStepTransaction : IDisposable
     bool IsConflicted { get; }
 
     void MarkConflicted();
+
+    /// <inheritdoc cref="Transactions.Transaction.FindConflictAsync" path="/summary"/>
+    ValueTask<bool> FindConflictAsync();
 }

@@ -37,6 +37,8 @@ internal sealed class StepTransaction : IStepTransaction
 
     public void MarkConflicted() => _wasConflicted = true;
 
+    public ValueTask<bool> FindConflictAsync() => Run.Transaction?.FindConflictAsync() ?? default;
+
     /// <summary>Returns the writes, with conditions for the reads.</summary>
     public ValueTask<Commit> CompleteAsync(bool hasSql)
     {

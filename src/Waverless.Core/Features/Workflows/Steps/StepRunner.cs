@@ -151,6 +151,11 @@ internal sealed class StepRunner(
 
                 transaction.SetResult(InvocationResult.Completed(result), name);
                 scope.ChangedRows = await transaction.CompleteAsync() ? transaction : null;
+                if (scope.ChangedRows is null || transaction.Failure is not null)
+                {
+                    await scope.RequireCurrentReadsAsync();
+                }
+
                 if (scope.ChangedRows is null)
                 {
                     await transaction.CommitAsync();
@@ -160,6 +165,10 @@ internal sealed class StepRunner(
                 {
                     throw new InvocationRefusedException(failure.Status, failure.Reason);
                 }
+            }
+            else if (scope.Store is { HasWrites: false })
+            {
+                await scope.RequireCurrentReadsAsync();
             }
 
             await scope.CloseAsync();
@@ -250,6 +259,14 @@ internal sealed class StepRunner(
             var result = await RunCodeAsync(step, scope, attempt, usesSql);
             _hasReturned = hasReturned = true;
             return result;
+        }
+        catch (Exception failure)
+            when (!attempt.Token.IsCancellationRequested
+                && Throttle.Of(failure, turn.Host.Time) is null
+            )
+        {
+            await scope.RequireCurrentReadsAsync();
+            throw;
         }
         finally
         {

@@ -74,6 +74,9 @@ internal sealed class StepScope(
     /// <summary>The database transaction, if the step has ended and its SQL must be committed.</summary>
     public ISharedTransaction? ChangedRows { get; set; }
 
+    /// <summary>Whether the step has queried rows without a database transaction.</summary>
+    public bool HasQueried { get; set; }
+
     public bool HasWrites =>
         ChangedRows is not null || Store is { HasWrites: true } or { IsConflicted: true };
 
@@ -209,6 +212,24 @@ internal sealed class StepScope(
 
     /// <inheritdoc cref="IRunBuffer.DiscardAsync"/>
     public ValueTask DiscardAsync() => _buffer?.DiscardAsync() ?? default;
+
+    /// <summary>Closes a step that has used SQL, and throws if a key that it read has changed.</summary>
+    public async ValueTask RequireCurrentReadsAsync()
+    {
+        if (Store is null || !(Transaction?.MayDependOnReads ?? HasQueried))
+        {
+            return;
+        }
+
+        await CloseAsync();
+        if (await Store.FindConflictAsync())
+        {
+            throw new InvocationRefusedException(
+                InvocationStatus.Conflict,
+                $"Another commit changed data that a step of '{context.Address}' had read."
+            );
+        }
+    }
 
     /// <summary>Called if the attempt ends before its code.</summary>
     public void Abandon(Task running) => _abandoned = _database?.AbandonAsync(running);

@@ -61,6 +61,26 @@ internal readonly struct FinalCommit(InvocationRun run, ICommitCoordinator? coor
         }
     }
 
+    /// <summary>Returns a conflict if keys have changed since the run read them. Otherwise null.</summary>
+    /// <remarks>
+    /// Call this for a run that has used data outside its snapshot, if no commit checks its reads. The run
+    /// can have failed, or computed its result, from the data of two moments.
+    /// </remarks>
+    public async ValueTask<FunctionOutcome?> FindConflictAsync(InvocationResult result)
+    {
+        if (
+            !MayRunAgain(result.Status)
+            || run.Transaction is not { } transaction
+            || !await transaction.FindConflictAsync()
+        )
+        {
+            return null;
+        }
+
+        run.ReleaseLocks();
+        return Conflicted() with { IsStatementError = !result.IsCompleted };
+    }
+
     public async ValueTask<FunctionOutcome> CommitAtomicAsync(
         Transaction transaction,
         InvocationResult result

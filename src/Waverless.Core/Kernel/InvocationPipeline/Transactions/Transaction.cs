@@ -210,6 +210,48 @@ internal sealed class Transaction(InvocationRun run) : IDisposable
         return commit;
     }
 
+    /// <summary>Checks the reads without a commit. Returns whether this has found a conflict.</summary>
+    /// <remarks>
+    /// A new read would miss a commit whose rows are visible before its keys. The sequencer therefore
+    /// decides, with a commit that cannot succeed.
+    /// </remarks>
+    public async ValueTask<bool> FindConflictAsync()
+    {
+        if (
+            IsConflicted
+            || !IsSerializable
+            || (_reads is null && !_dependsOnFirst)
+            || run.Call is { CanRunAgain: false } or { Replay.Preview: not null }
+        )
+        {
+            return false;
+        }
+
+        var trial = new Commit();
+        Reads.AppendTo(trial, _snapshot?.Number ?? 0);
+        var reads = trial.ConditionCount;
+        trial.RequireAbsent("trial"u8, KeyArea.System);
+        trial.RequirePresent("trial"u8, KeyArea.System);
+        try
+        {
+            var result = await run.Commits.CommitQuietlyAsync(Home, trial, CancellationToken.None);
+            if (result.Status == CommitStatus.ConditionFailed && result.FailedCondition < reads)
+            {
+                RecordConflict(reads - result.FailedCondition);
+                IsConflicted = true;
+            }
+
+            // The next run reads from the partition's new owner, or fails if there is none.
+            IsConflicted |= result.Rejection == CommitRejection.Unavailable;
+        }
+        catch (StorageException failure)
+        {
+            IsConflicted = failure.Error == StorageError.Unavailable;
+        }
+
+        return IsConflicted;
+    }
+
     /// <summary>Returns whether to repeat a failed commit with <see cref="Backdating"/>.</summary>
     public bool TryBackdate(in CommitResult result, int conditions)
     {
