@@ -1,5 +1,7 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.EntityFrameworkCore.Metadata;
+using Npgsql;
 using Waverless.Storage.Postgres.Sql;
 
 namespace Waverless.EntityFrameworkCore;
@@ -41,8 +43,13 @@ internal sealed class ContextChanges : IUnsavedChanges
                 saved.AcceptAllChangesOnSuccess ? null : FindPending(_context),
                 areWritten: true
             );
-        context.SaveChangesFailed += (_, _) =>
+        context.SaveChangesFailed += (_, failed) =>
         {
+            if (MayBePartial(failed.Exception))
+            {
+                database.OnPartialSave();
+            }
+
             EndSave(FindPending(_context), areWritten: false);
             if (database.WriteCount > _writesBefore)
             {
@@ -57,10 +64,7 @@ internal sealed class ContextChanges : IUnsavedChanges
 
     public static HashSet<object> FindPending(DbContext context) =>
         new(
-            context
-                .ChangeTracker.Entries()
-                .Where(entry => entry.State != EntityState.Unchanged)
-                .Select(entry => entry.Entity),
+            context.ChangeTracker.Entries().Where(IsPending).Select(entry => entry.Entity),
             ReferenceEqualityComparer.Instance
         );
 
@@ -98,6 +102,26 @@ internal sealed class ContextChanges : IUnsavedChanges
                     + "accepted. Call ChangeTracker.AcceptAllChanges() after SaveChanges(false)."
             )
         : _context.SaveChangesAsync(ct);
+
+    private static bool IsPending(EntityEntry entry) => entry.State != EntityState.Unchanged;
+
+    private static bool HasOneStatement(IEntityType type) =>
+        type.GetTableMappings().Count() == 1
+        && (
+            type.GetInsertStoredProcedure()
+            ?? type.GetUpdateStoredProcedure()
+            ?? type.GetDeleteStoredProcedure()
+        )
+            is null;
+
+    /// <summary>Returns whether the transaction can continue with some rows of a failed save.</summary>
+    /// <remarks>After an error of PostgreSQL, it continues only from an earlier savepoint.</remarks>
+    private bool MayBePartial(Exception failure) =>
+        _transactions is { Database: not null, IsWaiting: false }
+        && failure.InnerException is not PostgresException
+        && !(_context.Database.AutoSavepointsEnabled && _transactions.SupportsSavepoints)
+        && _context.ChangeTracker.Entries().Where(IsPending).ToList() is [var first, .. var others]
+        && (others is not [] || !HasOneStatement(first.Metadata));
 
     private void Track(EntityEntry entry)
     {

@@ -41,6 +41,9 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
     /// <summary>Whether the context is in a function whose transaction has not begun.</summary>
     public bool IsWaiting { get; private set; }
 
+    /// <summary>Whether the provider offers savepoints in the context's current transaction.</summary>
+    public bool SupportsSavepoints => connection.CurrentTransaction is { SupportsSavepoints: true };
+
     public IDbContextTransaction? CurrentTransaction
     {
         get
@@ -87,7 +90,7 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
 
             connection.UseTransaction(transaction);
             _whole = database.CompletesContexts
-                ? new(WithSavepoints(transaction, database), database) { IsWhole = true }
+                ? new(WithSavepoints(transaction, database), database, this) { IsWhole = true }
                 : null;
             database.CheckBeforeCommit(CreateCheck(_savepoints, context));
         });
@@ -251,7 +254,7 @@ internal sealed class ContextTransactions(IRelationalConnection connection)
         }
 
         _savepoints.RemoveAll(static savepoint => savepoint.HasEnded);
-        return new SavepointTransaction(WithSavepoints(joined, Database!), Database!);
+        return new SavepointTransaction(WithSavepoints(joined, Database!), Database!, this);
     }
 
     private IDbContextTransaction? Keep(DbTransaction? transaction) =>

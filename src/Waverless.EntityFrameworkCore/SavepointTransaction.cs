@@ -10,12 +10,17 @@ namespace Waverless.EntityFrameworkCore;
 /// A transaction that code has begun in a function. A commit keeps its changes in the function's
 /// transaction. A rollback, or disposal without a commit, undoes them and is reported to the run.
 /// </summary>
-internal sealed class SavepointTransaction(DbTransaction outer, RunDatabase database)
-    : IDbContextTransaction,
-        IInfrastructure<DbTransaction>
+internal sealed class SavepointTransaction(
+    DbTransaction outer,
+    RunDatabase database,
+    ContextTransactions owner
+) : IDbContextTransaction, IInfrastructure<DbTransaction>
 {
     // Npgsql reuses the object of an ended transaction for other connections.
     private readonly DbConnection? _connection = outer.Connection;
+
+    // A run keeps its savepoints until its commit, and must not keep their contexts.
+    private readonly WeakReference<ContextTransactions> _owner = new(owner);
 
     public Guid TransactionId { get; } = Guid.NewGuid();
 
@@ -27,7 +32,8 @@ internal sealed class SavepointTransaction(DbTransaction outer, RunDatabase data
 
     public bool HasEnded { get; private set; }
 
-    public bool SupportsSavepoints => true;
+    public bool SupportsSavepoints =>
+        _owner.TryGetTarget(out var found) && found.SupportsSavepoints;
 
     public DbTransaction Instance =>
         (database as Relational.ContextDatabase)?.BeginWrites() ?? outer;

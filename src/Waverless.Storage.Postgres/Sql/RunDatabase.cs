@@ -17,6 +17,10 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
     /// <summary>Most rounds of saves, whose interceptors can make further changes.</summary>
     private const int SaveRoundsMax = 16;
 
+    private const string PartialSave =
+        "A save failed without a savepoint, so some of its rows may have been written. To continue after "
+        + "such a failure, enable AutoSavepointsEnabled and disable MultipleActiveResultSets.";
+
     /// <summary>Longest wait for a foreign statement after a run, and for closing the connection.</summary>
     public static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
 
@@ -154,6 +158,14 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
     /// <summary>Records a rollback, with the sentences that explain it to the user.</summary>
     public void OnRollback(string reason) => _rollback ??= reason;
 
+    /// <summary>Keeps the run from committing, unless it returns to an earlier savepoint.</summary>
+    public void OnPartialSave()
+    {
+        var savepoints = Savepoints;
+        savepoints.OnPartialSave();
+        CheckBeforeCommit(() => savepoints.HasPartialSave ? PartialSave : null);
+    }
+
     /// <summary>Records a new savepoint, and returns its name.</summary>
     public string OnSavepoint(string name)
     {
@@ -164,14 +176,14 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
     /// <summary>Records the release of a savepoint, and returns its name.</summary>
     public string OnReleased(string name)
     {
-        Savepoints.Remove(name);
+        Savepoints.Remove(name, isUndone: false);
         return name;
     }
 
     /// <summary>Records a rollback to a savepoint, and returns its name.</summary>
     public string OnUndone(string name)
     {
-        if (WriteCount > Savepoints.Remove(name))
+        if (WriteCount > Savepoints.Remove(name, isUndone: true))
         {
             OnRollback($"Keys or messages were written after the savepoint '{name}'.");
         }
@@ -212,6 +224,11 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
     /// <summary>Saves the contexts, or fails the transaction after a rollback.</summary>
     public async ValueTask SaveContextsAsync(bool isError, CancellationToken ct)
     {
+        if (Savepoints.HasPartialSave)
+        {
+            OnRollback(PartialSave);
+        }
+
         // Code that rejects its input abandons its changes, and with them the work that depends on them.
         if (isError && FindUnsaved() is not [] && WriteCount > 0)
         {
