@@ -4,6 +4,7 @@ using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Query;
 using Microsoft.EntityFrameworkCore.Storage;
+using Waverless.EntityFrameworkCore.Registration;
 
 namespace Waverless.EntityFrameworkCore;
 
@@ -11,6 +12,7 @@ namespace Waverless.EntityFrameworkCore;
 /// Begins the function's transaction before <c>DbContext.Database</c> returns the connection. Libraries such
 /// as Dapper would otherwise open the connection themselves.
 /// </summary>
+/// <remarks>In host code, it marks the caller of a transaction, also for plain contexts.</remarks>
 internal sealed class FirstUseFacade(
     IRelationalDatabaseFacadeDependencies inner,
     ICurrentDbContext current
@@ -29,10 +31,21 @@ internal sealed class FirstUseFacade(
 
     public IRelationalCommandDiagnosticsLogger CommandLogger => inner.CommandLogger;
 
-    public IDbContextTransactionManager TransactionManager => inner.TransactionManager;
+    public IDbContextTransactionManager TransactionManager
+    {
+        get
+        {
+            if (IsPlain)
+            {
+                PlainContexts.ExpectTransaction(current.Context);
+            }
+
+            return inner.TransactionManager;
+        }
+    }
 
     public IDatabaseCreator DatabaseCreator =>
-        current.Context.Database.IsNpgsql()
+        !IsPlain && current.Context.Database.IsNpgsql()
             ? new ApplicationTables(
                 (IRelationalDatabaseCreator)inner.DatabaseCreator,
                 current.Context.GetService<RelationalDatabaseCreatorDependencies>()
@@ -50,6 +63,10 @@ internal sealed class FirstUseFacade(
             if (inner.TransactionManager is ContextTransactions { Database: null } own)
             {
                 own.Outbox.ExpectTransaction();
+            }
+            else if (IsPlain)
+            {
+                PlainContexts.ExpectTransaction(current.Context);
             }
 
             return inner.ExecutionStrategy;
@@ -70,4 +87,6 @@ internal sealed class FirstUseFacade(
 
     IDiagnosticsLogger<DbLoggerCategory.Database.Command> IDatabaseFacadeDependencies.CommandLogger =>
         inner.CommandLogger;
+
+    private bool IsPlain => inner.TransactionManager is not ContextTransactions;
 }

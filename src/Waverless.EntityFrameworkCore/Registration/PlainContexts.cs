@@ -16,6 +16,8 @@ internal static class PlainContexts
 {
     private static readonly ConditionalWeakTable<DbContext, object> Saves = [];
 
+    private static readonly ConditionalWeakTable<DbContext, Use> Uses = [];
+
     /// <summary>Called by Waverless.Hosting through reflection.</summary>
     public static void Register(IServiceCollection services)
     {
@@ -29,7 +31,51 @@ internal static class PlainContexts
                     typeof(Configuration<>)
                 )
             );
+            services.AddSingleton(typeof(IDbContextOptionsConfiguration<>), typeof(Unscoped<>));
             services.TryAddScoped<HostTransactions>();
+        }
+    }
+
+    /// <summary>Lets the sends of the calling method find the context's next transaction.</summary>
+    public static void ExpectTransaction(DbContext context)
+    {
+        if (!Uses.TryGetValue(context, out var use) || use.Lease != context.ContextId)
+        {
+            use = new(context.ContextId, new(HostContexts.SourceOf(context).IsAlive));
+            Uses.AddOrUpdate(context, use);
+        }
+
+        HostTransactions.EncloseForeign(use.Context);
+    }
+
+    private sealed record Use(DbContextId Lease, HostTransactions.ForeignContext Context);
+
+    /// <summary>Watches the contexts of pools and factories, whose options belong to no scope.</summary>
+    private sealed class Unscoped<TContext>(
+        HostContainer container,
+        IServiceProviderIsService known
+    ) : IDbContextOptionsConfiguration<TContext>
+        where TContext : DbContext
+    {
+        public void Configure(
+            IServiceProvider serviceProvider,
+            DbContextOptionsBuilder optionsBuilder
+        )
+        {
+            // Contexts of the in-memory provider share their data only if they have the same extensions.
+            var mayBeRelational =
+                !optionsBuilder.IsConfigured
+                || optionsBuilder.Options.Extensions.OfType<RelationalOptionsExtension>().Any();
+            if (
+                mayBeRelational
+                && container.IsRoot(serviceProvider)
+                && !known.IsService(typeof(ContextJoiner<TContext>))
+            )
+            {
+                ((IDbContextOptionsBuilderInfrastructure)optionsBuilder).AddOrUpdateExtension(
+                    new FacadeExtension()
+                );
+            }
         }
     }
 
@@ -113,16 +159,18 @@ internal static class PlainContexts
         )
         {
             var state = new NamedTransaction(result);
-            HostTransactions.OnForeignTransaction(
-                scope,
-                connection,
-                new(
-                    eventData.Context!.GetType().Name,
-                    () =>
-                        connection.State != System.Data.ConnectionState.Closed
-                        && state.Identity is not null
-                )
+            var transaction = new HostTransactions.Foreign(
+                eventData.Context!.GetType().Name,
+                () =>
+                    connection.State != System.Data.ConnectionState.Closed
+                    && state.Identity is not null
             );
+            HostTransactions.OnForeignTransaction(scope, connection, transaction);
+            if (Uses.TryGetValue(eventData.Context, out var use))
+            {
+                use.Context.Last = transaction;
+            }
+
             return result;
         }
 

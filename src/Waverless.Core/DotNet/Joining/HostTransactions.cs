@@ -72,6 +72,16 @@ internal sealed class HostTransactions
     /// <summary>Marks the calling code as a part of a save that cannot be joined.</summary>
     public static void OnForeignSave(Foreign save) => ForeignSave.Value = save;
 
+    /// <summary>Gives the calling asynchronous method a context that cannot be joined.</summary>
+    public static void EncloseForeign(ForeignContext context)
+    {
+        if (Current?.Foreign.Contains(context) != true)
+        {
+            var alive = Alive();
+            Entered.Value = alive with { Foreign = [.. alive.Foreign, context] };
+        }
+    }
+
     /// <summary>Records a transaction that cannot be joined, in its scope or else in the caller's.</summary>
     public static void OnForeignTransaction(
         HostTransactions? scope,
@@ -100,7 +110,10 @@ internal sealed class HostTransactions
             ? save.Name
             : Array
                 .Find(OwnerOf(scope)?._foreign ?? [], one => one.Transaction.IsOpen())
-                .Transaction?.Name;
+                .Transaction?.Name
+                ?? Current
+                    ?.Foreign.Select(one => one.FindOpen())
+                    .FirstOrDefault(name => name is not null);
 
     /// <summary>Returns whether any code of a scope or of the request has an open transaction.</summary>
     public static bool HasBegun(HostTransactions? scope) =>
@@ -182,7 +195,8 @@ internal sealed class HostTransactions
             Alive(Current?.Created),
             Alive(Current?.Enclosing),
             OfSave,
-            Current?.Scope
+            Current?.Scope,
+            [.. (Current?.Foreign ?? []).Where(one => one.IsAlive())]
         );
 
     /// <summary>A context that may not have configured itself yet.</summary>
@@ -193,11 +207,25 @@ internal sealed class HostTransactions
     /// <summary>A save or transaction of a context that is not registered for Waverless.</summary>
     internal sealed record Foreign(string Name, Func<bool> IsOpen);
 
+    /// <summary>One use of a context that is not registered for Waverless, and belongs to no scope.</summary>
+    internal sealed class ForeignContext(Func<bool> isAlive)
+    {
+        /// <summary>Null until the context begins a transaction.</summary>
+        public Foreign? Last { get; set; }
+
+        public bool IsAlive() => isAlive();
+
+        /// <summary>Returns the name of the context while it has a transaction, and otherwise null.</summary>
+        public string? FindOpen() =>
+            Last is { } last && IsAlive() && last.IsOpen() ? last.Name : null;
+    }
+
     private sealed record Calling(
         object? Run,
         Source[] Created,
         Source[] Enclosing,
         IHostContext? Saving,
-        HostTransactions? Scope
+        HostTransactions? Scope,
+        ForeignContext[] Foreign
     );
 }
