@@ -2,6 +2,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Npgsql;
+using Waverless.EntityFrameworkCore.Relational;
 using Waverless.Storage.Postgres.Sql;
 
 namespace Waverless.EntityFrameworkCore;
@@ -45,6 +46,8 @@ internal sealed class ContextChanges : IUnsavedChanges
             );
         context.SaveChangesFailed += (_, failed) =>
         {
+            // The later statements of a batch fail in its reader, which no interceptor reports.
+            (transactions.Database as ContextDatabase)?.OnFailed(failed.Exception);
             if (MayBePartial(failed.Exception))
             {
                 database.OnPartialSave();

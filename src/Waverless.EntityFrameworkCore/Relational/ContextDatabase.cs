@@ -40,6 +40,7 @@ internal sealed class ContextDatabase(
     private string? _connectionString;
     private Task<DbTransaction>? _beginning;
     private Action<DbTransaction>? _onBegun;
+    private (Exception Cause, TransactionFailure? Failure)? _lastOfQuery;
     private bool _hasPlace;
     private bool _isOpening;
     private bool _isBorrowed;
@@ -153,9 +154,30 @@ internal sealed class ContextDatabase(
 
     public override bool KeepConnectionIfUsed() => false;
 
+    public TransactionFailure? Classify(Exception exception) =>
+        ContextTransaction.Classify(exception, _isDisposed ? null : _owner);
+
+    /// <summary>Classifies the error of a statement or save before its connection can be closed.</summary>
+    public void OnFailed(Exception exception)
+    {
+        if (Current is null)
+        {
+            _lastOfQuery = (exception.GetBaseException(), Classify(exception));
+        }
+        else
+        {
+            Current.Fail(Classify(exception));
+        }
+    }
+
     public override TransactionFailure? FailureOf(Exception exception)
     {
-        Current?.Fail(ContextTransaction.Classify(exception));
+        if (Current is null)
+        {
+            return FailureWithoutTransaction(exception);
+        }
+
+        OnFailed(exception);
         if (Current is { HasOwnSql: true })
         {
             Current.LastError ??= (exception.GetBaseException() as DbException)?.Message;
@@ -169,7 +191,7 @@ internal sealed class ContextDatabase(
             }
         }
 
-        return Current?.Failure;
+        return Current.Failure;
     }
 
     /// <summary>Returns whether another connection would wait for the end of this run to write.</summary>
@@ -215,6 +237,20 @@ internal sealed class ContextDatabase(
         new(Current!.MayHaveWritten);
 
     protected override void Fail(TransactionFailure failure) => Current!.Fail(failure);
+
+    private TransactionFailure? FailureWithoutTransaction(Exception exception)
+    {
+        if (_owner is null || Run.Find<QueryCommit>() is not { } queries)
+        {
+            return _isOpening ? Classify(exception) : null;
+        }
+
+        queries.Failure =
+            _lastOfQuery is var (cause, failure) && cause == exception.GetBaseException()
+                ? failure
+                : Classify(exception);
+        return queries.Failure;
+    }
 
     private async Task CloseAsync(DbContext owner)
     {

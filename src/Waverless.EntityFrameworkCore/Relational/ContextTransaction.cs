@@ -1,5 +1,6 @@
 using System.Data;
 using System.Data.Common;
+using Microsoft.EntityFrameworkCore;
 using Waverless.Diagnostics;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -50,7 +51,12 @@ internal sealed class ContextTransaction(
     public bool IsIndependent { get; set; }
 
     /// <summary>Returns the failure for an error after which another run can succeed, or null.</summary>
-    public static TransactionFailure? Classify(Exception? exception) =>
+    /// <param name="exception">The error, or an exception that it has caused.</param>
+    /// <param name="owner">
+    /// The context that owns the failed connection, whose execution strategy is also asked. Null for an
+    /// operation that can have taken effect despite a transient error.
+    /// </param>
+    public static TransactionFailure? Classify(Exception? exception, DbContext? owner) =>
         exception switch
         {
             null => null,
@@ -64,10 +70,32 @@ internal sealed class ContextTransaction(
                 InvocationStatus.Unavailable,
                 exception.Message
             ),
-            _ => Classify(exception.InnerException),
+
+            // A strategy does not distinguish the two, but only an outage ends the connection.
+            DbException error when owner is not null && ProviderErrors.IsTransient(owner, error) =>
+                new(
+                    owner.Database.GetDbConnection().State == ConnectionState.Open
+                        ? InvocationStatus.Conflict
+                        : InvocationStatus.Unavailable,
+                    exception.Message
+                )
+                {
+                    IsStatementError = true,
+                },
+            _ => Classify(exception.InnerException, owner),
         };
 
-    public void Fail(TransactionFailure? failure) => Failure ??= failure;
+    public void Fail(TransactionFailure? failure)
+    {
+        // A save reports its failed return to the savepoint before the deadlock that has caused it.
+        var isCause =
+            Failure is { Status: InvocationStatus.Failed, IsRequested: false }
+            && failure is { Status: InvocationStatus.Conflict or InvocationStatus.Unavailable };
+        if (Failure is null || isCause)
+        {
+            Failure = failure;
+        }
+    }
 
     /// <summary>Sets <see cref="Failure"/> if the transaction has ended early.</summary>
     public async Task ProbeAsync()
@@ -145,7 +173,7 @@ internal sealed class ContextTransaction(
         catch (Exception failure)
         {
             Fail(
-                Classify(failure)
+                scope.Classify(failure)
                     ?? new(
                         failure switch
                         {
@@ -178,7 +206,8 @@ internal sealed class ContextTransaction(
                         InvocationStatus.StorageFailed,
                         $"The outcome of the commit is unknown: {failure.Message}"
                     )
-                    : Classify(failure) ?? new(InvocationStatus.Failed, failure.Message)
+                    : Classify(failure, owner: null)
+                        ?? new(InvocationStatus.Failed, failure.Message)
             );
         }
     }

@@ -54,10 +54,10 @@ internal sealed class FirstWriteInterceptor
     // After a deadlock, MySQL commits each further statement on its own.
     public void CommandFailed(DbCommand command, CommandErrorEventData eventData)
     {
-        if (Of(eventData)?.Current is { } current)
+        if (Of(eventData) is { } database)
         {
-            current.LastError = eventData.Exception.Message;
-            current.Fail(ContextTransaction.Classify(eventData.Exception));
+            database.Current?.LastError = eventData.Exception.Message;
+            database.OnFailed(eventData.Exception);
         }
     }
 
