@@ -1,3 +1,4 @@
+using Waverless.EntityFrameworkCore;
 using Waverless.EntityFrameworkCore.Relational;
 
 namespace Microsoft.EntityFrameworkCore;
@@ -11,8 +12,10 @@ public static class WaverlessModelBuilderExtensions
     public static ModelBuilder AddWaverlessTables(this ModelBuilder model)
     {
         ArgumentNullException.ThrowIfNull(model);
+        var others = model.Model.GetEntityTypes().ToList();
         OutboxRows.AddTo(model);
         InboxRows.AddTo(model);
+        GeneratedIds.LeaveToDatabase(model.Model.GetEntityTypes().Except(others));
         return model;
     }
 }
