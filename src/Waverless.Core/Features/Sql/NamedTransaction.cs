@@ -13,11 +13,15 @@ internal sealed class NamedTransaction(DbTransaction transaction) : IHostTransac
         {
             try
             {
+                // If the server has ended a SqlTransaction, its other getters make Rollback throw.
+                if (_connection is null || transaction.Connection != _connection)
+                {
+                    return null;
+                }
+
                 // Npgsql's getters throw after the end, and it then reuses the object for other callers.
                 _ = transaction.IsolationLevel;
-                return _connection is not null && transaction.Connection == _connection
-                    ? transaction
-                    : null;
+                return transaction;
             }
             catch (InvalidOperationException)
             {
