@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Data.Common;
+using System.Text;
 using System.Text.RegularExpressions;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
@@ -16,6 +17,9 @@ namespace Waverless.EntityFrameworkCore.Relational;
 /// </remarks>
 internal sealed partial class MappedTable(DbContext context, string entity)
 {
+    /// <summary>Fits the smallest default of MySQL's max_allowed_packet, also after escaping.</summary>
+    public const int BatchBytesMax = 1024 * 1024;
+
     private readonly ISqlGenerationHelper _syntax = context.GetService<ISqlGenerationHelper>();
     private readonly IEntityType _type =
         context.Model.FindEntityType(entity)
@@ -33,7 +37,7 @@ internal sealed partial class MappedTable(DbContext context, string entity)
     public string Translate(string sql) =>
         _translated.GetOrAdd(sql, _ => Placeholder.Replace(sql, Translate));
 
-    /// <summary>Runs a statement for each list of values, in one round trip if the provider can.</summary>
+    /// <summary>Runs a statement for each list of values, in batches if the provider has them.</summary>
     public async Task ExecuteAsync(
         HostConnection on,
         string sql,
@@ -44,17 +48,11 @@ internal sealed partial class MappedTable(DbContext context, string entity)
         await using var command = CreateCommand(on, sql);
         if (rows.Count > 1 && on.Connection.CanCreateBatch)
         {
-            await using var batch = on.Connection.CreateBatch();
-            batch.Transaction = command.Transaction;
-            foreach (var values in rows)
+            foreach (var page in Split(rows, command.CommandText.Length))
             {
-                var part = batch.CreateBatchCommand();
-                part.CommandText = command.CommandText;
-                Bind(command, part.Parameters, values);
-                batch.BatchCommands.Add(part);
+                await ExecuteBatchAsync(command, page, ct);
             }
 
-            await batch.ExecuteNonQueryAsync(ct);
             return;
         }
 
@@ -83,6 +81,55 @@ internal sealed partial class MappedTable(DbContext context, string entity)
         }
 
         return rows;
+    }
+
+    /// <summary>Returns batches of at most <see cref="BatchBytesMax"/>, or of one larger row.</summary>
+    private static IEnumerable<List<object[]>> Split(IReadOnlyList<object[]> rows, int sqlBytes)
+    {
+        List<object[]> page = [];
+        var bytes = 0L;
+        foreach (var values in rows)
+        {
+            var size = sqlBytes + values.Sum(SizeOf);
+            if (page.Count > 0 && bytes + size > BatchBytesMax)
+            {
+                yield return page;
+                page = [];
+                bytes = 0;
+            }
+
+            page.Add(values);
+            bytes += size;
+        }
+
+        yield return page;
+    }
+
+    private static long SizeOf(object value) =>
+        value switch
+        {
+            byte[] bytes => bytes.Length,
+            string text => Encoding.UTF8.GetByteCount(text),
+            _ => sizeof(long),
+        };
+
+    private async Task ExecuteBatchAsync(
+        DbCommand command,
+        List<object[]> rows,
+        CancellationToken ct
+    )
+    {
+        await using var batch = command.Connection!.CreateBatch();
+        batch.Transaction = command.Transaction;
+        foreach (var values in rows)
+        {
+            var part = batch.CreateBatchCommand();
+            part.CommandText = command.CommandText;
+            Bind(command, part.Parameters, values);
+            batch.BatchCommands.Add(part);
+        }
+
+        await batch.ExecuteNonQueryAsync(ct);
     }
 
     private string Translate(Match found)
