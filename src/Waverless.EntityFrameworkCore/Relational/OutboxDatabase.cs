@@ -1,3 +1,4 @@
+using System.Data;
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
@@ -29,7 +30,9 @@ internal sealed class OutboxDatabase(OutboxContext context, IServiceScopeFactory
     public InboxRows Inbox => Map().Inbox;
 
     /// <summary>Whether the database has one lock for all writers, and ignores a TransactionScope.</summary>
-    public bool IsSqlite => Map().IsSqlite;
+    public bool IsSqlite => Kind == DatabaseKind.Sqlite;
+
+    public DatabaseKind Kind => Map().Kind;
 
     /// <summary>Queues the node's transactions. SQLite's own wait for its lock blocks a thread.</summary>
     public Gate Writers => Map().Writers;
@@ -45,24 +48,46 @@ internal sealed class OutboxDatabase(OutboxContext context, IServiceScopeFactory
     public SqlSavepoints SavepointsOf(DbTransaction transaction) =>
         new(transaction, Outbox.Table.Syntax);
 
-    /// <summary>Lends a connection without a transaction.</summary>
-    public Task<T> ReadAsync<T>(Func<HostConnection, Task<T>> read, CancellationToken ct)
-    {
-        // The caller's tenant, request and ambient transaction must not reach the connection.
-        using var detached = ExecutionContext.SuppressFlow();
-        return Task.Run(
-            async () =>
+    /// <summary>Lends a connection that reads only committed rows.</summary>
+    public Task<T> ReadAsync<T>(Func<HostConnection, Task<T>> read, CancellationToken ct) =>
+        ReadAsync(IsolationLevel.ReadCommitted, read, ct);
+
+    /// <summary>Sets the level, because a pooled connection can keep that of its last user.</summary>
+    /// <remarks>SQLite always reads committed rows.</remarks>
+    public Task<T> ReadAsync<T>(
+        IsolationLevel level,
+        Func<HostConnection, Task<T>> read,
+        CancellationToken ct
+    ) =>
+        ConnectAsync(
+            isReadOnly: true,
+            async on =>
             {
-                await using var scope = scopes.CreateAsyncScope();
-                await using var own = context.Create(scope.ServiceProvider);
-                var connection = own.GetService<IRelationalConnection>();
-                await connection.OpenAsync(ct, errorsExpected: true);
-                _address = AddressOf(connection.DbConnection);
-                return await read(new(connection.DbConnection, null));
+                if (IsSqlite)
+                {
+                    // A transaction would take the lock of the writers.
+                    await Outbox.Table.ExecuteAsync(
+                        on,
+                        "PRAGMA read_uncommitted = 0",
+                        [
+                            [],
+                        ],
+                        ct
+                    );
+                    return await read(on);
+                }
+
+                await using var transaction = await on.Connection.BeginTransactionAsync(level, ct);
+                var result = await read(on with { Transaction = transaction });
+                await transaction.CommitAsync(ct);
+                return result;
             },
             ct
         );
-    }
+
+    /// <summary>Lends a connection without a transaction. Its isolation level is unknown.</summary>
+    public Task<T> ConnectAsync<T>(Func<HostConnection, Task<T>> use, CancellationToken ct) =>
+        ConnectAsync(isReadOnly: false, use, ct);
 
     /// <summary>Lends a transaction, and commits it.</summary>
     public async Task WriteAsync(Func<HostConnection, Task> write, CancellationToken ct)
@@ -70,7 +95,7 @@ internal sealed class OutboxDatabase(OutboxContext context, IServiceScopeFactory
         await Writers.EnterNestedAsync(ct);
         try
         {
-            await ReadAsync(
+            await ConnectAsync(
                 async on =>
                 {
                     await using var transaction = await on.Connection.BeginTransactionAsync(
@@ -99,7 +124,7 @@ internal sealed class OutboxDatabase(OutboxContext context, IServiceScopeFactory
             return;
         }
 
-        var expected = await ReadAsync(on => Task.FromResult(AddressOf(on.Connection)), ct);
+        var expected = await ConnectAsync(on => Task.FromResult(AddressOf(on.Connection)), ct);
         if (actual != expected)
         {
             throw new InvalidOperationException(
@@ -109,8 +134,51 @@ internal sealed class OutboxDatabase(OutboxContext context, IServiceScopeFactory
         }
     }
 
+    // Entity Framework Core identifies its providers by these names. MySQL has several providers.
+    public static DatabaseKind KindOf(DbContext context) =>
+        context.Database.ProviderName switch
+        {
+            "Microsoft.EntityFrameworkCore.Sqlite" => DatabaseKind.Sqlite,
+            "Microsoft.EntityFrameworkCore.SqlServer" => DatabaseKind.SqlServer,
+            "Npgsql.EntityFrameworkCore.PostgreSQL" => DatabaseKind.Postgres,
+            { } name when name.Split('.').Contains("MySql", StringComparer.OrdinalIgnoreCase) =>
+                DatabaseKind.MySql,
+            _ => DatabaseKind.Other,
+        };
+
     private static string AddressOf(DbConnection connection) =>
         $"the database '{connection.Database}' at '{connection.DataSource}'";
+
+    private Task<T> ConnectAsync<T>(
+        bool isReadOnly,
+        Func<HostConnection, Task<T>> use,
+        CancellationToken ct
+    )
+    {
+        // The caller's tenant, request and ambient transaction must not reach the connection.
+        using var detached = ExecutionContext.SuppressFlow();
+        return Task.Run(
+            async () =>
+            {
+                await using var scope = scopes.CreateAsyncScope();
+                await using var own = context.Create(scope.ServiceProvider);
+                var connection = own.GetService<IRelationalConnection>();
+                if (
+                    isReadOnly
+                    && IsSqlite
+                    && SqliteCaches.MakePrivate(connection.DbConnection) is { } changed
+                )
+                {
+                    connection.ConnectionString = changed;
+                }
+
+                await connection.OpenAsync(ct, errorsExpected: true);
+                _address = AddressOf(connection.DbConnection);
+                return await use(new(connection.DbConnection, null));
+            },
+            ct
+        );
+    }
 
     private Mapping CreateMapping()
     {
@@ -132,9 +200,9 @@ internal sealed class OutboxDatabase(OutboxContext context, IServiceScopeFactory
                 );
             }
 
-            // Entity Framework Core identifies its providers by this name.
-            var isSqlite = own.Database.ProviderName == "Microsoft.EntityFrameworkCore.Sqlite";
-            return new(new(own), new(own), isSqlite, new(isSqlite ? 1 : WritersMax, int.MaxValue));
+            var kind = KindOf(own);
+            var writers = new Gate(kind == DatabaseKind.Sqlite ? 1 : WritersMax, int.MaxValue);
+            return new(new(own), new(own), kind, writers);
         }
         finally
         {
@@ -142,5 +210,22 @@ internal sealed class OutboxDatabase(OutboxContext context, IServiceScopeFactory
         }
     }
 
-    internal sealed record Mapping(OutboxRows Outbox, InboxRows Inbox, bool IsSqlite, Gate Writers);
+    internal sealed record Mapping(
+        OutboxRows Outbox,
+        InboxRows Inbox,
+        DatabaseKind Kind,
+        Gate Writers
+    );
+}
+
+/// <summary>The databases whose locks need special treatment.</summary>
+internal enum DatabaseKind
+{
+    Other,
+    Sqlite,
+    SqlServer,
+    Postgres,
+
+    /// <summary>Includes MariaDB.</summary>
+    MySql,
 }

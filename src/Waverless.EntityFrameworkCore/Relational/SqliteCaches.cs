@@ -1,0 +1,58 @@
+using System.Data;
+using System.Data.Common;
+
+namespace Waverless.EntityFrameworkCore.Relational;
+
+/// <summary>Keeps the node's reads out of SQLite's shared cache.</summary>
+/// <remarks>
+/// In that cache, a read waits for each open transaction that has written its table. Writes must stay in
+/// the cache. Otherwise, an open reader of the application would keep all its other connections from writing.
+/// </remarks>
+internal static class SqliteCaches
+{
+    /// <summary>Returns the connection string with a private cache. Null if it must not change.</summary>
+    public static string? MakePrivate(DbConnection connection)
+    {
+        // The options can create a connection object that is already open.
+        if (connection.State != ConnectionState.Closed)
+        {
+            return null;
+        }
+
+        var settings = new DbConnectionStringBuilder
+        {
+            ConnectionString = connection.ConnectionString,
+        };
+        var source = connection.DataSource;
+        var parts = source.StartsWith("file:", StringComparison.Ordinal)
+            ? source["file:".Length..].Split('?', '&')
+            : [source];
+
+        // A database in memory exists only in its cache.
+        if (Has("Mode", "Memory") || parts[0] is ":memory:" or "" || parts.Contains("mode=memory"))
+        {
+            return null;
+        }
+
+        if (parts.Contains("cache=shared"))
+        {
+            // The last parameter of a URI overrides all other settings.
+            settings.Remove("DataSource");
+            settings.Remove("Filename");
+            settings["Data Source"] = $"{source}&cache=private";
+            return settings.ConnectionString;
+        }
+
+        if (Has("Cache", "Shared"))
+        {
+            settings["Cache"] = "Private";
+            return settings.ConnectionString;
+        }
+
+        return null;
+
+        bool Has(string key, string value) =>
+            settings.TryGetValue(key, out var actual)
+            && value.Equals($"{actual}", StringComparison.OrdinalIgnoreCase);
+    }
+}
