@@ -62,6 +62,7 @@ public static class WaverlessDbContextOutboxExtensions
         );
         services.AddSingleton<OutboxDatabase>();
         services.AddSingleton<StoreRecords>();
+        services.AddSingleton<StoreRegistry>();
         services.AddSingleton<RowCleanup>();
         services.AddSingleton<RowDelivery>();
         services.AddSingleton<RowSends>();

@@ -11,7 +11,10 @@ internal sealed class InboxRows(DbContext context)
         "INSERT INTO [] ([Id], [Token], [Store], [App], [Function], [Tenant], [Result]) "
         + "VALUES (@0, @1, @2, @3, @4, @5, @6)";
     public const string Find = "SELECT [Token], [Result] FROM [] WHERE [Id] = @0";
-    public const string List = "SELECT [Id], [Token], [Store], [App], [Function], [Tenant] FROM []";
+
+    // The rows of StoreRegistry have no store.
+    public const string List =
+        "SELECT [Id], [Token], [Store], [App], [Function], [Tenant] FROM [] WHERE [Store] <> 0";
     public const string Delete = "DELETE FROM [] WHERE [Id] = @0 AND [Token] = @1";
 
     private const string Entity = "WaverlessInbox";

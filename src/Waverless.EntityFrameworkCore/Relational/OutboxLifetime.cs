@@ -55,7 +55,11 @@ internal sealed class OutboxLifetime(
             sends.Relay.Wake();
             var ct = _stopping.Token;
             using var detached = ExecutionContext.SuppressFlow();
-            _running = Task.Run(() => CleanAsync(ct), ct);
+            var registry = services.GetService<StoreRegistry>();
+            _running = Task.Run(
+                () => Task.WhenAll(CleanAsync(ct), registry?.RunAsync(ct) ?? Task.CompletedTask),
+                ct
+            );
         }
 
         return Task.CompletedTask;

@@ -24,6 +24,9 @@ internal sealed class StoreRecords(IServiceProvider services)
     /// <summary>In a run's partition, the token of each receipt that is no longer needed.</summary>
     public const string Settled = Prefix + "settled/";
 
+    /// <summary>In the metadata, the identity and the counter for <see cref="StoreRegistry"/>.</summary>
+    public const string Registration = Prefix + "registration";
+
     // The node is created with the outbox.
     public Node Node => field ??= services.GetRequiredService<Node>();
 
@@ -41,6 +44,19 @@ internal sealed class StoreRecords(IServiceProvider services)
         }
 
         commit.Put(key.Span, value, KeyArea.System);
+    }
+
+    /// <summary>Requires that a record has not changed since <see cref="ReadAsync"/>.</summary>
+    public static void Require(Commit commit, KvKey key, ulong revision)
+    {
+        if (revision == 0)
+        {
+            commit.RequireAbsent(key.Span, KeyArea.System);
+        }
+        else
+        {
+            commit.RequireRevision(key.Span, revision, KeyArea.System);
+        }
     }
 
     public static long[] Decode(ReadOnlyMemory<byte> value) =>
@@ -92,15 +108,12 @@ internal sealed class StoreRecords(IServiceProvider services)
         return id.Value;
     }
 
-    /// <summary>Throws unless the commit takes effect or one of its conditions fails.</summary>
-    public async ValueTask CommitAsync(PartitionId home, Commit commit, CancellationToken ct)
+    /// <summary>Returns false if a condition fails. Throws for other failures.</summary>
+    public async ValueTask<bool> CommitAsync(PartitionId home, Commit commit, CancellationToken ct)
     {
-        if (
-            await Node.Commits.CommitQuietlyAsync(home, commit, ct) is
-            { Status: CommitStatus.Rejected or CommitStatus.Unknown } failure
-        )
-        {
-            throw new KvWriteException(failure);
-        }
+        var result = await Node.Commits.CommitQuietlyAsync(home, commit, ct);
+        return result.Status is CommitStatus.Rejected or CommitStatus.Unknown
+            ? throw new KvWriteException(result)
+            : result.IsCommitted;
     }
 }

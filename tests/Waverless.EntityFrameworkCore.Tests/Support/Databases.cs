@@ -103,10 +103,12 @@ internal sealed record Database(string Provider, string Connection)
         return await db.Notes.OrderBy(note => note.Id).Select(note => note.Text).ToArrayAsync();
     }
 
+    /// <summary>Counts the rows of a table of Waverless, except those that record the stores.</summary>
     public async Task<int> CountAsync(string table)
     {
         await using var db = Open();
-        return await db.Set<Dictionary<string, object>>(table).CountAsync();
+        return await db.Set<Dictionary<string, object>>(table)
+            .CountAsync(row => (long)row["Store"] != 0);
     }
 
     /// <summary>Waits for the notes and for empty tables of Waverless, and then checks the notes.</summary>
