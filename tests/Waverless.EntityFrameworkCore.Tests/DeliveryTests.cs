@@ -68,7 +68,7 @@ public sealed class DeliveryTests(Databases databases)
             await transaction.CommitAsync(Ct);
             await Task.WhenAll(
                 shop.Get<RowOutbox>().FlushAsync(retries: false, Ct),
-                second.RunAsync(retries: true, Ct),
+                second.RunAsync(retries: true, long.MinValue, Ct),
                 cleanup.RunAsync(Ct)
             );
         }

@@ -14,15 +14,21 @@ internal sealed class OutboxRows(DbContext context)
         + "VALUES (@0, @1, @2, @3, @4, @5, @6, @7)";
     public const string List =
         "SELECT [Id], [Token], [Store], [App], [Target], [OrderHash], [JobHash], [Size] "
-        + "FROM [] ORDER BY [Id]";
+        + "FROM [] WHERE [Id] BETWEEN @0 AND @1 ORDER BY [Id]";
     public const string Load =
         "SELECT [Token], [Message] FROM [] WHERE [Id] BETWEEN @0 AND @1 AND [Store] = @2";
     public const string Find =
-        "SELECT [Token], [Message] FROM [] WHERE [OrderHash] = @0 OR [JobHash] = @1 ORDER BY [Id]";
+        "SELECT [Token], [Message] FROM [] "
+        + "WHERE [Id] >= @0 AND ([OrderHash] = @1 OR [JobHash] = @2) ORDER BY [Id]";
     public const string Delete = "DELETE FROM [] WHERE [Id] = @0 AND [Token] = @1";
 
     private const string Entity = "WaverlessOutbox";
     private const byte Version = 1;
+    private const string FindLocking =
+        "SELECT 1 FROM sys.databases WHERE name = DB_NAME() AND is_read_committed_snapshot_on = 0";
+
+    private readonly bool _isSqlServer = OutboxDatabase.KindOf(context) == DatabaseKind.SqlServer;
+    private bool? _hasLockingReads;
 
     public MappedTable Table { get; } = new(context, Entity);
 
@@ -45,40 +51,110 @@ internal sealed class OutboxRows(DbContext context)
         table.HasKey("Id");
     }
 
-    /// <summary>Returns the new rows, without their ids.</summary>
-    public async Task<List<RowHead>> InsertAsync(
+    /// <summary>Returns a row that has no id yet.</summary>
+    public static NewRow Create(long store, OutboxEntry entry)
+    {
+        var token = StoreRecords.NewId();
+        var bytes = Encode(entry);
+        var order = OutboxEntry.OrderOf(entry.Message) is { } key ? OutboxTable.HashOf(key) : token;
+        var job = entry.Message.Job is { } tag ? OutboxTable.HashOf(tag.Key) : token;
+        return new(
+            new(0, token, store, entry.App, $"{entry.Message.Target}", order, job, bytes.Length),
+            bytes
+        );
+    }
+
+    /// <summary>Makes a query of SQL Server skip the rows of open transactions.</summary>
+    public static string SkippingLocks(string sql) => WithHints(sql, "READCOMMITTEDLOCK, READPAST");
+
+    /// <summary>Repeats a scan that skips locked rows, until no row can lack an earlier one.</summary>
+    /// <remarks>
+    /// A skipped row can commit during the scan, and so can its successors. If the previous scan has seen a
+    /// row, its predecessors had committed before this scan began.
+    /// </remarks>
+    /// <param name="scan">Lists the rows up to an id.</param>
+    public static async Task<List<RowHead>> RepeatAsync(Func<long, Task<List<RowHead>>> scan)
+    {
+        var rows = await scan(long.MaxValue);
+        HashSet<RowHead> seen = [];
+        while (!seen.IsSupersetOf(rows))
+        {
+            seen.UnionWith(rows);
+            rows = await scan(rows[^1].Id);
+        }
+
+        return rows;
+    }
+
+    public Task InsertAsync(HostConnection on, IEnumerable<NewRow> rows, CancellationToken ct) =>
+        Table.ExecuteAsync(on, Insert, [.. rows.Select(ValuesOf)], ct);
+
+    /// <summary>Returns all rows. Can wait for open transactions.</summary>
+    public Task<List<RowHead>> ListAsync(HostConnection on, CancellationToken ct) =>
+        ListAsync(on, List, long.MinValue, long.MaxValue, ct);
+
+    /// <summary>Returns rows from an id on, each with the earlier rows of its order in that range.</summary>
+    /// <remarks>Waits for no transaction. A row can be missing while it is being deleted.</remarks>
+    public async Task<List<RowHead>> ListFromAsync(
         HostConnection on,
-        long store,
-        IEnumerable<OutboxEntry> entries,
+        long firstId,
+        CancellationToken ct
+    ) =>
+        await HasLockingReadsAsync(on, ct)
+            ? await RepeatAsync(lastId => ListAsync(on, SkippingLocks(List), firstId, lastId, ct))
+            : await ListAsync(on, List, firstId, long.MaxValue, ct);
+
+    /// <summary>Returns by token the messages of rows of one store. Null for an unreadable row.</summary>
+    public async Task<Dictionary<long, OutboxEntry?>> LoadAsync(
+        HostConnection on,
+        IReadOnlyList<RowHead> rows,
         CancellationToken ct
     )
     {
-        var (heads, values) = (new List<RowHead>(), new List<object[]>());
-        foreach (var entry in entries)
-        {
-            var (token, bytes, target) = (
-                StoreRecords.NewId(),
-                Encode(entry),
-                $"{entry.Message.Target}"
-            );
-            var order = OutboxEntry.OrderOf(entry.Message) is { } key
-                ? OutboxTable.HashOf(key)
-                : token;
-            var job = entry.Message.Job is { } tag ? OutboxTable.HashOf(tag.Key) : token;
-            heads.Add(new(0, token, store, entry.App, target, order, job, bytes.Length));
-            values.Add([token, store, entry.App, target, order, job, bytes.Length, bytes]);
-        }
-
-        await Table.ExecuteAsync(on, Insert, values, ct);
-        return heads;
+        var wanted = rows.Select(row => row.Token).ToHashSet();
+        var found = await Table.QueryAsync(
+            on,
+            await HasLockingReadsAsync(on, ct) ? SkippingLocks(Load) : Load,
+            [rows[0].Id, rows[^1].Id, rows[0].Store],
+            row => wanted.Contains(row.GetInt64(0)) ? Read(row) : default,
+            ct
+        );
+        return found.Where(row => row.Token != 0).ToDictionary();
     }
 
-    /// <summary>Uses one statement, so that no row appears without the earlier ones of its order.</summary>
-    public Task<List<RowHead>> ListAsync(HostConnection on, CancellationToken ct) =>
+    /// <summary>Returns the rows of a subject. With SQL Server, includes all uncommitted rows.</summary>
+    public Task<List<(long Token, OutboxEntry? Entry)>> FindAsync(
+        HostConnection on,
+        long firstId,
+        long subject
+    ) =>
         Table.QueryAsync(
             on,
-            List,
-            [],
+            _isSqlServer ? WithHints(Find, "READUNCOMMITTED") : Find,
+            [firstId, subject, subject],
+            Read,
+            default
+        );
+
+    public Task DeleteAsync(HostConnection on, IEnumerable<RowHead> rows, CancellationToken ct) =>
+        Table.ExecuteAsync(
+            on,
+            Delete,
+            [.. rows.Select(row => new object[] { row.Id, row.Token })],
+            ct
+        );
+
+    private Task<List<RowHead>> ListAsync(
+        HostConnection on,
+        string sql,
+        long firstId,
+        long lastId,
+        CancellationToken ct
+    ) =>
+        Table.QueryAsync(
+            on,
+            sql,
+            [firstId, lastId],
             row => new RowHead(
                 row.GetInt64(0),
                 row.GetInt64(1),
@@ -92,36 +168,28 @@ internal sealed class OutboxRows(DbContext context)
             ct
         );
 
-    /// <summary>Returns by token the messages of rows of one store. Null for an unreadable row.</summary>
-    public async Task<Dictionary<long, OutboxEntry?>> LoadAsync(
-        HostConnection on,
-        IReadOnlyList<RowHead> rows,
-        CancellationToken ct
-    )
+    private async ValueTask<bool> HasLockingReadsAsync(HostConnection on, CancellationToken ct) =>
+        _hasLockingReads ??=
+            _isSqlServer && await Table.QueryAsync(on, FindLocking, [], _ => true, ct) is not [];
+
+    private static string WithHints(string sql, string hints) =>
+        sql.Replace("[]", $"[] WITH ({hints})", StringComparison.Ordinal);
+
+    private static object[] ValuesOf(NewRow row)
     {
-        var wanted = rows.Select(row => row.Token).ToHashSet();
-        var found = await Table.QueryAsync(
-            on,
-            Load,
-            [rows[0].Id, rows[^1].Id, rows[0].Store],
-            row => wanted.Contains(row.GetInt64(0)) ? Read(row) : default,
-            ct
-        );
-        return found.Where(row => row.Token != 0).ToDictionary();
+        var head = row.Head;
+        return
+        [
+            head.Token,
+            head.Store,
+            head.App,
+            head.Target,
+            head.Order,
+            head.Job,
+            head.Size,
+            row.Message,
+        ];
     }
-
-    public Task<List<(long Token, OutboxEntry? Entry)>> FindAsync(
-        HostConnection on,
-        long subject
-    ) => Table.QueryAsync(on, Find, [subject, subject], Read, default);
-
-    public Task DeleteAsync(HostConnection on, IEnumerable<RowHead> rows, CancellationToken ct) =>
-        Table.ExecuteAsync(
-            on,
-            Delete,
-            [.. rows.Select(row => new object[] { row.Id, row.Token })],
-            ct
-        );
 
     // A function passes on its partition key, which the delivery could not derive from the message.
     private static byte[] Encode(OutboxEntry entry)
@@ -140,7 +208,7 @@ internal sealed class OutboxRows(DbContext context)
     private static (long Token, OutboxEntry? Entry) Read(DbDataReader row) =>
         (row.GetInt64(0), Decode((byte[])row.GetValue(1)));
 
-    private static OutboxEntry? Decode(byte[] bytes)
+    public static OutboxEntry? Decode(byte[] bytes)
     {
         using var reader = new BinaryReader(new MemoryStream(bytes));
         string? Text() => reader.ReadString() is { Length: > 0 } text ? text : null;
@@ -177,6 +245,9 @@ internal sealed class OutboxRows(DbContext context)
     }
 }
 
+/// <summary>A row of the outbox before its insertion.</summary>
+internal sealed record NewRow(RowHead Head, byte[] Message);
+
 /// <summary>A row of the outbox without its message.</summary>
 /// <param name="Id">Orders the rows. A database can issue an id again after a reset.</param>
 /// <param name="Token">Random identity of the row.</param>
@@ -195,4 +266,10 @@ internal sealed record RowHead(
     long Order,
     long Job,
     int Size
-);
+)
+{
+    public bool IsOrdered => Order != Token;
+
+    /// <summary>Returns whether the row belongs to the job or order with a hash.</summary>
+    public bool Has(long subject) => Order == subject || Job == subject;
+}

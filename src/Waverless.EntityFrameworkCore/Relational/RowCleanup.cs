@@ -6,11 +6,16 @@ namespace Waverless.EntityFrameworkCore.Relational;
 
 /// <summary>Deletes the rows that the store has made needless. Thread-safe.</summary>
 /// <remarks>The delivery does not wait for this, because code with locks can await a delivery.</remarks>
-internal sealed class RowCleanup(OutboxDatabase database, StoreRecords records)
+internal sealed class RowCleanup(
+    OutboxDatabase database,
+    StoreRecords records,
+    StoreRegistry? registry = null
+)
 {
     private const int PageMax = 1_000;
 
-    private readonly ConcurrentDictionary<long, RowHead> _delivered = new();
+    // Null for a row that this node has not listed.
+    private readonly ConcurrentDictionary<long, RowHead?> _delivered = new();
     private readonly ConcurrentDictionary<(string App, int Number), long> _settled = new();
     private bool _hasRecovered;
 
@@ -20,6 +25,9 @@ internal sealed class RowCleanup(OutboxDatabase database, StoreRecords records)
     public bool Contains(long token) => _delivered.ContainsKey(token);
 
     public void OnDelivered(RowHead row) => _delivered[row.Token] = row;
+
+    /// <summary>Keeps a token of the store's record until its row is known to be deleted.</summary>
+    public void OnRecorded(long token) => _delivered.TryAdd(token, null);
 
     public void OnSettled(string app, int partition) =>
         _settled.AddOrUpdate((app, partition), 0, (_, count) => count + 1);
@@ -63,7 +71,36 @@ internal sealed class RowCleanup(OutboxDatabase database, StoreRecords records)
 
     public async Task DeleteDeliveredAsync(CancellationToken ct)
     {
-        foreach (var page in _delivered.Values.OrderBy(row => row.Id).Chunk(PageMax))
+        await DeleteListedAsync(ct);
+        HashSet<long> unlisted =
+        [
+            .. _delivered.Where(one => one.Value is null).Select(one => one.Key),
+        ];
+        if (unlisted.Count == 0)
+        {
+            return;
+        }
+
+        // The lists of the delivery can omit rows, so only this list proves that a row is gone.
+        var rows = await database.ReadAsync(on => database.Outbox.ListAsync(on, ct), ct);
+        rows.FindAll(row => unlisted.Contains(row.Token)).ForEach(OnDelivered);
+        foreach (var token in unlisted)
+        {
+            _delivered.TryRemove(new(token, null));
+        }
+
+        await DeleteListedAsync(ct);
+    }
+
+    private async Task DeleteListedAsync(CancellationToken ct)
+    {
+        RowHead[] rows = [.. _delivered.Values.OfType<RowHead>().OrderBy(row => row.Id)];
+        if (rows is not [] && registry is not null)
+        {
+            await registry.RecordDeliveriesAsync(ct);
+        }
+
+        foreach (var page in rows.Chunk(PageMax))
         {
             await database.WriteAsync(on => database.Outbox.DeleteAsync(on, page, ct), ct);
             Failpoints.Hit(Failpoint.RowsDeleted);

@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using Waverless.Diagnostics;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
+using Waverless.Sql;
 using Waverless.Workflows;
 
 namespace Waverless.EntityFrameworkCore.Relational;
@@ -24,36 +26,56 @@ internal sealed class RowDelivery(OutboxDatabase database, StoreRecords records,
     private HashSet<long> _foreign = [];
     private string? _abandoned;
 
+    // The rows that the rounds have not delivered, by id. Other threads read the list.
+    private volatile ImmutableList<Left> _left = [];
+    private bool _hasEndedRound;
+
     /// <summary>The rows of this store that the last round has not delivered.</summary>
-    public RowHead[] Waiting { get; private set; } = [];
+    public IEnumerable<RowHead> Waiting => _left.Where(one => one.IsOwn).Select(one => one.Row);
+
+    /// <summary>Whether rows of any store have remained after the last round.</summary>
+    public bool HasLeftRows => !_left.IsEmpty;
+
+    /// <summary>The highest id of those rows. Rows that are inserted later have higher ids.</summary>
+    public long LastLeftId => _left is [.., var last] ? last.Row.Id : long.MinValue;
 
     /// <summary>Why rows remain. Null if none do.</summary>
     public string? Problem => _held.Values.FirstOrDefault() ?? _abandoned;
 
     /// <summary>Attempts to deliver all committed rows.</summary>
     /// <param name="retries">Whether to include the orders that have failed.</param>
+    /// <param name="floor">
+    /// This host has committed no row up to this id since the last round began. Only retries list the
+    /// waiting rows below it again.
+    /// </param>
     /// <param name="ct">Stops the delivery.</param>
-    public async Task RunAsync(bool retries, CancellationToken ct)
+    public async Task RunAsync(bool retries, long floor, CancellationToken ct)
     {
         if (retries)
         {
             _held.Clear();
         }
 
+        var kept = retries || !_hasEndedRound ? 0 : CountLeftUpTo(floor);
+        _hasEndedRound = false;
+        List<RowHead> rows;
         ILookup<bool, RowHead> byOwner;
         HashSet<RowHead> waiting;
         do
         {
-            byOwner = (await ListAsync(ct)).ToLookup(row =>
-                _apps[row.App] is not { } known || known.Store == row.Store
-            );
+            (kept, rows) = await ListAsync(kept, ct);
+            byOwner = rows.ToLookup(IsOwn);
             waiting =
             [
                 .. byOwner[true].Where(row => _apps[row.App]?.Tokens.Contains(row.Token) != true),
             ];
         } while (!await TryDeliverAsync([.. byOwner[true].Where(waiting.Contains)], waiting, ct));
 
-        Waiting = [.. waiting];
+        _left = (kept == 0 ? [] : _left.RemoveRange(kept, _left.Count - kept)).AddRange(
+            rows.Where(row => !IsOwn(row) || waiting.Contains(row))
+                .Select(row => new Left(row, IsOwn(row)))
+        );
+        _hasEndedRound = true;
         if (retries)
         {
             _abandoned = byOwner[false].FirstOrDefault(row => _foreign.Contains(row.Token))
@@ -62,6 +84,19 @@ internal sealed class RowDelivery(OutboxDatabase database, StoreRecords records,
                 : null;
             _foreign = [.. byOwner[false].Select(one => one.Token)];
         }
+    }
+
+    private bool IsOwn(RowHead row) => _apps[row.App] is not { } known || known.Store == row.Store;
+
+    private int CountLeftUpTo(long id)
+    {
+        var count = _left.Count;
+        while (count > 0 && _left[count - 1].Row.Id > id)
+        {
+            count--;
+        }
+
+        return count;
     }
 
     private async Task<string> DescribeAbandonedAsync(RowHead row, CancellationToken ct)
@@ -76,7 +111,7 @@ internal sealed class RowDelivery(OutboxDatabase database, StoreRecords records,
     }
 
     /// <summary>Reads the records of the apps, and afterwards their rows.</summary>
-    private async Task<List<RowHead>> ListAsync(CancellationToken ct)
+    private async Task<(int Kept, List<RowHead> Rows)> ListAsync(int kept, CancellationToken ct)
     {
         while (true)
         {
@@ -93,6 +128,11 @@ internal sealed class RowDelivery(OutboxDatabase database, StoreRecords records,
                         StoreRecords.Delivered,
                         ct
                     );
+                    foreach (var token in tokens.Except(_apps[app]?.Tokens ?? []))
+                    {
+                        cleanup.OnRecorded(token);
+                    }
+
                     apps[app] = new(
                         await records.FindIdAsync(app, StoreRecords.Store, ct),
                         [.. tokens]
@@ -108,7 +148,7 @@ internal sealed class RowDelivery(OutboxDatabase database, StoreRecords records,
             }
 
             _apps = apps;
-            var rows = await database.ReadAsync(on => database.Outbox.ListAsync(on, ct), ct);
+            (kept, var rows) = await database.ReadAsync(on => ListAfterAsync(on, kept, ct), ct);
             var known = apps.Count;
             rows.ForEach(row => apps.TryAdd(row.App, null));
             if (apps.Count > known)
@@ -128,8 +168,43 @@ internal sealed class RowDelivery(OutboxDatabase database, StoreRecords records,
                 }
             }
 
-            return rows;
+            return (kept, rows);
         }
+    }
+
+    /// <summary>Lists the rows after the first left rows. Can keep fewer of those than requested.</summary>
+    private async Task<(int Kept, List<RowHead> Rows)> ListAfterAsync(
+        HostConnection on,
+        int kept,
+        CancellationToken ct
+    )
+    {
+        for (var step = 1; kept > 0; step *= 2)
+        {
+            // While this row exists, the database has not issued a lower id again.
+            var last = _left[kept - 1].Row;
+            if (
+                await database.Outbox.ListFromAsync(on, last.Id, ct) is not [var first, .. var rows]
+                || first != last
+            )
+            {
+                kept -= step;
+                continue;
+            }
+
+            // Another node can have committed an earlier row of an order below that id.
+            if (
+                records.Node.Connection is not null
+                && rows.Exists(row => row.IsOrdered && !_held.ContainsKey(row.Order))
+            )
+            {
+                break;
+            }
+
+            return (kept, rows);
+        }
+
+        return (0, await database.Outbox.ListFromAsync(on, long.MinValue, ct));
     }
 
     /// <summary>Returns false if another node has delivered rows meanwhile.</summary>
@@ -266,15 +341,7 @@ internal sealed class RowDelivery(OutboxDatabase database, StoreRecords records,
         var (app, commit) = (rows[0].Row.App, new Commit());
         var ledger = _apps[app]!;
         KvKey key = StoreRecords.Delivered;
-        if (ledger.Revision == 0)
-        {
-            commit.RequireAbsent(key.Span, KeyArea.System);
-        }
-        else
-        {
-            commit.RequireRevision(key.Span, ledger.Revision, KeyArea.System);
-        }
-
+        StoreRecords.Require(commit, key, ledger.Revision);
         ledger.Tokens.RemoveWhere(token => !cleanup.Contains(token));
         StoreRecords.Put(commit, key, [.. ledger.Tokens, .. rows.Select(one => one.Row.Token)]);
         Failpoints.Hit(Failpoint.RowsListed);
@@ -298,6 +365,8 @@ internal sealed class RowDelivery(OutboxDatabase database, StoreRecords records,
 
     private void Hold(RowHead row, string reason) =>
         _held.TryAdd(row.Order, $"a message to '{row.Target}' is waiting. {reason}");
+
+    private sealed record Left(RowHead Row, bool IsOwn);
 
     private sealed record Loaded(RowHead Row, Message? Message, string? Refusal);
 

@@ -86,21 +86,17 @@ internal sealed class RowOutbox(
     )
     {
         var store = await records.EnsureIdAsync(app, StoreRecords.Store, ct);
-        sends.Watch(on, await database.Outbox.InsertAsync(on, store, entries, ct));
+        List<NewRow> rows = [.. entries.Select(entry => OutboxRows.Create(store, entry))];
+        await sends.WatchAsync(on, rows, sent => sent.InsertAsync(database, on, rows, ct));
         Failpoints.Hit(Failpoint.RowsInserted);
     }
 
     public async Task<List<OutboxEntry>> ReadAsync(HostConnection connection, string subject)
     {
-        var rows = IsSending(subject)
-            ? await connection.UseAsync(() =>
-                database.Outbox.FindAsync(connection, OutboxTable.HashOf(subject))
-            )
+        var hash = OutboxTable.HashOf(subject);
+        return sends.FindSent(connection, hash) is { } sent
+            ? await connection.UseAsync(() => sent.ReadAsync(database, connection, hash))
             : [];
-        return
-        [
-            .. rows.Where(row => sends.HasSent(connection, row.Token)).Select(row => row.Entry!),
-        ];
     }
 
     // Before the first send, the application may not have created the tables.
@@ -185,7 +181,7 @@ internal sealed class RowOutbox(
         await FlushAsync(retries: false, ct);
         var hash = OutboxTable.HashOf(subject);
         return (
-            await LoadAsync(delivery.Waiting.Where(row => row.Job == hash || row.Order == hash), ct)
+            await LoadAsync(delivery.Waiting.Where(row => row.Has(hash)), ct)
                 .FirstOrDefaultAsync(ct)
         ).Entry;
     }

@@ -23,7 +23,7 @@ internal sealed class RowSends(RowDelivery delivery, StoreRecords records)
 
     public bool IsShared => true;
 
-    public bool HasCostlyRetries => delivery.Waiting is not [];
+    public bool HasCostlyRetries => delivery.HasLeftRows;
 
     public int WatchIntervalMinMs => 1;
 
@@ -37,32 +37,51 @@ internal sealed class RowSends(RowDelivery delivery, StoreRecords records)
         }
     }
 
-    /// <summary>Returns whether an open transaction has inserted a row.</summary>
-    public bool HasSent(HostConnection on, long token)
+    /// <summary>Returns the rows of an open transaction. Null if it has none of a subject.</summary>
+    public SentRows? FindSent(HostConnection on, long subject)
     {
         lock (_gate)
         {
-            return Find(on)?.Tokens.Contains(token) == true;
+            return Find(on) is { } sending && sending.Subjects.Contains(subject)
+                ? sending.Rows
+                : null;
         }
     }
 
-    /// <summary>Delivers rows as soon as their transaction has ended.</summary>
-    public void Watch(HostConnection on, List<RowHead> rows)
+    /// <summary>Inserts rows, and delivers them as soon as their transaction has ended.</summary>
+    public async Task WatchAsync(HostConnection on, List<NewRow> rows, Func<SentRows, Task> insert)
     {
+        // The relay must know the floor before a row exists.
+        Sending? sending;
         lock (_gate)
         {
-            if (Find(on) is not { } sending)
+            sending = Find(on);
+            if (sending is null)
             {
-                sending = new(on);
+                sending = new(on, new(delivery.LastLeftId));
                 _sending.Add(sending);
             }
 
-            sending.Tokens.UnionWith(rows.Select(row => row.Token));
-            sending.Subjects.UnionWith(rows.SelectMany(row => (long[])[row.Order, row.Job]));
+            sending.Inserts++;
+            sending.Subjects.UnionWith(
+                rows.SelectMany(row => (long[])[row.Head.Order, row.Head.Job])
+            );
         }
 
-        Relay.RecordSend();
-        Relay.Wake();
+        try
+        {
+            await insert(sending.Rows);
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                sending.Inserts--;
+            }
+
+            Relay.RecordSend();
+            Relay.Wake();
+        }
     }
 
     public Task WaitUntilReadyAsync(CancellationToken ct) =>
@@ -71,14 +90,20 @@ internal sealed class RowSends(RowDelivery delivery, StoreRecords records)
     public async Task DeliverAsync(bool isRequested, bool retries, CancellationToken ct)
     {
         HashSet<Sending> ended;
+        long floor;
         lock (_gate)
         {
-            ended = [.. _sending.Where(one => one.HasEnded())];
+            ended = [.. _sending.Where(one => one.Inserts == 0 && one.HasEnded())];
+
+            // Open transactions count too, because they can commit before the rows are listed.
+            floor = _sending.Min(one => (long?)one.Rows.Floor) ?? long.MaxValue;
         }
 
         if (isRequested || ended.Count > 0)
         {
-            await delivery.RunAsync(retries, ct);
+            // A flush includes the rows of other nodes, which can have any id.
+            var isWhole = isRequested && Node.Connection is not null;
+            await delivery.RunAsync(retries, isWhole ? long.MinValue : floor, ct);
         }
 
         lock (_gate)
@@ -105,8 +130,9 @@ internal sealed class RowSends(RowDelivery delivery, StoreRecords records)
         private readonly NamedTransaction? _local;
         private volatile bool _hasEnded;
 
-        public Sending(HostConnection on)
+        public Sending(HostConnection on, SentRows rows)
         {
+            Rows = rows;
             _on = on;
             _hasEnded = on.Transaction is null;
             _local = on.Transaction is DbTransaction local ? new(local) : null;
@@ -116,7 +142,10 @@ internal sealed class RowSends(RowDelivery delivery, StoreRecords records)
 
         public object? Transaction => _on.Transaction;
 
-        public HashSet<long> Tokens { get; } = [];
+        public SentRows Rows { get; }
+
+        /// <summary>Number of insertions that are running.</summary>
+        public int Inserts { get; set; }
 
         public HashSet<long> Subjects { get; } = [];
 
