@@ -121,8 +121,8 @@ internal sealed class ContextJoiner<TContext>(ContextActivator<TContext> activat
     private static InvalidOperationException WithoutPostgres() =>
         Refusal(
             "the host does not call UsePostgres, so each rerun would repeat the changes. Call "
-                + $"UsePostgres, also in a test, or UseDbContextOutbox<{Name}>. To commit the context "
-                + "separately, register it with AddDbContext."
+                + $"UsePostgres, also in a test, UseDbContextStorage<{Name}> or UseDbContextOutbox<{Name}>. "
+                + "To commit the context separately, register it with AddDbContext."
         );
 
     private static InvalidOperationException Refusal(string reason) =>
@@ -162,8 +162,9 @@ internal sealed class ContextJoiner<TContext>(ContextActivator<TContext> activat
         else if (!((ContextDatabase)database).TryConnect(context))
         {
             throw Refusal(
-                "its provider or connection string differs from that of UseDbContextOutbox. To commit "
-                    + "the context separately, register it with AddDbContext."
+                "its provider or connection string differs from that of "
+                    + $"{((ContextDatabase)database).Database.Context.Method}. To commit the "
+                    + "context separately, register it with AddDbContext."
             );
         }
 

@@ -1,4 +1,7 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Metadata;
+using Microsoft.EntityFrameworkCore.ValueGeneration;
 
 namespace Waverless.EntityFrameworkCore;
 
@@ -34,5 +37,33 @@ internal static class GeneratedIds
                 }
             }
         }
+    }
+
+    /// <summary>Returns null if the model lacks the table.</summary>
+    /// <exception cref="InvalidOperationException">A column of the table still uses hi/lo.</exception>
+    public static IEntityType? FindTable(DbContext context, string entity)
+    {
+        if (context.Model.FindEntityType(entity) is not { } table)
+        {
+            return null;
+        }
+
+        var generators = context.GetService<IValueGeneratorSelector>();
+        foreach (var property in table.GetProperties())
+        {
+            if (
+                property.ValueGenerated == ValueGenerated.OnAdd
+                && generators.TrySelect(property, table, out var generator)
+                && generator is HiLoValueGenerator<long>
+            )
+            {
+                throw new InvalidOperationException(
+                    $"'{context.GetType().Name}' uses hi/lo for the ids of {table.Name}, which the database "
+                        + "must generate. Call AddWaverlessTables() after UseHiLo(), and add a migration."
+                );
+            }
+        }
+
+        return table;
     }
 }

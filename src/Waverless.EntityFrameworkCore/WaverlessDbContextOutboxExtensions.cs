@@ -1,10 +1,13 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Waverless.Apps;
 using Waverless.EntityFrameworkCore.Registration;
 using Waverless.EntityFrameworkCore.Relational;
+using Waverless.EntityFrameworkCore.Storage;
 using Waverless.Hosting;
+using Waverless.Hosting.Cluster;
 using Waverless.Kv;
 using Waverless.Runtime.Managed;
 using Waverless.Sql;
@@ -33,19 +36,77 @@ public static class WaverlessDbContextOutboxExtensions
         where TContext : DbContext
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var (services, name) = (builder.Services, typeof(TContext).Name);
-        if (
-            services
-                .Select(one => one.ImplementationInstance)
-                .OfType<OutboxContext>()
-                .FirstOrDefault() is
-            { } first
-        )
+        if (TryAddOutbox<TContext>(builder.Services, hasStorage: false))
         {
+            // This is only a default, so that the start can refuse an explicit setting.
+            builder.Services.Insert(
+                0,
+                ServiceDescriptor.Singleton<IConfigureOptions<WaverlessOptions>>(
+                    new ConfigureOptions<WaverlessOptions>(options =>
+                        options.Durability = StorageDurability.Disk
+                    )
+                )
+            );
+        }
+
+        return builder;
+    }
+
+    /// <summary>
+    /// Stores all data in the database of a context. Hosts that use the same database form a cluster, which
+    /// loses no data if a host stops or fails. Rows commit together with jobs, messages and keys.
+    /// </summary>
+    /// <remarks>
+    /// The host needs the defaults of 1.3. Further settings are in the section <c>Waverless:Database</c> of
+    /// the host's configuration.
+    /// </remarks>
+    /// <typeparam name="TContext">
+    /// A context of <c>AddWaverlessDbContext</c> whose model calls <c>AddWaverlessStorage</c>.
+    /// </typeparam>
+    /// <param name="builder">The node's builder.</param>
+    /// <exception cref="InvalidOperationException">The host already has another outbox.</exception>
+    public static IWaverlessBuilder UseDbContextStorage<TContext>(this IWaverlessBuilder builder)
+        where TContext : DbContext
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        if (!TryAddOutbox<TContext>(builder.Services, hasStorage: true))
+        {
+            return builder;
+        }
+
+        builder.Services.AddSingleton(
+            new PackageSection(
+                StorageSettings.Name,
+                () => SettingShape.Of<StorageSettings>(RegistrationSettings.Shapes)
+            )
+        );
+        builder.Services.TryAddSingleton<ISharedDatabase>(provider => new ContextCluster(
+            StorageSettings.Read(provider.GetService<IConfiguration>()),
+            provider
+        ));
+        return builder.Configure(DatabaseCluster.DropDefaultFolder);
+    }
+
+    /// <summary>Returns false if the same call has already been made.</summary>
+    private static bool TryAddOutbox<TContext>(IServiceCollection services, bool hasStorage)
+        where TContext : DbContext
+    {
+        var name = typeof(TContext).Name;
+        var method = hasStorage ? nameof(UseDbContextStorage) : nameof(UseDbContextOutbox);
+        var registered = services.Select(one => one.ImplementationInstance).OfType<OutboxContext>();
+        if (registered.FirstOrDefault() is { } first)
+        {
+            if (first.HasStorage != hasStorage)
+            {
+                throw new InvalidOperationException(
+                    "UseDbContextStorage includes an outbox. Remove the call of UseDbContextOutbox."
+                );
+            }
+
             return first.Type == typeof(TContext)
-                ? builder
+                ? false
                 : throw new InvalidOperationException(
-                    $"The host has one outbox, in '{first.Type.Name}'. Remove UseDbContextOutbox<{name}>. "
+                    $"The host has one outbox, in '{first.Type.Name}'. Remove {method}<{name}>. "
                         + "All contexts with the same connection string use that outbox."
                 );
         }
@@ -56,9 +117,12 @@ public static class WaverlessDbContextOutboxExtensions
                 scope =>
                     scope.GetService<ContextActivator<TContext>>()?.Create(scope)
                     ?? throw new InvalidOperationException(
-                        $"UseDbContextOutbox<{name}> needs a call of AddWaverlessDbContext<{name}>."
+                        $"{method}<{name}> needs a call of AddWaverlessDbContext<{name}>."
                     )
             )
+            {
+                HasStorage = hasStorage,
+            }
         );
         services.AddSingleton<OutboxDatabase>();
         services.AddSingleton<StoreRecords>();
@@ -75,16 +139,6 @@ public static class WaverlessDbContextOutboxExtensions
         services.TryAddSingleton(new AmbientSuppression(DataSources.SuppressAmbientTransaction));
         services.TryAddScoped<ITransactionScope, ContextDatabase>();
         ContextServices.BindOutbox(services);
-
-        // This is only a default, so that the start can refuse an explicit setting.
-        services.Insert(
-            0,
-            ServiceDescriptor.Singleton<IConfigureOptions<WaverlessOptions>>(
-                new ConfigureOptions<WaverlessOptions>(options =>
-                    options.Durability = StorageDurability.Disk
-                )
-            )
-        );
-        return builder;
+        return true;
     }
 }

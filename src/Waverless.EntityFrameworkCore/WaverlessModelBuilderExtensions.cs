@@ -1,5 +1,6 @@
 using Waverless.EntityFrameworkCore;
 using Waverless.EntityFrameworkCore.Relational;
+using Waverless.EntityFrameworkCore.Storage;
 
 namespace Microsoft.EntityFrameworkCore;
 
@@ -16,6 +17,17 @@ public static class WaverlessModelBuilderExtensions
         OutboxRows.AddTo(model);
         InboxRows.AddTo(model);
         GeneratedIds.LeaveToDatabase(model.Model.GetEntityTypes().Except(others));
+        return model;
+    }
+
+    /// <summary>
+    /// Adds the tables that <c>UseDbContextStorage</c> needs, including those of the outbox.
+    /// </summary>
+    /// <remarks>The default schema and the naming conventions of the model apply to them.</remarks>
+    /// <param name="model">The builder of <c>OnModelCreating</c>.</param>
+    public static ModelBuilder AddWaverlessStorage(this ModelBuilder model)
+    {
+        StorageTables.AddTo(model.AddWaverlessTables());
         return model;
     }
 }

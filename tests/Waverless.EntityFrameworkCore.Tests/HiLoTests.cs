@@ -14,10 +14,10 @@ public sealed class HiLoTests(Databases databases)
     {
         await using var shop = await StartWithAsync<HiLoFirst>();
         await shop.Db.Database.ExecuteSqlRawAsync(
-            "DROP SCHEMA public CASCADE; CREATE SCHEMA public; "
-                + shop.Db.Database.GenerateCreateScript(),
+            "DROP SCHEMA public CASCADE; CREATE SCHEMA public",
             Ct
         );
+        await shop.Db.Database.ExecuteSqlRawAsync(shop.Db.Database.GenerateCreateScript(), Ct);
 
         await using (var transaction = await shop.Db.Database.BeginTransactionAsync(Ct))
         {
@@ -27,6 +27,10 @@ public sealed class HiLoTests(Databases databases)
 
         await shop.Database.ExpectAsync("sent");
     }
+
+    [Fact]
+    public Task Hi_lo_after_the_tables_stops_the_start() =>
+        RefusesAsync("after UseHiLo()", StartWithAsync<HiLoLast>);
 
     [Fact]
     public void SQL_Server_gets_an_identity_column_in_a_model_with_hi_lo()
@@ -68,5 +72,11 @@ public sealed class HiLoTests(Databases databases)
 
             modelBuilder.AddWaverlessTables();
         }
+    }
+
+    private sealed class HiLoLast : IModelCustomizer
+    {
+        public void Customize(ModelBuilder modelBuilder, DbContext context) =>
+            NpgsqlModelBuilderExtensions.UseHiLo(modelBuilder.AddWaverlessTables());
     }
 }

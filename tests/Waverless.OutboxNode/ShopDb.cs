@@ -34,5 +34,5 @@ public sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(options
     }
 
     protected override void OnModelCreating(ModelBuilder modelBuilder) =>
-        modelBuilder.AddWaverlessTables();
+        modelBuilder.AddWaverlessStorage();
 }

@@ -18,6 +18,14 @@ internal static class PlainContexts
 
     private static readonly ConditionalWeakTable<DbContext, Use> Uses = [];
 
+    private static readonly Lazy<bool> HasInMemory = new(() =>
+        Type.GetType(
+            "Microsoft.EntityFrameworkCore.Storage.InMemoryDatabaseRoot, "
+                + "Microsoft.EntityFrameworkCore.InMemory"
+        )
+            is not null
+    );
+
     /// <summary>Called by Waverless.Hosting through reflection.</summary>
     public static void Register(IServiceCollection services)
     {
@@ -63,11 +71,11 @@ internal static class PlainContexts
         )
         {
             // Contexts of the in-memory provider share their data only if they have the same extensions.
-            var mayBeRelational =
-                !optionsBuilder.IsConfigured
-                || optionsBuilder.Options.Extensions.OfType<RelationalOptionsExtension>().Any();
+            var canExtend = optionsBuilder.IsConfigured
+                ? optionsBuilder.Options.Extensions.OfType<RelationalOptionsExtension>().Any()
+                : !HasInMemory.Value;
             if (
-                mayBeRelational
+                canExtend
                 && container.IsRoot(serviceProvider)
                 && !known.IsService(typeof(ContextJoiner<TContext>))
             )

@@ -3,9 +3,12 @@ using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 using Waverless.Concurrency;
+using Waverless.EntityFrameworkCore.Storage;
 using Waverless.Invocations;
+using Waverless.Kv;
 using Waverless.Kv.Logs;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
@@ -41,6 +44,7 @@ internal sealed class ContextDatabase(
     private Task<DbTransaction>? _beginning;
     private Action<DbTransaction>? _onBegun;
     private (Exception Cause, TransactionFailure? Failure)? _lastOfQuery;
+
     private bool _hasPlace;
     private bool _isOpening;
     private bool _isBorrowed;
@@ -206,6 +210,7 @@ internal sealed class ContextDatabase(
         if (Interlocked.Exchange(ref _hasPlace, false))
         {
             database.LastWriter = null;
+
             database.Writers.Exit();
         }
     }
@@ -287,7 +292,9 @@ internal sealed class ContextDatabase(
                 .ConfigureAwait(false);
             lock (_lock)
             {
-                Current = new(transaction, this, outbox, inbox);
+                Current = database.Context.HasStorage
+                    ? new LoggedTransaction(transaction, this)
+                    : new OutboxTransaction(transaction, this, outbox, inbox);
                 Begun.AddOrUpdate(connection.DbConnection, this);
                 _onBegun?.Invoke(transaction);
                 return transaction;
@@ -316,11 +323,31 @@ internal sealed class ContextDatabase(
             );
         }
 
+        if (database is { IsSqlite: true, Context.HasStorage: true })
+        {
+            await CreateHomeAsync(ct).ConfigureAwait(false);
+        }
+
         // The callers of a function can hold all places.
         if (database.IsSqlite || call.CallDepth == 0)
         {
             await database.Writers.EnterAsync(ct).ConfigureAwait(false);
             (_hasPlace, database.LastWriter) = (true, strand);
+        }
+    }
+
+    /// <summary>The first commit creates a partition, for which it needs the write lock of SQLite.</summary>
+    private async ValueTask CreateHomeAsync(CancellationToken ct)
+    {
+        var home = Run.Call.Home;
+        if (
+            scope.GetRequiredService<IStorageEngine>() is ILoggedEngine engine
+            && engine.HeadOf(home) is null
+        )
+        {
+            var nothing = new Commit();
+            nothing.RequireAbsent("trial"u8, KeyArea.System);
+            await Run.Commits.CommitQuietlyAsync(home, nothing, ct).ConfigureAwait(false);
         }
     }
 }

@@ -10,21 +10,12 @@ using Waverless.Sql;
 namespace Waverless.EntityFrameworkCore.Relational;
 
 /// <summary>The transaction of a function or step in the user's database. Not thread-safe.</summary>
-/// <remarks>It commits the rows, messages and result. The store then only completes the run.</remarks>
-internal sealed class ContextTransaction(
-    DbTransaction transaction,
-    ContextDatabase scope,
-    RowOutbox outbox,
-    RowInbox inbox
-) : ISharedTransaction, IPrecedingTransaction
+internal abstract class ContextTransaction(DbTransaction transaction, ContextDatabase scope)
+    : ISharedTransaction
 {
     public const IsolationLevel Isolation = IsolationLevel.ReadCommitted;
 
-    private readonly HostConnection _on = new(transaction.Connection!, transaction);
     private readonly NamedTransaction _state = new(transaction);
-    private (InvocationResult Result, string? Step) _ended;
-    private Receipt[] _receipts = [];
-    private bool _hasOrderedSends;
 
     public DbTransaction Inner => transaction;
 
@@ -40,7 +31,7 @@ internal sealed class ContextTransaction(
     /// <summary>The last error that the database has reported, or null.</summary>
     public string? LastError { get; set; }
 
-    public Task WhenIdle => Task.CompletedTask;
+    public Task WhenIdle { get; protected set; } = Task.CompletedTask;
 
     public Action? OnStaged { get; set; }
 
@@ -49,6 +40,10 @@ internal sealed class ContextTransaction(
     public bool IsChecked => true;
 
     public bool IsIndependent { get; set; }
+
+    protected HostConnection On { get; } = new(transaction.Connection!, transaction);
+
+    protected ContextDatabase Scope => scope;
 
     /// <summary>Returns the failure for an error after which another run can succeed, or null.</summary>
     /// <param name="exception">The error, or an exception that it has caused.</param>
@@ -101,7 +96,7 @@ internal sealed class ContextTransaction(
     public async Task ProbeAsync()
     {
         var state =
-            Failure is not null || _on.Connection.State == ConnectionState.Closed
+            Failure is not null || On.Connection.State == ConnectionState.Closed
                 ? ServerState.RolledBack
             : _state.Identity is null
                 ? (LastError is null ? ServerState.CommitsEach : ServerState.RolledBack)
@@ -137,19 +132,14 @@ internal sealed class ContextTransaction(
         }
     }
 
-    public void SetResult(in InvocationResult result, string? step = null) =>
-        _ended = (result, step);
+    public virtual void SetResult(in InvocationResult result, string? step = null) { }
 
     public async ValueTask<bool> CompleteAsync(bool mayDefer = false)
     {
         try
         {
-            var writer = MayHaveWritten ? scope.Writer : null;
             if (
-                (
-                    Checks.Select(check => check()).FirstOrDefault(one => one is not null)
-                    ?? FindKeys(writer)
-                ) is
+                Checks.Select(check => check()).FirstOrDefault(one => one is not null) is
                 { } refusal
             )
             {
@@ -162,13 +152,7 @@ internal sealed class ContextTransaction(
                 return false;
             }
 
-            _receipts = await inbox.AddAsync(_on, scope.Run, _ended.Step, _ended.Result);
-            if (writer?.Transaction?.Writes is { Messages.Count: > 0 } writes)
-            {
-                await outbox.InsertAsync(_on, writer.Call.Address.App, EntriesOf(writer), default);
-                _hasOrderedSends = writes.Messages.Any(one => one.Options.OrderingKey is not null);
-                writes.ClearMessages();
-            }
+            await AddRowsAsync();
         }
         catch (Exception failure)
         {
@@ -201,7 +185,7 @@ internal sealed class ContextTransaction(
         catch (Exception failure)
         {
             Fail(
-                _on.Connection.State != ConnectionState.Open
+                On.Connection.State != ConnectionState.Open
                     ? new(
                         InvocationStatus.StorageFailed,
                         $"The outcome of the commit is unknown: {failure.Message}"
@@ -212,103 +196,9 @@ internal sealed class ContextTransaction(
         }
     }
 
-    public async ValueTask<CommitResult> CommitFirstAsync(
-        PartitionId home,
-        Commit commit,
-        CommitOrigin origin
-    )
-    {
-        if (!MayHaveWritten)
-        {
-            return await inbox.SettleAsync(home, commit, origin, []);
-        }
+    public void CommitWithoutLog() =>
+        ContextOutbox.Wait(Failure is null ? CommitAsync().AsTask() : Task.CompletedTask);
 
-        if (await FindObstacleAsync(home, commit, origin) is { } obstacle)
-        {
-            return obstacle;
-        }
-
-        await CommitAsync();
-        if (Failure is { } failure)
-        {
-            return CommitResult.Rejected(CommitRejection.TransactionFailed, failure.Reason);
-        }
-
-        await (_hasOrderedSends ? inbox.FollowOutboxAsync() : Task.CompletedTask);
-        if (_receipts is not [])
-        {
-            return await inbox.SettleAsync(home, commit, origin, _receipts);
-        }
-
-        // A plain call has taken effect, and must not run again. The records of its locks and calls expire.
-        if (commit.OperationCount > commit.ConditionCount)
-        {
-            await ((Task)inbox.SettleAsync(home, commit, origin, []).AsTask()).ConfigureAwait(
-                ConfigureAwaitOptions.SuppressThrowing
-            );
-        }
-
-        return CommitResult.Committed(default);
-    }
-
-    private static List<OutboxEntry> EntriesOf(InvocationRun writer)
-    {
-        var (commits, app, origin) = (writer.Commits, writer.Call.Address.App, writer.Origin());
-        var bound = commits.Binder.Bind(
-            commits.Catalog,
-            app,
-            new(),
-            origin with
-            {
-                Messages = writer.Transaction!.Writes.Messages,
-            }
-        );
-        List<OutboxEntry> entries = [];
-        foreach (var one in bound.Messages!)
-        {
-            // An event must be able to end while the backlog is full. Its messages then wait in the table.
-            var message = one with
-            {
-                Target = one.Resolve(app),
-                Sender = new(origin.Context),
-                SenderDepth = (ushort)(one.LeavesCascade ? 0 : origin.Cascade.Depth),
-            };
-            if (
-                commits.Check(app, message) is { } refused
-                && !(origin.Context.FollowsEvent && refused.Rejection == CommitRejection.Overloaded)
-            )
-            {
-                throw new KvWriteException(refused);
-            }
-
-            entries.Add(new(app, message));
-        }
-
-        return entries;
-    }
-
-    private string? FindKeys(InvocationRun? writer) =>
-        writer?.Transaction?.Writes is { HasWrites: true, Buffered.OperationCount: > 0 }
-            ? $"'{writer.Call.Address}' writes rows of '{scope.Database.Context.Type.Name}', and also keys, "
-                + "entities, timers or a job's idempotency key. These cannot commit together. Make one of "
-                + "the changes in a message that the other sends, or call UsePostgres."
-            : null;
-
-    /// <summary>Checks the run's reads, event, tenant and locks with a commit that cannot succeed.</summary>
-    private async ValueTask<CommitResult?> FindObstacleAsync(
-        PartitionId home,
-        Commit commit,
-        CommitOrigin origin
-    )
-    {
-        var trial = new Commit { Ownership = commit.Ownership };
-        trial.Append(commit);
-        scope.Run.RequireOpen(trial);
-        origin.Guard?.AppendTo(trial, home);
-        var conditions = trial.ConditionCount;
-        trial.RequireAbsent("trial"u8, KeyArea.System);
-        trial.RequirePresent("trial"u8, KeyArea.System);
-        var result = await scope.Run.Commits.CommitQuietlyAsync(home, trial, default);
-        return result.FailedCondition >= conditions ? null : result;
-    }
+    /// <summary>Adds the node's own rows to a transaction that has written rows and can commit.</summary>
+    protected virtual Task AddRowsAsync() => Task.CompletedTask;
 }

@@ -22,7 +22,7 @@ internal sealed partial class MappedTable(DbContext context, string entity)
 
     private readonly ISqlGenerationHelper _syntax = context.GetService<ISqlGenerationHelper>();
     private readonly IEntityType _type =
-        context.Model.FindEntityType(entity)
+        GeneratedIds.FindTable(context, entity)
         ?? throw new InvalidOperationException(
             $"'{context.GetType().Name}' lacks the table {entity}. Call modelBuilder.AddWaverlessTables() "
                 + "in its OnModelCreating, and add a migration."

@@ -5,14 +5,22 @@ using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Concurrency;
+using Waverless.EntityFrameworkCore.Storage;
 using Waverless.Sql;
 
 namespace Waverless.EntityFrameworkCore.Relational;
 
-/// <summary>The context of <c>UseDbContextOutbox</c>.</summary>
+/// <summary>The context of <c>UseDbContextOutbox</c> or <c>UseDbContextStorage</c>.</summary>
 /// <param name="Type">Its class.</param>
 /// <param name="Create">Creates an instance that has joined nothing. The caller disposes it.</param>
-internal sealed record OutboxContext(Type Type, Func<IServiceProvider, DbContext> Create);
+internal sealed record OutboxContext(Type Type, Func<IServiceProvider, DbContext> Create)
+{
+    /// <summary>Whether the database also has the store.</summary>
+    public bool HasStorage { get; init; }
+
+    /// <summary>Name of the method that has registered the context.</summary>
+    public string Method => HasStorage ? "UseDbContextStorage" : "UseDbContextOutbox";
+}
 
 /// <summary>The user's database with the outbox and the inbox. Thread-safe.</summary>
 internal sealed class OutboxDatabase(OutboxContext context, IServiceScopeFactory scopes)
@@ -89,10 +97,30 @@ internal sealed class OutboxDatabase(OutboxContext context, IServiceScopeFactory
     public Task<T> ConnectAsync<T>(Func<HostConnection, Task<T>> use, CancellationToken ct) =>
         ConnectAsync(isReadOnly: false, use, ct);
 
+    /// <summary>
+    /// Opens a connection. The caller's execution context must not have a tenant or transaction.
+    /// </summary>
+    public async Task<OwnConnection> OpenAsync(bool isReadOnly, CancellationToken ct)
+    {
+        var own = new OwnConnection(scopes.CreateAsyncScope());
+        try
+        {
+            await own.OpenAsync(context, needsPrivateCache: isReadOnly && IsSqlite, ct);
+            _address = AddressOf(own.Connection);
+            return own;
+        }
+        catch
+        {
+            await own.DisposeAsync();
+            throw;
+        }
+    }
+
     /// <summary>Lends a transaction, and commits it.</summary>
     public async Task WriteAsync(Func<HostConnection, Task> write, CancellationToken ct)
     {
         await Writers.EnterNestedAsync(ct);
+
         try
         {
             await ConnectAsync(
@@ -160,21 +188,8 @@ internal sealed class OutboxDatabase(OutboxContext context, IServiceScopeFactory
         return Task.Run(
             async () =>
             {
-                await using var scope = scopes.CreateAsyncScope();
-                await using var own = context.Create(scope.ServiceProvider);
-                var connection = own.GetService<IRelationalConnection>();
-                if (
-                    isReadOnly
-                    && IsSqlite
-                    && SqliteCaches.MakePrivate(connection.DbConnection) is { } changed
-                )
-                {
-                    connection.ConnectionString = changed;
-                }
-
-                await connection.OpenAsync(ct, errorsExpected: true);
-                _address = AddressOf(connection.DbConnection);
-                return await use(new(connection.DbConnection, null));
+                await using var own = await OpenAsync(isReadOnly, ct);
+                return await use(new(own.Connection, null));
             },
             ct
         );
@@ -195,14 +210,15 @@ internal sealed class OutboxDatabase(OutboxContext context, IServiceScopeFactory
             if (problem is not null)
             {
                 throw new InvalidOperationException(
-                    $"'{context.Type.Name}' {problem}. UseDbContextOutbox needs a relational provider with a "
+                    $"'{context.Type.Name}' {problem}. {context.Method} needs a relational provider with a "
                         + "connection string. In a test, use SQLite with a temporary file."
                 );
             }
 
             var kind = KindOf(own);
             var writers = new Gate(kind == DatabaseKind.Sqlite ? 1 : WritersMax, int.MaxValue);
-            return new(new(own), new(own), kind, writers);
+            var storage = context.HasStorage ? new StorageTables(own) : null;
+            return new(new(own), new(own), kind, writers) { Storage = storage };
         }
         finally
         {
@@ -215,7 +231,10 @@ internal sealed class OutboxDatabase(OutboxContext context, IServiceScopeFactory
         InboxRows Inbox,
         DatabaseKind Kind,
         Gate Writers
-    );
+    )
+    {
+        public StorageTables? Storage { get; init; }
+    }
 }
 
 /// <summary>The databases whose locks need special treatment.</summary>

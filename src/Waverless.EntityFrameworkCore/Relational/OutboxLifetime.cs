@@ -11,7 +11,7 @@ using Waverless.Storage.Postgres.Sql;
 
 namespace Waverless.EntityFrameworkCore.Relational;
 
-/// <summary>Checks the settings of <c>UseDbContextOutbox</c>, and runs its background work.</summary>
+/// <summary>Checks the settings that the outbox needs, and runs its background work.</summary>
 internal sealed class OutboxLifetime(
     OutboxDatabase database,
     RowSends sends,
@@ -37,7 +37,7 @@ internal sealed class OutboxLifetime(
         if (FindProblem() is { } problem)
         {
             throw new InvalidOperationException(
-                $"UseDbContextOutbox<{database.Context.Type.Name}> {problem}."
+                $"{database.Context.Method}<{database.Context.Type.Name}> {problem}."
             );
         }
 
@@ -48,7 +48,7 @@ internal sealed class OutboxLifetime(
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     // Any hosted service can create or migrate the database.
-    public Task StartedAsync(CancellationToken cancellationToken)
+    public async Task StartedAsync(CancellationToken cancellationToken)
     {
         if (!DesignTime.IsOn(services))
         {
@@ -62,7 +62,11 @@ internal sealed class OutboxLifetime(
             );
         }
 
-        return Task.CompletedTask;
+        if (!DesignTime.IsOn(services) && database is { IsSqlite: true, Context.HasStorage: true })
+        {
+            // The node creates its first partitions with the lock, which the first request could hold.
+            await services.GetRequiredService<StoreRecords>().WaitForAppsAsync(cancellationToken);
+        }
     }
 
     public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -91,7 +95,8 @@ internal sealed class OutboxLifetime(
                 is not { JoinHostCode: true, JoinServices: true, CompleteContexts: true }
                 ? "needs the defaults of 1.3, with JoinServices and CompleteContexts. "
                     + "Call UseDefaults(\"1.3\")"
-            : options is { Durability: StorageDurability.Disk, DataFolder: not null }
+            : database.Context.HasStorage
+            || options is { Durability: StorageDurability.Disk, DataFolder: not null }
             || services.GetService<IConnectorReplacement>() is not null
             || TestHosts.IsTest(services)
                 ? null

@@ -19,6 +19,9 @@ internal sealed class RowCleanup(
     private readonly ConcurrentDictionary<(string App, int Number), long> _settled = new();
     private bool _hasRecovered;
 
+    /// <summary>Whether the inbox was empty when this node first read it.</summary>
+    public bool HadNoReceipts { get; private set; }
+
     public int DeliveredCount => _delivered.Count;
 
     /// <summary>Returns whether a delivered row still waits for its deletion.</summary>
@@ -51,6 +54,7 @@ internal sealed class RowCleanup(
                 }
             }
 
+            HadNoReceipts = receipts is [];
             _hasRecovered = true;
         }
 

@@ -191,6 +191,12 @@ internal sealed class RowInbox(
         CancellationToken ct
     )
     {
+        // A store in the database adds no receipts. It has only those of the folder that it has come from.
+        if (database.Context.HasStorage && cleanup.HadNoReceipts)
+        {
+            return null;
+        }
+
         // A function that has never written rows runs without the database.
         long? function = null;
         foreach (var name in names)

@@ -8,7 +8,7 @@ namespace Waverless.EntityFrameworkCore.Relational;
 
 /// <summary>The system records that tie the store to the user's tables. Thread-safe.</summary>
 /// <remarks>Each value is a list of 64-bit numbers.</remarks>
-internal sealed class StoreRecords(IServiceProvider services)
+internal sealed class StoreRecords(OutboxContext context, IServiceProvider services)
 {
     public const string Prefix = "sql/";
 
@@ -26,6 +26,8 @@ internal sealed class StoreRecords(IServiceProvider services)
 
     /// <summary>In the metadata, the identity and the counter for <see cref="StoreRegistry"/>.</summary>
     public const string Registration = Prefix + "registration";
+
+    private const long OwnStore = 1;
 
     // The node is created with the outbox.
     public Node Node => field ??= services.GetRequiredService<Node>();
@@ -72,6 +74,10 @@ internal sealed class StoreRecords(IServiceProvider services)
     public PartitionId FirstOf(string app) =>
         Node.Commits.Catalog.Apps.GetValueOrDefault(app)?.Partitions.IdOf(0) ?? new(app, 0);
 
+    /// <summary>Waits a limited time until the deployed apps have their partitions.</summary>
+    public ValueTask WaitForAppsAsync(CancellationToken ct) =>
+        Node.Commits.OpenAsync(Node.Readiness, app: null, ct);
+
     /// <summary>Returns no numbers and the revision 0 for an absent record.</summary>
     public async ValueTask<(long[] Numbers, ulong Revision)> ReadAsync(
         PartitionId home,
@@ -85,8 +91,16 @@ internal sealed class StoreRecords(IServiceProvider services)
     }
 
     /// <summary>Returns null if the app has no such identity yet.</summary>
-    public async ValueTask<long?> FindIdAsync(string app, KvKey key, CancellationToken ct) =>
-        await ReadAsync(FirstOf(app), key, ct) is ([var id], _) ? id : null;
+    public async ValueTask<long?> FindIdAsync(string app, KvKey key, CancellationToken ct)
+    {
+        if (await ReadAsync(FirstOf(app), key, ct) is ([var id], _))
+        {
+            return id;
+        }
+
+        // A database has only one store in its tables. With SQLite, a sender could not commit an identity.
+        return context.HasStorage && key == Store ? OwnStore : null;
+    }
 
     /// <summary>Returns false if the tables cannot have rows of this store.</summary>
     public ValueTask<bool> HasSentAsync(CancellationToken ct) =>

@@ -42,7 +42,7 @@ internal sealed partial class StoreRegistry(
     );
 
     private readonly Gate _gate = new(concurrency: 1, queueMax: int.MaxValue);
-    private readonly string? _folder = FindLastingFolder(services);
+    private readonly string? _folder = FindLastingFolder(database.Context, services);
     private Dictionary<string, Watched> _others = [];
 
     public Task RunAsync(CancellationToken ct)
@@ -86,7 +86,7 @@ internal sealed partial class StoreRegistry(
     /// <summary>Makes each copy of the store that lacks the deliveries so far count as older.</summary>
     public async Task RecordDeliveriesAsync(CancellationToken ct)
     {
-        if (_folder is null)
+        if (_folder is null || database.Context.HasStorage)
         {
             return;
         }
@@ -107,10 +107,17 @@ internal sealed partial class StoreRegistry(
     }
 
     // Tests discard their stores on purpose.
-    private static string? FindLastingFolder(IServiceProvider services) =>
-        services.GetService<IConnectorReplacement>() is null && !TestHosts.IsTest(services)
-            ? services.GetRequiredService<IOptions<WaverlessOptions>>().Value.DataFolder
-            : null;
+    private static string? FindLastingFolder(OutboxContext context, IServiceProvider services)
+    {
+        if (services.GetService<IConnectorReplacement>() is not null || TestHosts.IsTest(services))
+        {
+            return null;
+        }
+
+        return context.HasStorage
+            ? context.Method
+            : services.GetRequiredService<IOptions<WaverlessOptions>>().Value.DataFolder;
+    }
 
     [LoggerMessage(
         4602,
@@ -235,8 +242,8 @@ internal sealed partial class StoreRegistry(
 
     private string AdviceFor(Row row) =>
         $"The database was used with {row.Place}, but no running host has the latest state of that "
-        + "folder. Start its host. To keep all work in the database, replace UseDbContextOutbox with "
-        + $"UseDbContextStorage<{database.Context.Type.Name}>(). "
+        + "folder. Start its host with UseDbContextOutbox. UseDbContextStorage keeps all new work in the "
+        + "database. "
         + "If the folder is lost or no longer needed, run: "
         + database.Inbox.Table.Translate("DELETE FROM [] WHERE [Id] = ")
         + $"'{row.Id}';";

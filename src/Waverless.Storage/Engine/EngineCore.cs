@@ -131,10 +131,6 @@ internal sealed class EngineCore
             }
             : null;
 
-    /// <inheritdoc cref="ILoggedEngine.Hold"/>
-    public ICommitHold? Hold(PartitionId p) =>
-        _directory.Find(p) is { Log: not null } partition ? partition.Sequencer.Hold() : null;
-
     /// <summary>See <see cref="ILoggedEngine.LoadAsync"/>.</summary>
     public Task LoadAsync(LogHead head, CancellationToken ct)
     {

@@ -69,8 +69,6 @@ internal interface ICoreEngine
 
     LogHead? ILoggedEngine.HeadOf(PartitionId partition) => Core.HeadOf(partition);
 
-    ICommitHold? ILoggedEngine.Hold(PartitionId partition) => Core.Hold(partition);
-
     Task ILoggedEngine.LoadAsync(LogHead head, CancellationToken ct) => Core.LoadAsync(head, ct);
 
     IReadOnlyCollection<int> IPartitionTransfer.Fenced => Core.Fenced;

@@ -18,9 +18,6 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
     private readonly Lock _gate = new();
     private readonly Queue<PendingCommit> _queue = new();
     private readonly List<PendingCommit> _group = [];
-
-    // The commits that wait for the end of a hold. Null if there is no hold.
-    private Queue<PendingCommit>? _delayed;
     private bool _busy;
     private bool _closed;
     private bool _fenced;
@@ -78,21 +75,12 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
                 )
             )
             {
-                if (
-                    _queue.Count + Held + (_delayed?.Count ?? 0)
-                    >= context.Limits.PendingCommitsMax
-                )
+                if (_queue.Count + Held >= context.Limits.PendingCommitsMax)
                 {
                     return new(Overloaded());
                 }
 
                 pending = new PendingCommit(commit, ct);
-                if (_delayed is not null && commit.Transaction is null)
-                {
-                    _delayed.Enqueue(pending);
-                    return pending.Task;
-                }
-
                 _queue.Enqueue(pending);
                 if (_busy)
                 {
@@ -154,16 +142,6 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
         _ = RunLoggedAsync(partition.Log!, partition.Queue!);
     }
 
-    /// <inheritdoc cref="ILoggedEngine.Hold"/>
-    public ICommitHold Hold()
-    {
-        lock (_gate)
-        {
-            _delayed = new();
-            return new CommitHold(this, ConfirmAsync(WhenIdle()));
-        }
-    }
-
     /// <summary>Rejects new commits and waits for the accepted ones.</summary>
     public Task CloseAsync()
     {
@@ -212,34 +190,6 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
                 return;
             }
         }
-    }
-
-    private void EndHold()
-    {
-        lock (_gate)
-        {
-            while (_delayed!.TryDequeue(out var pending))
-            {
-                if (!_closed && !_fenced)
-                {
-                    _queue.Enqueue(pending);
-                }
-                else if (pending.TryTake())
-                {
-                    pending.Complete(_closed ? Closed() : Fenced(partition.Id));
-                }
-            }
-
-            _delayed = null;
-            if (_busy || _queue.Count == 0)
-            {
-                return;
-            }
-
-            _busy = true;
-        }
-
-        _ = RunLoggedAsync(partition.Log!, partition.Queue!);
     }
 
     private CommitResult CommitInline(Commit commit)
@@ -441,11 +391,4 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
             $"storage: {context.Limits.PendingCommitsMax} commits of {partition.Id} are already "
                 + "waiting; try again later"
         );
-
-    private sealed class CommitHold(PartitionSequencer sequencer, Task confirmed) : ICommitHold
-    {
-        public Task Confirmed => confirmed;
-
-        public void Dispose() => sequencer.EndHold();
-    }
 }

@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
 using MySqlConnector;
 using Waverless.EntityFrameworkCore.Support;
+using Waverless.Hosting;
 using Waverless.OutboxNode;
 
 [assembly: AssemblyFixture(typeof(Databases))]
@@ -22,9 +24,14 @@ public sealed class Databases : IDisposable
 
     public string NewPath() => Path.Combine(_folder, $"d{Guid.NewGuid():N}");
 
-    /// <param name="provider">sqlite, mariadb, npgsql, or postgres for a host with UsePostgres.</param>
+    /// <param name="provider">
+    /// sqlite, mariadb or npgsql, with the suffix +storage for a host with UseDbContextStorage, or postgres
+    /// for a host with UsePostgres.
+    /// </param>
     internal async Task<Database> CreateAsync(string provider)
     {
+        var hasStorage = provider.EndsWith("+storage", StringComparison.Ordinal);
+        provider = provider.Split('+')[0];
         Assert.SkipWhen(
             provider == "mariadb" && !File.Exists(MariaDb),
             "MariaDB is not installed."
@@ -42,7 +49,10 @@ public sealed class Databases : IDisposable
                 "mariadb" => $"{await _maria.Value};Database={Path.GetFileName(path)}",
                 _ => $"{_postgres.Value.ConnectionString};Database={Path.GetFileName(path)}",
             }
-        );
+        )
+        {
+            HasStorage = hasStorage,
+        };
         await using var db = database.Open();
         await db.Database.EnsureCreatedAsync();
         return database;
@@ -91,6 +101,21 @@ public sealed class Databases : IDisposable
 /// <summary>A database, as a program without Waverless sees it.</summary>
 internal sealed record Database(string Provider, string Connection)
 {
+    public bool HasStorage { get; init; }
+
+    /// <summary>Makes a host use this database.</summary>
+    public IWaverlessBuilder Use(IWaverlessBuilder waverless)
+    {
+        if (Provider == "postgres")
+        {
+            return waverless.UsePostgres(Connection);
+        }
+
+        return HasStorage
+            ? waverless.UseDbContextStorage<ShopDb>()
+            : waverless.UseDbContextOutbox<ShopDb>();
+    }
+
     public DbContextOptionsBuilder Connect(DbContextOptionsBuilder options) =>
         ShopDb.Connect(options, Provider, Connection);
 

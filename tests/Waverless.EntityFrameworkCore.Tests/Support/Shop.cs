@@ -56,10 +56,7 @@ internal sealed class Shop(IHost host, Database database) : IAsyncDisposable
                 );
             if (hasOutbox)
             {
-                _ =
-                    database.Provider == "postgres"
-                        ? waverless.UsePostgres(database.Connection)
-                        : waverless.UseDbContextOutbox<ShopDb>();
+                database.Use(waverless);
             }
 
             configure?.Invoke(waverless);

@@ -17,7 +17,7 @@ internal interface IHostSendRule : IPlugin
 internal sealed class HostSendRule : IHostSendRule
 {
     private const string NoOutbox =
-        "the host has no outbox. Call UseDbContextOutbox or UsePostgres.";
+        "the host has no outbox. Call UseDbContextOutbox or UsePostgres, or UseDbContextStorage.";
 
     /// <summary>Describes an open transaction that a change cannot join. Null if there is none.</summary>
     public static string? FindUnjoined(HostTransactions? scope, IWorkOutbox? outbox, bool isSend)

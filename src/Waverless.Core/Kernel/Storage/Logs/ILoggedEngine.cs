@@ -17,26 +17,12 @@ internal interface ILoggedEngine
     /// <summary>Returns the state of the log that a loaded partition shows. Null for any other.</summary>
     LogHead? HeadOf(PartitionId partition);
 
-    /// <summary>
-    /// Delays the further commits of a loaded partition that have no external transaction, until the result
-    /// is disposed. Only one hold can exist at a time.
-    /// </summary>
-    /// <returns>Null for any other partition.</returns>
-    ICommitHold? Hold(PartitionId partition);
-
     /// <summary>Reads a partition from the log and replaces the engine's copy of it.</summary>
     /// <exception cref="StorageException">
     /// The database cannot be reached, another node owns the partition, or the disk has failed. If
     /// the load made no progress, the inner exception is a <see cref="TimeoutException"/>.
     /// </exception>
     Task LoadAsync(LogHead head, CancellationToken ct);
-}
-
-/// <summary>Keeps a partition's log free for a transaction that locks the whole database.</summary>
-internal interface ICommitHold : IDisposable
-{
-    /// <summary>Completes when the log has confirmed the earlier commits.</summary>
-    Task Confirmed { get; }
 }
 
 /// <summary>The shared log of an engine, and how the engine uses it.</summary>

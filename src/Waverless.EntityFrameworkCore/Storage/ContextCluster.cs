@@ -1,0 +1,116 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using Waverless.Cluster.Leases;
+using Waverless.Concurrency;
+using Waverless.EntityFrameworkCore.Relational;
+using Waverless.Hosting;
+using Waverless.Hosting.Cluster;
+
+namespace Waverless.EntityFrameworkCore.Storage;
+
+/// <summary>Registers a host as a node of the cluster whose data is in the tables of a context.</summary>
+internal sealed class ContextCluster(StorageSettings settings, IServiceProvider services)
+    : DatabaseCluster(settings, "Waverless.EntityFrameworkCore", services)
+{
+    private readonly IServiceProvider _services = services;
+    private readonly string _contentRoot =
+        services.GetService<IHostEnvironment>()?.ContentRootPath ?? Directory.GetCurrentDirectory();
+    private readonly string _dataFolder =
+        services.GetRequiredService<IOptions<WaverlessOptions>>().Value.DataFolder
+        ?? WaverlessOptions.DataFolderDefault;
+
+    private readonly BackgroundHealth _health = services.GetRequiredService<BackgroundHealth>();
+    private IRowAppender? _appender;
+
+    /// <summary>Available after the join.</summary>
+    public StorageDatabase Database { get; private set; } = null!;
+
+    /// <summary>Returns the host in the data source of any driver, such as <c>tcp:db,1433</c>.</summary>
+    public static string HostOf(string dataSource)
+    {
+        var address = dataSource.StartsWith("tcp:", StringComparison.OrdinalIgnoreCase)
+            ? dataSource[4..].Replace("//", "", StringComparison.Ordinal)
+            : dataSource;
+        return
+            address.Split(',', ':', '\\', '/')[0].Trim()
+                is not ("." or "(local)" or "(localdb)")
+                    and var host
+            ? host
+            : "";
+    }
+
+    public override async ValueTask DisposeAsync()
+    {
+        await base.DisposeAsync();
+        await ((_appender as IAsyncDisposable)?.DisposeAsync() ?? default);
+        await (Database?.DisposeAsync() ?? default);
+    }
+
+    protected override void ResolveServices() =>
+        Database = new(_services.GetRequiredService<OutboxDatabase>(), Deadlines);
+
+    protected override async Task<SharedCluster> RegisterAsync()
+    {
+        var start = new ClusterStart(Database, Time);
+        var (cluster, isNew) = await start.OpenAsync(ConfiguredName);
+        if (isNew)
+        {
+            Log.Created(Logger, cluster.Name, Database.Name);
+        }
+
+        if (!string.IsNullOrEmpty(settings.Attach))
+        {
+            await new FolderAttachment(
+                Database,
+                Path.GetFullPath(settings.Attach, _contentRoot),
+                Logger
+            ).RunAsync(cluster);
+        }
+
+        FolderAttachment.RequireNoStore(Path.GetFullPath(_dataFolder, _contentRoot));
+        if (settings.Restored > cluster.Restore && await start.MarkRestoredAsync(settings.Restored))
+        {
+            Log.Restored(Logger, Database.Name);
+        }
+
+        var source = await Database.Control.ReadAsync(
+            session => Task.FromResult(session.On.Connection.DataSource),
+            default
+        );
+        if (Database.IsSqlite && !File.Exists(source))
+        {
+            throw new ClusterSetupException(
+                $"The database of '{Database.Name}' is in memory. UseDbContextStorage needs a "
+                    + "file. In a test, call AddWaverlessTesting()."
+            );
+        }
+
+        var node = await DescribeAsync(
+            StorageSettings.Section,
+            Database.IsSqlite ? "" : HostOf(source)
+        );
+        var own = await start.RegisterAsync(node);
+        var nodes = await Database.Control.ReadAsync(NodeRows.ListAsync, default);
+        _appender = Database.IsSqlite
+            ? new SqliteAppender(Database, new(source), own.Self.Id, _health, Logger)
+            : new ServerAppender(Database, own.Self.Id, Time, Logger);
+        return new SharedCluster
+        {
+            Database = new ClusterDatabase
+            {
+                Registry = new TableRegistry(Database, own, Time),
+                Log = new TableLog(Database, _appender, own.Self.Id),
+                Lease = CreateLease(),
+                Section = StorageSettings.Section,
+                Failures = new TableFailures(Database),
+                Restore = own.Cluster.Restore,
+                BalancesLoad = settings.BalanceLoad,
+            },
+            Self = own.Self,
+            PortReservation = PortReservation,
+            Nodes = [.. nodes.Select(other => other.Node), own.Self],
+            Identity = own.Identity.WithRegistry(new NodeRows(Database)),
+        };
+    }
+}

@@ -1,0 +1,87 @@
+using Waverless.Cluster;
+using Waverless.Concurrency;
+using Waverless.EntityFrameworkCore.Relational;
+
+namespace Waverless.EntityFrameworkCore.Storage;
+
+/// <summary>The user's database with the log, and the node's connections to it. Thread-safe.</summary>
+internal sealed class StorageDatabase : IAsyncDisposable
+{
+    public const int CommitConnectionsMax = 8;
+    public const int CopyConnectionsMax = 4;
+
+    private readonly OutboxDatabase _database;
+
+    /// <summary>Reads the model without a connection.</summary>
+    /// <exception cref="InvalidOperationException">The context cannot store the log.</exception>
+    public StorageDatabase(OutboxDatabase database, ClusterDeadlines deadlines)
+    {
+        _database = database;
+        Tables = database.Map().Storage!;
+        Deadlines = deadlines;
+        Leases = new(this, 1, deadlines.LeaseStepTimeout);
+        Control = new(this, 2, deadlines.ControlTimeout);
+        Commits = new(this, CommitConnectionsMax, deadlines.CommitTimeout);
+        Copies = new(this, CopyConnectionsMax, TimeSpan.FromMinutes(IsSqlite ? 0.25 : 2));
+    }
+
+    public string Name => _database.Context.Type.Name;
+
+    public StorageTables Tables { get; }
+
+    public ClusterDeadlines Deadlines { get; }
+
+    public bool IsSqlite => _database.IsSqlite;
+
+    /// <summary>Whether a batch ends at its first error, so that it can end with a commit.</summary>
+    /// <remarks>SQL Server continues a batch after a duplicate key.</remarks>
+    public bool CanCommitInBatch => _database.Kind is DatabaseKind.Postgres or DatabaseKind.MySql;
+
+    /// <summary>With SQLite, queues the writes of the node and of its functions. Otherwise null.</summary>
+    public Gate? WriteLock => IsSqlite ? _database.Writers : null;
+
+    /// <summary>With SQLite, whether a function of this host has the write lock.</summary>
+    public bool IsLockedByFunction => _database.LastWriter is not null;
+
+    /// <summary>The connection that renews the lease.</summary>
+    public SessionPool Leases { get; }
+
+    /// <summary>Connections for other short statements.</summary>
+    public SessionPool Control { get; }
+
+    public SessionPool Commits { get; }
+
+    /// <summary>Connections for loads, checkpoints and the history.</summary>
+    public SessionPool Copies { get; }
+
+    public async Task<OwnConnection> OpenAsync(CancellationToken ct)
+    {
+        var own = await _database.OpenAsync(isReadOnly: false, ct);
+        try
+        {
+            if (IsSqlite)
+            {
+                // The driver would pause for 150 ms each time that it finds the database locked.
+                var settings = new Statement(
+                    "PRAGMA read_uncommitted = 0; PRAGMA busy_timeout = 250"
+                );
+                await new Session(new(own.Connection, null), Tables, ct).ExecuteAsync(settings);
+            }
+
+            return own;
+        }
+        catch
+        {
+            await own.DisposeAsync();
+            throw;
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Leases.DisposeAsync();
+        await Control.DisposeAsync();
+        await Commits.DisposeAsync();
+        await Copies.DisposeAsync();
+    }
+}

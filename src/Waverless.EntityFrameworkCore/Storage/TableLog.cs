@@ -1,0 +1,238 @@
+using System.Collections.Concurrent;
+using Waverless.Cluster;
+using Waverless.Cluster.Placement;
+using Waverless.Cluster.Routing;
+using Waverless.Kv;
+using Waverless.Kv.Logs;
+using Waverless.Kv.Transfer;
+
+namespace Waverless.EntityFrameworkCore.Storage;
+
+/// <summary>The shared log and checkpoint of all partitions, in the tables of a context.</summary>
+/// <param name="database">The database.</param>
+/// <param name="appender">Appends rows.</param>
+/// <param name="self">Id of this node.</param>
+internal sealed class TableLog(StorageDatabase database, IRowAppender appender, NodeId self)
+    : ISharedLog
+{
+    // The last row of each partition that this node has claimed.
+    private readonly ConcurrentDictionary<long, LogRow> _last = new();
+
+    public bool ReplacesCheckpoints => true;
+
+    public async Task<IReadOnlyList<LogHead>> FindAsync(
+        IReadOnlyCollection<int> shards,
+        CancellationToken ct
+    )
+    {
+        await appender.FlushAsync(ct);
+        var rows = await database.Control.ReadAsync(PartitionRow.ListAsync, ct);
+        var wanted = rows.Where(row => shards.Contains(PartitionOwners.ShardOf(row.Partition)))
+            .OrderBy(row => row.Partition.App, StringComparer.Ordinal)
+            .ThenBy(row => row.Partition.Number);
+        List<LogHead> heads = [];
+        foreach (var page in wanted.Chunk(100))
+        {
+            heads.AddRange(
+                await database.Control.ReadAsync(
+                    session =>
+                        page.ToAsyncEnumerable()
+                            .Select(async (row, _, _) => await row.ReadHeadAsync(session))
+                            .ToListAsync(session.Ct)
+                            .AsTask(),
+                    ct
+                )
+            );
+        }
+
+        return heads;
+    }
+
+    public async Task<LogHead> OpenAsync(
+        PartitionId partition,
+        LogStart first,
+        CancellationToken ct
+    )
+    {
+        await database.Control.ReadAsync(
+            session => ClusterRow.RequireOwnAsync(session, partition, self),
+            ct
+        );
+        var created = new PartitionRow(partition, first.Incarnation);
+        var entry = new LogRow(created.Id, 1, 0, (long)first.Revision, RowKind.Entry);
+        var row = await database.Control.ReadAsync(
+            session => PartitionRow.FindAsync(session, created.Id),
+            ct
+        );
+        if (row is null)
+        {
+            // An earlier attempt can have stored the entry.
+            if (
+                await database.Control.ReadAsync(
+                    session => LogRows.FindAsync(session, created.Id),
+                    ct
+                )
+                is null
+            )
+            {
+                await database.Control.ExecuteAsync(
+                    entry.ToInsert(database.Tables, first.Records.ToArray()),
+                    ct
+                );
+            }
+
+            await database.Control.ExecuteAsync(created.ToInsert(database.Tables), ct);
+        }
+        else if (row.Partition != partition)
+        {
+            throw new StorageException(
+                StorageError.Failed,
+                $"{partition} has the same hash as {row.Partition}. Rename the app."
+            );
+        }
+
+        return await database.Control.ReadAsync((row ?? created).ReadHeadAsync, ct);
+    }
+
+    public async Task<LogHead> ReadAsync(LogHead head, ILogReader reader, CancellationToken ct)
+    {
+        _last.TryRemove(head.Id, out _);
+        var claim = await appender.ClaimAsync(head, ct);
+        var read = await new PartitionLoader(database, claim.ApplyTo(head), reader).LoadAsync(ct);
+
+        // A load that has been given up can end after the next one.
+        _last.AddOrUpdate(head.Id, claim, (_, known) => ct.IsCancellationRequested ? known : claim);
+        return read;
+    }
+
+    public async ValueTask<LogOutcome> AppendAsync(
+        LogHead head,
+        ulong before,
+        ulong revision,
+        ReadOnlyMemory<byte> records,
+        IExternalTransaction? within
+    )
+    {
+        var own = within as LoggedTransaction;
+        if (FindLast(head) is not { } last)
+        {
+            // The owner is another node, which has sent its position, and resolves an unknown outcome.
+            var given = new LogRow(head.Id, head.Position, head.Epoch, (long)before, RowKind.Entry);
+            return own is null
+                ? LogOutcome.NotOwner
+                : await CommitAsync(head, given, revision, records, own);
+        }
+
+        if (within is null)
+        {
+            return await AppendAsync(head, LogRows.Split(last, revision, records));
+        }
+
+        var outcome = own is null
+            ? await ((RemoteTransaction)within).AppendAsync(
+                last.ApplyTo(head),
+                before,
+                revision,
+                records
+            )
+            : await CommitAsync(head, last, revision, records, own);
+        if (outcome == LogOutcome.Unknown)
+        {
+            var cancellation = last.Next(RowKind.Cancellation);
+            outcome = await appender.CancelAsync(head.Partition, cancellation);
+            if (outcome == LogOutcome.TransactionFailed)
+            {
+                Advance(head, cancellation);
+            }
+        }
+
+        if (outcome == LogOutcome.Written)
+        {
+            Advance(head, LogRows.LastOf(last, revision, records.Length));
+        }
+        else if (outcome != LogOutcome.Unknown)
+        {
+            own?.OnRolledBack(isOwner: outcome == LogOutcome.TransactionFailed);
+        }
+
+        return outcome;
+    }
+
+    public async Task<bool> CheckpointAsync(
+        LogHead head,
+        ulong revision,
+        IEnumerable<MovedRecord> changes
+    )
+    {
+        await appender.FlushAsync(default);
+        return await new CheckpointWriter(database, head).WriteAsync(
+            revision,
+            changes,
+            FindStoredAsync
+        );
+
+        async Task<LogRow?> FindStoredAsync()
+        {
+            var last = FindLast(head);
+            await appender.FlushAsync(default);
+            return last;
+        }
+    }
+
+    private LogRow? FindLast(LogHead head) =>
+        _last.TryGetValue(head.Id, out var last) && last.Epoch == head.Epoch ? last : null;
+
+    private void Advance(LogHead head, LogRow row)
+    {
+        if (FindLast(head) is { } last)
+        {
+            _last.TryUpdate(head.Id, row, last);
+        }
+    }
+
+    private async Task<LogOutcome> AppendAsync(
+        LogHead head,
+        IEnumerable<(LogRow Row, byte[] Data)> rows
+    )
+    {
+        foreach (var (row, data) in rows)
+        {
+            var outcome = await appender
+                .AppendAsync(head.Partition, row, data)
+                .ConfigureAwait(false);
+            if (outcome != LogOutcome.Written)
+            {
+                return outcome;
+            }
+
+            Advance(head, row);
+        }
+
+        return LogOutcome.Written;
+    }
+
+    private async Task<LogOutcome> CommitAsync(
+        LogHead head,
+        LogRow last,
+        ulong revision,
+        ReadOnlyMemory<byte> records,
+        LoggedTransaction own
+    )
+    {
+        var rows = LogRows.Split(last, revision, records);
+        var hasCommitted = await own.TryCommitAsync(
+            database,
+            appender,
+            head.Id,
+            rows,
+            records.Length
+        );
+        if (hasCommitted == false && await appender.IsLastAsync(last))
+        {
+            own.OnRolledBack(isOwner: true);
+            return LogOutcome.TransactionFailed;
+        }
+
+        return hasCommitted == true ? LogOutcome.Written : LogOutcome.Unknown;
+    }
+}
