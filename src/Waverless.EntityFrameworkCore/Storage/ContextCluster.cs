@@ -21,10 +21,9 @@ internal sealed class ContextCluster(StorageSettings settings, IServiceProvider 
         ?? WaverlessOptions.DataFolderDefault;
 
     private readonly BackgroundHealth _health = services.GetRequiredService<BackgroundHealth>();
+    private OutboxDatabase? _outbox;
+    private StorageDatabase? _database;
     private IRowAppender? _appender;
-
-    /// <summary>Available after the join.</summary>
-    public StorageDatabase Database { get; private set; } = null!;
 
     /// <summary>Returns the host in the data source of any driver, such as <c>tcp:db,1433</c>.</summary>
     public static string HostOf(string dataSource)
@@ -44,25 +43,27 @@ internal sealed class ContextCluster(StorageSettings settings, IServiceProvider 
     {
         await base.DisposeAsync();
         await ((_appender as IAsyncDisposable)?.DisposeAsync() ?? default);
-        await (Database?.DisposeAsync() ?? default);
+        await (_database?.DisposeAsync() ?? default);
     }
 
+    // The context can need services of the node, so it is created only when the node joins.
     protected override void ResolveServices() =>
-        Database = new(_services.GetRequiredService<OutboxDatabase>(), Deadlines);
+        _outbox = _services.GetRequiredService<OutboxDatabase>();
 
     protected override async Task<SharedCluster> RegisterAsync()
     {
-        var start = new ClusterStart(Database, Time);
+        var database = _database ??= new(_outbox!, Deadlines);
+        var start = new ClusterStart(database, Time);
         var (cluster, isNew) = await start.OpenAsync(ConfiguredName);
         if (isNew)
         {
-            Log.Created(Logger, cluster.Name, Database.Name);
+            Log.Created(Logger, cluster.Name, database.Name);
         }
 
         if (!string.IsNullOrEmpty(settings.Attach))
         {
             await new FolderAttachment(
-                Database,
+                database,
                 Path.GetFullPath(settings.Attach, _contentRoot),
                 Logger
             ).RunAsync(cluster);
@@ -71,46 +72,46 @@ internal sealed class ContextCluster(StorageSettings settings, IServiceProvider 
         FolderAttachment.RequireNoStore(Path.GetFullPath(_dataFolder, _contentRoot));
         if (settings.Restored > cluster.Restore && await start.MarkRestoredAsync(settings.Restored))
         {
-            Log.Restored(Logger, Database.Name);
+            Log.Restored(Logger, database.Name);
         }
 
-        var source = await Database.Control.ReadAsync(
+        var source = await database.Control.ReadAsync(
             session => Task.FromResult(session.On.Connection.DataSource),
             default
         );
-        if (Database.IsSqlite && !File.Exists(source))
+        if (database.IsSqlite && !File.Exists(source))
         {
             throw new ClusterSetupException(
-                $"The database of '{Database.Name}' is in memory. UseDbContextStorage needs a "
+                $"The database of '{database.Name}' is in memory. UseDbContextStorage needs a "
                     + "file. In a test, call AddWaverlessTesting()."
             );
         }
 
         var node = await DescribeAsync(
             StorageSettings.Section,
-            Database.IsSqlite ? "" : HostOf(source)
+            database.IsSqlite ? "" : HostOf(source)
         );
         var own = await start.RegisterAsync(node);
-        var nodes = await Database.Control.ReadAsync(NodeRows.ListAsync, default);
-        _appender = Database.IsSqlite
-            ? new SqliteAppender(Database, new(source), own.Self.Id, _health, Logger)
-            : new ServerAppender(Database, own.Self.Id, Time, Logger);
+        var nodes = await database.Control.ReadAsync(NodeRows.ListAsync, default);
+        _appender = database.IsSqlite
+            ? new SqliteAppender(database, new(source), own.Self.Id, _health, Logger)
+            : new ServerAppender(database, own.Self.Id, Time, Logger);
         return new SharedCluster
         {
             Database = new ClusterDatabase
             {
-                Registry = new TableRegistry(Database, own, Time),
-                Log = new TableLog(Database, _appender, own.Self.Id),
+                Registry = new TableRegistry(database, own, Time),
+                Log = new TableLog(database, _appender, own.Self.Id),
                 Lease = CreateLease(),
                 Section = StorageSettings.Section,
-                Failures = new TableFailures(Database),
+                Failures = new TableFailures(database),
                 Restore = own.Cluster.Restore,
                 BalancesLoad = settings.BalanceLoad,
             },
             Self = own.Self,
             PortReservation = PortReservation,
             Nodes = [.. nodes.Select(other => other.Node), own.Self],
-            Identity = own.Identity.WithRegistry(new NodeRows(Database)),
+            Identity = own.Identity.WithRegistry(new NodeRows(database)),
         };
     }
 }
