@@ -149,6 +149,7 @@ internal static class LogId
     public const int ContextNotJoined = 4600;
     public const int LoneSend = 4601;
     public const int StoreMissing = 4602;
+    public const int StorageRestored = 4612;
     public const int ManagementRefused = 5000;
     public const int UploadRejected = 5002;
     public const int PackageNotStored = 5003;

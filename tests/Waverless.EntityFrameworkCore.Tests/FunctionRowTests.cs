@@ -218,7 +218,7 @@ public sealed class FunctionRowTests(Databases databases)
         await shop.Database.ExpectAsync("a++", "b++", "done 1", "done 2");
     }
 
-    [Theory, InlineData("sqlite"), InlineData("mariadb")]
+    [Theory, InlineData("sqlite"), InlineData("mariadb"), InlineData("sqlite+storage")]
     public async Task Work_keeps_its_tenant_through_the_outbox_of_host_code_and_of_functions(
         string provider
     )
@@ -254,7 +254,7 @@ public sealed class FunctionRowTests(Databases databases)
         await shop.Database.ExpectAsync("acme 1", "acme 2", "Müller & Co 1", "Müller & Co 2");
     }
 
-    [Theory, InlineData("sqlite"), InlineData("mariadb")]
+    [Theory, InlineData("sqlite"), InlineData("mariadb"), InlineData("sqlite+storage")]
     public async Task Parallel_steps_with_synchronous_saves_each_commit_once(string provider)
     {
         await using var shop = await StartAsync(

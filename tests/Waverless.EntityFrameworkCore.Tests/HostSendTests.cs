@@ -15,7 +15,8 @@ namespace Waverless.EntityFrameworkCore;
 /// <summary>Host code has the same rule with both kinds of outbox.</summary>
 public sealed class HostSendTests(Databases databases)
 {
-    public static TheoryData<string> All => ["sqlite", "mariadb", "npgsql", "postgres"];
+    public static TheoryData<string> All =>
+        ["sqlite", "mariadb", "npgsql", "postgres", "sqlite+storage", "mariadb+storage"];
 
     [Theory, MemberData(nameof(All))]
     public async Task A_send_joins_a_transaction_and_is_refused_only_with_unsaved_changes(

@@ -32,7 +32,8 @@ internal sealed class Shop(IHost host, Database database) : IAsyncDisposable
         string folder,
         Action<IWaverlessBuilder>? configure = null,
         Action<IServiceCollection>? register = null,
-        bool hasOutbox = true
+        bool hasOutbox = true,
+        (string Key, string Value)[]? settings = null
     )
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
@@ -42,6 +43,11 @@ internal sealed class Shop(IHost host, Database database) : IAsyncDisposable
             )
         );
         builder.Configuration["Waverless:DataFolder"] = folder;
+        foreach (var (key, value) in settings ?? [])
+        {
+            builder.Configuration[$"Waverless:Database:{key}"] = value;
+        }
+
         register ??= services =>
             services.AddWaverlessDbContext<ShopDb>((_, options) => database.Connect(options));
         register(builder.Services);

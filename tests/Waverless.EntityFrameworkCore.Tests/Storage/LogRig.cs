@@ -1,0 +1,137 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
+using Waverless.Cluster;
+using Waverless.Cluster.Leases;
+using Waverless.EntityFrameworkCore.Relational;
+using Waverless.EntityFrameworkCore.Support;
+using Waverless.Kv;
+using Waverless.Kv.Logs;
+using Waverless.Messaging;
+
+namespace Waverless.EntityFrameworkCore.Storage;
+
+/// <summary>The tables of a cluster, with the logs and registries of any nodes, but without hosts.</summary>
+internal sealed class LogRig : IAsyncDisposable
+{
+    private readonly ServiceProvider _services = new ServiceCollection().BuildServiceProvider();
+    private readonly List<IRowAppender> _appenders = [];
+
+    private LogRig(Database database)
+    {
+        Source = database;
+        var context = new OutboxContext(typeof(OutboxNode.ShopDb), _ => database.Open())
+        {
+            HasStorage = true,
+        };
+        Outbox = new(context, _services.GetRequiredService<IServiceScopeFactory>());
+        Database = new(Outbox, new(TestDeadlines.Scale));
+    }
+
+    public static PartitionId Partition { get; } = new("shop", 0);
+
+    public Database Source { get; }
+
+    public OutboxDatabase Outbox { get; }
+
+    public StorageDatabase Database { get; }
+
+    public StorageTables Tables => Database.Tables;
+
+    public string SpillPath => Source.Connection["Data Source=".Length..];
+
+    public static async Task<LogRig> CreateAsync(Databases databases, string provider)
+    {
+        var rig = new LogRig(await databases.CreateAsync(provider));
+        await new ClusterStart(rig.Database, TimeProvider.System).OpenAsync(name: null);
+        return rig;
+    }
+
+    /// <summary>Gives all shards to a node, and returns a new log of that node.</summary>
+    public async Task<TableLog> OwnAsync(uint node)
+    {
+        var cluster = (await Database.Control.ReadAsync(ClusterRow.FindAsync, default))!;
+        var changes = cluster.Release(_ => true).Select(change => change with { To = new(node) });
+        await ExecuteAsync(cluster.ToAssign(Tables, changes));
+        _appenders.Add(
+            Database.IsSqlite
+                ? new SqliteAppender(
+                    Database,
+                    new(SpillPath),
+                    new(node),
+                    new(),
+                    NullLogger.Instance
+                )
+                : new ServerAppender(Database, new(node), TimeProvider.System, NullLogger.Instance)
+        );
+        return new(Database, _appenders[^1], new(node));
+    }
+
+    /// <summary>Lets a node load <see cref="Partition"/>.</summary>
+    public async Task<Owner> LoadAsync(uint node)
+    {
+        var owner = new Owner(await OwnAsync(node));
+        var head = await owner.Log.OpenAsync(Partition, new(1, 0, default), default);
+        owner.Head = await owner.Log.ReadAsync(head, owner, default);
+        return owner;
+    }
+
+    public async Task<(TableRegistry Registry, NodeId Id)> RegisterAsync()
+    {
+        var node = new ClusterNode(new NodeAddress(default, "127.0.0.1", 1), NodeRoles.All);
+        var own = await new ClusterStart(Database, TimeProvider.System).RegisterAsync(node);
+        return (new(Database, own, TimeProvider.System), own.Self.Id);
+    }
+
+    public Task<int> ExecuteAsync(Statement statement) =>
+        Database.Control.ExecuteAsync(statement, default);
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var appender in _appenders.OfType<IAsyncDisposable>())
+        {
+            await appender.DisposeAsync();
+        }
+
+        await Database.DisposeAsync();
+        await _services.DisposeAsync();
+    }
+
+    /// <summary>A node's log, and the data that its load has read.</summary>
+    internal sealed class Owner(TableLog log) : ILogReader
+    {
+        public TableLog Log => log;
+
+        public LogHead Head { get; set; } = null!;
+
+        public List<byte[]> Records { get; } = [];
+
+        public List<byte[]> Entries { get; } = [];
+
+        public async Task<LogOutcome> AppendAsync(params byte[] entry)
+        {
+            var outcome = await log.AppendAsync(
+                Head,
+                Head.Revision,
+                Head.Revision + 1,
+                entry,
+                null
+            );
+            Head = Head with { Revision = Head.Revision + 1 };
+            return outcome;
+        }
+
+        public Task<bool> CheckpointAsync(params byte[][] values) =>
+            log.CheckpointAsync(
+                Head,
+                Head.Revision,
+                values.Select(
+                    (value, key) => new Kv.Transfer.MovedRecord(new[] { (byte)key }, value)
+                )
+            );
+
+        public void AddRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+            Records.Add(value.ToArray());
+
+        public void AddEntry(ReadOnlySpan<byte> records) => Entries.Add(records.ToArray());
+    }
+}
