@@ -138,6 +138,7 @@
         - { name: "Partitions", href: reference/partitions.md }
         - { name: "Split, map and gather", href: reference/map-reduce.md }
         - { name: "Entity Framework Core", href: reference/ef-core.md }
+        - { name: "The store in your database", href: reference/databases.md }
         - { name: "Key triggers", href: reference/events.md }
         - { name: "Messages", href: reference/messages.md }
         - { name: "Jobs", href: reference/jobs.md }

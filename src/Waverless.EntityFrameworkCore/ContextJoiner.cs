@@ -243,7 +243,7 @@ internal static partial class Log
         4600,
         LogLevel.Warning,
         "Changes of {Context} are not committed together with functions, because the host does not "
-            + "call UsePostgres or UseDbContextOutbox."
+            + "call UsePostgres, UseDbContextStorage or UseDbContextOutbox."
     )]
     public static partial void NoSharedDatabase(ILogger logger, string context);
 }

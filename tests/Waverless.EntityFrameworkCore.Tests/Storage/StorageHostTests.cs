@@ -102,7 +102,7 @@ public sealed class StorageHostTests(Databases databases)
                 )
         );
         await shop.Db.Database.ExecuteSqlRawAsync(
-            "CREATE TABLE child (id int PRIMARY KEY, parent int REFERENCES child DEFERRABLE INITIALLY DEFERRED)",
+            "CREATE TABLE child (id int PRIMARY KEY, up int REFERENCES child DEFERRABLE INITIALLY DEFERRED)",
             Ct
         );
 

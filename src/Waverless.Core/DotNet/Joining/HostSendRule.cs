@@ -17,7 +17,7 @@ internal interface IHostSendRule : IPlugin
 internal sealed class HostSendRule : IHostSendRule
 {
     private const string NoOutbox =
-        "the host has no outbox. Call UseDbContextOutbox or UsePostgres, or UseDbContextStorage.";
+        "the host has no outbox. Call UseDbContextStorage, UseDbContextOutbox or UsePostgres.";
 
     /// <summary>Describes an open transaction that a change cannot join. Null if there is none.</summary>
     public static string? FindUnjoined(HostTransactions? scope, IWorkOutbox? outbox, bool isSend)
