@@ -30,8 +30,13 @@ internal sealed class CheckpointWriter(StorageDatabase database, LogHead head)
         "DELETE FROM [] WHERE [Partition] = @0 AND [Attempt] = @3 AND [Part] >= @4";
     public const string FindOldest =
         "SELECT MIN([Position]) FROM [] WHERE [Partition] = @0 AND [Kind] <> 0";
+
+    /// <summary>No row may follow a kept claim, because the position after the claim becomes free.</summary>
+    public const string RetireClaims =
+        "UPDATE [] SET [Epoch] = -1 - [Epoch] WHERE [Partition] = @0 AND [Position] < @3 AND "
+        + "[Kind] = @4 AND [Epoch] >= 0";
     public const string DeleteEntries =
-        "DELETE FROM [] WHERE [Partition] = @0 AND [Position] < @3 AND ([Kind] <> 0 OR [Epoch] < @4)";
+        "DELETE FROM [] WHERE [Partition] = @0 AND [Position] < @3 AND ([Kind] <> 0 OR -1 - [Epoch] < @4)";
     public const string EmptyEntry =
         "UPDATE [] SET [Data] = @4 WHERE [Partition] = @0 AND [Position] = @3";
 
@@ -152,6 +157,12 @@ internal sealed class CheckpointWriter(StorageDatabase database, LogHead head)
         var oldest = await database.Copies.ReadAsync(
             session => session.QueryNumberAsync(new(Tables.Log, FindOldest, head.Id)),
             default
+        );
+        await ChangeAsync(
+            Tables.Log.Translate(RetireClaims),
+            row,
+            row.Position,
+            (long)RowKind.Claim
         );
         var keptEpoch = head.Epoch - (KeptClaims * LogRow.EpochStep);
         for (var end = oldest ?? row.Position; end < row.Position; )

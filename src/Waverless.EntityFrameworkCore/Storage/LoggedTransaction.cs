@@ -35,12 +35,14 @@ internal sealed class LoggedTransaction(DbTransaction transaction, ContextDataba
 
         _hasEnded = true;
         var limit = database.Deadlines.CommitTimeout + ClusterDeadlines.TimeToSend(bytes);
+
+        // The statement is cancelled only after the owner has stopped looking for its outcome.
         var sending = SendAsync(
             database,
             appender,
             partition,
             rows,
-            limit + database.Deadlines.ResolveTimeout
+            3 * (limit + database.Deadlines.ResolveTimeout)
         );
         WhenIdle = sending;
         try

@@ -44,6 +44,18 @@ internal sealed class PartitionLoader(StorageDatabase database, LogHead head, IL
             AddEntry,
             ct
         );
+
+        // A former owner can have completed a checkpoint meanwhile, which empties the last row that it
+        // covers.
+        var after = await database.Control.ReadAsync(
+            session => PartitionRow.GetAsync(session, head),
+            ct
+        );
+        if (after.Checkpoint != row.Checkpoint)
+        {
+            throw PartitionRow.Missing(head.Partition);
+        }
+
         if (row.Position > head.Position)
         {
             throw LogRows.NotOwner(head.Partition);

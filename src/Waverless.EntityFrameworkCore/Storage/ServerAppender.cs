@@ -113,6 +113,7 @@ internal sealed class ServerAppender(
     {
         var append = row.ToAppend(database.Tables, data);
         var limit = database.Commits.Timeout + ClusterDeadlines.TimeToSend(data.Length);
+        limit += database.ShowsCancelledCommits ? database.Deadlines.ResolveTimeout : default;
         long? failedAt = null;
         while (true)
         {
@@ -127,6 +128,12 @@ internal sealed class ServerAppender(
                 {
                     return (LogOutcome.Written, row);
                 }
+            }
+            catch (StorageException failure)
+                when (database.ShowsCancelledCommits && failure.InnerException is TimeoutException)
+            {
+                DatabaseLog.Unresolved(logger, partition, failure.Message);
+                return (LogOutcome.Unknown, null);
             }
             catch (StorageException failure)
             {

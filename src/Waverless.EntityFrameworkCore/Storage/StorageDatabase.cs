@@ -37,6 +37,9 @@ internal sealed class StorageDatabase : IAsyncDisposable
     /// <remarks>SQL Server continues a batch after a duplicate key.</remarks>
     public bool CanCommitInBatch => _database.Kind is DatabaseKind.Postgres or DatabaseKind.MySql;
 
+    /// <summary>Whether a cancelled commit becomes visible although no standby has confirmed it.</summary>
+    public bool ShowsCancelledCommits => _database.Kind == DatabaseKind.Postgres;
+
     /// <summary>With SQLite, queues the writes of the node and of its functions. Otherwise null.</summary>
     public Gate? WriteLock => IsSqlite ? _database.Writers : null;
 

@@ -73,6 +73,48 @@ public sealed class LogTests(Databases databases)
     }
 
     [Theory, MemberData(nameof(All))]
+    public async Task A_late_row_cannot_follow_a_claim_that_has_outlasted_its_checkpoint(
+        string provider
+    )
+    {
+        await using var rig = await LogRig.CreateAsync(databases, provider);
+        var owner = await rig.LoadAsync(1);
+        var late = new LogRow(
+            owner.Head.Id,
+            owner.Head.Position + 1,
+            owner.Head.Epoch,
+            1,
+            RowKind.Entry
+        );
+        await owner.AppendAsync(1);
+        await owner.AppendAsync(2);
+
+        await owner.CheckpointAsync([1]);
+
+        Assert.Equal(0, await rig.ExecuteAsync(late.ToAppend(rig.Tables, [9])));
+        Assert.Equal(LogOutcome.Written, await owner.AppendAsync(3));
+    }
+
+    [Fact]
+    public async Task A_load_fails_if_the_former_owner_completes_a_checkpoint_meanwhile()
+    {
+        await using var rig = await LogRig.CreateAsync(databases, "mariadb");
+        var former = await rig.LoadAsync(1);
+        await former.AppendAsync(1);
+        await former.CheckpointAsync([1]);
+        await former.AppendAsync(2);
+        var complete = new Statement(
+            rig.Tables.Partitions,
+            "UPDATE [] SET [Checkpoint] = [Checkpoint] + 1"
+        );
+        var reader = new Interrupter(() => ContextOutbox.Wait(rig.ExecuteAsync(complete)));
+
+        await Assert.ThrowsAsync<StorageException>(() =>
+            former.Log.ReadAsync(former.Head, reader, Shop.Ct)
+        );
+    }
+
+    [Theory, MemberData(nameof(All))]
     public async Task Entries_and_records_of_any_size_are_read_unchanged(string provider)
     {
         await using var rig = await LogRig.CreateAsync(databases, provider);
@@ -271,5 +313,12 @@ public sealed class LogTests(Databases databases)
         await using var transaction = await db.Database.BeginTransactionAsync(Shop.Ct);
 
         Assert.Equal(LogOutcome.Unknown, await owner.AppendAsync(1));
+    }
+
+    private sealed class Interrupter(Action onRecord) : ILogReader
+    {
+        public void AddRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => onRecord();
+
+        public void AddEntry(ReadOnlySpan<byte> records) { }
     }
 }
