@@ -11,7 +11,7 @@ internal sealed class Tour(IDbContextFactory<ShopDb> contexts, Uri address) : ID
     private const int Crowd = 20;
 
     private readonly HttpClient _http = new() { BaseAddress = address };
-    private bool _passed = true;
+    private readonly Steps _steps = new();
 
     public void Dispose() => _http.Dispose();
 
@@ -44,14 +44,17 @@ internal sealed class Tour(IDbContextFactory<ShopDb> contexts, Uri address) : ID
         var answers = await Task.WhenAll(
             Enumerable.Range(0, Crowd).Select(i => SendAsync(new Order($"crowd{i}", "tea", 1)))
         );
-        Show($"{Crowd} orders at once", string.Join(' ', answers.Distinct()), "200");
-        Show("the tables", await CountAsync(), $"{2 + Crowd} orders, {2 + Crowd} mails, 0 coffee");
-        Console.WriteLine(_passed ? "All steps passed." : "A step failed.");
-        return _passed;
+        _steps.Show($"{Crowd} orders at once", string.Join(' ', answers.Distinct()), "200");
+        _steps.Show(
+            "the tables",
+            await CountAsync(),
+            $"{2 + Crowd} orders, {2 + Crowd} mails, 0 coffee"
+        );
+        return _steps.Finish();
     }
 
     private async Task OrderAsync(string step, Order order, string status, string tables) =>
-        Show(
+        _steps.Show(
             step,
             $"status {await SendAsync(order)}, {await CountAsync()}",
             $"status {status}, {tables}"
@@ -75,16 +78,5 @@ internal sealed class Tour(IDbContextFactory<ShopDb> contexts, Uri address) : ID
         var coffee = await db.Items.SingleAsync(item => item.Id == "coffee");
         return $"{await db.Orders.CountAsync()} orders, {await db.Mails.CountAsync()} mails, "
             + $"{coffee.Stock} coffee";
-    }
-
-    private void Show(string step, string found, string expected)
-    {
-        var isRight = found == expected;
-        _passed &= isRight;
-        Console.WriteLine($"{(isRight ? "ok  " : "FAIL")} {step}: {found}");
-        if (!isRight)
-        {
-            Console.WriteLine($"     expected {expected}");
-        }
     }
 }

@@ -212,6 +212,19 @@ public sealed class CheckTests
         Assert.Contains("All steps passed.", child.Output);
     }
 
+    [FullRunFact]
+    [Alone]
+    public async Task OrdersInSql_on_MariaDB_sends_each_mail_once_after_both_folders_are_deleted()
+    {
+        await using var child = ChildProcess.Start("OrdersInSql", "--mariadb", "--check");
+        var exitCode = await child.WaitForExitAsync();
+        Assert.SkipWhen(exitCode == 2, child.Output);
+
+        Assert.True(exitCode == 0, child.Output);
+        Assert.Contains("both folders deleted: 24 orders, 12 mails", child.Output);
+        Assert.Contains("orders with exactly one mail: 36", child.Output);
+    }
+
     [DeepRunFact]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public async Task NativeAot_runs_as_a_managed_program_too()

@@ -12,10 +12,19 @@ public sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(options
 
     public DbSet<Mail> Mails => Set<Mail>();
 
-    protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+    protected override void OnModelCreating(ModelBuilder modelBuilder)
+    {
+        var stock = Database.IsNpgsql() ? "\"Stock\"" : "Stock";
         modelBuilder.Entity<Item>(item =>
         {
-            item.ToTable(table => table.HasCheckConstraint("enough_stock", "\"Stock\" >= 0"));
+            item.ToTable(table => table.HasCheckConstraint("enough_stock", $"{stock} >= 0"));
             item.HasData(new Item("tea", 1_000_000), new Item("coffee", 1));
         });
+
+        // UsePostgres creates its own tables.
+        if (!Database.IsNpgsql())
+        {
+            modelBuilder.AddWaverlessStorage();
+        }
+    }
 }

@@ -1,0 +1,71 @@
+using System.Diagnostics;
+
+namespace Waverless.Shared;
+
+/// <summary>A MariaDB server in a temporary folder, which listens on a Unix socket only.</summary>
+internal sealed class MariaDbServer : IDisposable
+{
+    private const string Program = "/usr/sbin/mariadbd";
+
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
+
+    private readonly Process _process;
+
+    private MariaDbServer(string[] settings) =>
+        _process = Process.Start(
+            Program,
+            [
+                "--no-defaults",
+                $"--user={Environment.UserName}",
+                $"--datadir={Folder}",
+                $"--socket={Folder}/socket",
+                $"--log-error={Folder}/log.txt",
+                "--skip-networking",
+                "--skip-grant-tables",
+                "--max-connections=200",
+                "--table-open-cache=400",
+                .. settings,
+            ]
+        );
+
+    /// <summary>The reason why no server can run here. Null if one can.</summary>
+    public static string? MissingReason { get; } =
+        File.Exists(Program)
+            ? null
+            : "MariaDB is not installed. On Debian: apt-get install mariadb-server-core";
+
+    /// <summary>Folder with the server's data.</summary>
+    public string Folder { get; } = Directory.CreateTempSubdirectory("wv-maria-").FullName;
+
+    /// <summary>Connection string for the database <c>app</c>, which the caller creates.</summary>
+    public string ConnectionString => $"Server={Folder}/socket;User=root;Database=app";
+
+    /// <summary>Creates and starts a server.</summary>
+    /// <param name="settings">Further options, such as <c>--innodb-log-file-size=16M</c>.</param>
+    public static MariaDbServer Start(params string[] settings)
+    {
+        var server = new MariaDbServer(settings);
+        var clock = Stopwatch.StartNew();
+        while (!File.Exists($"{server.Folder}/socket"))
+        {
+            if (server._process.WaitForExit(20) || clock.Elapsed > StartTimeout)
+            {
+                using (server)
+                {
+                    var log = File.ReadAllText($"{server.Folder}/log.txt");
+                    throw new InvalidOperationException($"MariaDB did not start: {log}");
+                }
+            }
+        }
+
+        return server;
+    }
+
+    public void Dispose()
+    {
+        _process.Kill();
+        _process.WaitForExit();
+        _process.Dispose();
+        Directory.Delete(Folder, recursive: true);
+    }
+}
