@@ -3,6 +3,7 @@ using Scorecard;
 using Scorecard.Children;
 using Scorecard.Rows;
 using Scorecard.Rows.Graph;
+using Scorecard.Rows.MariaDb;
 using Waverless.Storage;
 using Waverless.Transport;
 
@@ -29,6 +30,11 @@ if (args is ["waiting", var waiting, var store])
 if (args is ["handover", var database, var place, var version])
 {
     return await HandoverHost.RunAsync(database, place, version);
+}
+
+if (args is ["takeover", var connection, var cache])
+{
+    return await MariaDbTakeoverRow.RunChildAsync(connection, cache);
 }
 
 if (args is ["scripts", var scripts])
@@ -102,6 +108,9 @@ IRow[] rows =
     new PostgresStopRow(),
     new PostgresLoadRow(),
     new PostgresHandoverRow(),
+    new MariaDbRateRow(),
+    new MariaDbTakeoverRow(),
+    new MariaDbSizeRow(),
     new PartitionsRow(),
     new ThreeHostsRow(),
     new MapReduceRow("index_c", "C"),

@@ -11,6 +11,7 @@ internal static class Settings
     [
         ("disk", "Durability Disk"),
         ("postgres", "UsePostgres"),
+        ("mariadb", "UseDbContextStorage"),
         ("partitions", "PartitionBy"),
         ("three-hosts", "PartitionBy"),
         ("shared-rate", "a limit"),
