@@ -38,7 +38,20 @@ internal sealed class ClusterStart(StorageDatabase database, TimeProvider time)
         if (await FindAsync() is not { } cluster)
         {
             cluster = new(name ?? DefaultName, Random.Shared.NextInt64(1, long.MaxValue));
-            return (await CreateAsync(cluster), IsNew: true);
+            try
+            {
+                return (await CreateAsync(cluster), IsNew: true);
+            }
+            catch (StorageException)
+            {
+                // Another host that starts at the same time may have been first.
+                if (await FindAsync() is not { } first)
+                {
+                    throw;
+                }
+
+                cluster = first;
+            }
         }
 
         if (cluster.Format > StorageTables.Format)
@@ -102,7 +115,6 @@ internal sealed class ClusterStart(StorageDatabase database, TimeProvider time)
             );
         }
 
-        // If another host is first, the next attempt joins its cluster.
         await ExecuteAsync(cluster.ToInsert(Tables));
         return cluster;
     }
