@@ -5,10 +5,10 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Waverless.Cluster;
 using Waverless.Cluster.Leases;
-using Waverless.Concurrency;
 using Waverless.Hosting.Logs;
 using Waverless.Hosting.Threads;
 using Waverless.Kv;
+using Waverless.Storage.Native;
 
 namespace Waverless.Hosting.Cluster;
 

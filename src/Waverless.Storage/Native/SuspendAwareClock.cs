@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 
-namespace Waverless.Concurrency;
+namespace Waverless.Storage.Native;
 
 /// <summary>
 /// A monotonic clock that also advances while the machine is suspended. Leases need both
