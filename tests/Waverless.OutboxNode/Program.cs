@@ -13,6 +13,12 @@ if (settings["ledger"] is not null)
     return;
 }
 
+if (settings["contract"] is not null)
+{
+    await ContractHost.RunAsync(builder);
+    return;
+}
+
 builder.Logging.SetMinimumLevel(LogLevel.Warning);
 builder.Services.AddWaverlessDbContext<ShopDb>(options =>
     ShopDb.Connect(options, settings["provider"]!, settings["connection"]!)
