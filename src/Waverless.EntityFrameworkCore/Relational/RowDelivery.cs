@@ -86,7 +86,8 @@ internal sealed class RowDelivery(OutboxDatabase database, StoreRecords records,
         }
     }
 
-    private bool IsOwn(RowHead row) => _apps[row.App] is not { } known || known.Store == row.Store;
+    private bool IsOwn(RowHead row) =>
+        _apps[row.App] is not { } known || records.IsOwn(row, known.Store);
 
     private int CountLeftUpTo(long id)
     {
@@ -218,9 +219,10 @@ internal sealed class RowDelivery(OutboxDatabase database, StoreRecords records,
         {
             var (page, bytes) = (new List<RowHead>(), 0);
             for (
-                var app = rows[next].App;
+                var first = rows[next];
                 next < rows.Length
-                    && rows[next].App == app
+                    && rows[next].App == first.App
+                    && rows[next].Store == first.Store
                     && page.Count < PageMax
                     && bytes < PageBytesMax;
                 next++

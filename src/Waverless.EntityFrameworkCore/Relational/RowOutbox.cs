@@ -85,7 +85,7 @@ internal sealed class RowOutbox(
         CancellationToken ct
     )
     {
-        var store = await records.EnsureIdAsync(app, StoreRecords.Store, ct);
+        var store = await records.GetSendingIdAsync(app, ct);
         List<NewRow> rows = [.. entries.Select(entry => OutboxRows.Create(store, entry))];
         await sends.WatchAsync(on, rows, sent => sent.InsertAsync(database, on, rows, ct));
         Failpoints.Hit(Failpoint.RowsInserted);
@@ -131,7 +131,7 @@ internal sealed class RowOutbox(
         {
             if (
                 isSelected(entry)
-                && row.Store == await records.FindIdAsync(row.App, StoreRecords.Store, ct)
+                && records.IsOwn(row, await records.FindIdAsync(row.App, StoreRecords.Store, ct))
             )
             {
                 selected.Add(row);

@@ -102,6 +102,17 @@ internal sealed class StoreRecords(OutboxContext context, IServiceProvider servi
         return context.HasStorage && key == Store ? OwnStore : null;
     }
 
+    /// <summary>Returns the identity for new rows of the outbox.</summary>
+    /// <remarks>
+    /// With SQLite, the sender has the write lock, so it must not wait for a partition that needs a claim.
+    /// </remarks>
+    public ValueTask<long> GetSendingIdAsync(string app, CancellationToken ct) =>
+        context.HasStorage ? new(OwnStore) : EnsureIdAsync(app, Store, ct);
+
+    /// <summary>Returns whether a row is of this store. An attached folder keeps its identity.</summary>
+    public bool IsOwn(RowHead row, long? id) =>
+        row.Store == id || (context.HasStorage && row.Store == OwnStore);
+
     /// <summary>Returns false if the tables cannot have rows of this store.</summary>
     public ValueTask<bool> HasSentAsync(CancellationToken ct) =>
         Node
