@@ -15,6 +15,13 @@ internal sealed class StorageTables
 
     private const string Prefix = "Waverless";
 
+    /// <summary>
+    /// The server's "user options" can hide the number of changed rows, or leave a statement uncommitted. A
+    /// pooled connection keeps its isolation level.
+    /// </summary>
+    private const string SqlServerSettings =
+        "SET NOCOUNT OFF; SET IMPLICIT_TRANSACTIONS OFF; SET TRANSACTION ISOLATION LEVEL READ COMMITTED; ";
+
     private static readonly Table[] Tables =
     [
         new("Cluster", ["Id"], ["Format", "Token", "Version", "LastNode", "Restore", "Attached"])
@@ -43,6 +50,7 @@ internal sealed class StorageTables
     ];
 
     private readonly Dictionary<Type, RelationalTypeMapping> _mappings;
+    private readonly string _settings;
 
     /// <exception cref="InvalidOperationException">The model lacks a table.</exception>
     public StorageTables(DbContext context)
@@ -63,6 +71,8 @@ internal sealed class StorageTables
         Log = new(context, Prefix + "Log");
         Checkpoints = new(context, Prefix + "Checkpoint");
         Failures = new(context, Prefix + "Failure");
+        _settings =
+            OutboxDatabase.KindOf(context) == DatabaseKind.SqlServer ? SqlServerSettings : "";
         var source = context.GetService<IRelationalTypeMappingSource>();
         Type[] types = [typeof(long), typeof(string), typeof(byte[])];
         _mappings = types.ToDictionary(type => type, type => source.FindMapping(type)!);
@@ -115,7 +125,7 @@ internal sealed class StorageTables
     /// <summary>Gives a command the text and the values of a statement.</summary>
     public void Bind(DbCommand command, Statement statement)
     {
-        command.CommandText = statement.Text;
+        command.CommandText = _settings + statement.Text;
         foreach (var (index, value) in statement.Values.Index())
         {
             var name = Syntax.GenerateParameterName($"p{index}");
