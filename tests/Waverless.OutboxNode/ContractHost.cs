@@ -12,7 +12,11 @@ internal static class ContractHost
         var connection = builder.Configuration["connection"]!;
         builder.Logging.SetMinimumLevel(LogLevel.Warning);
         builder.Logging.AddFilter("Microsoft.EntityFrameworkCore", LogLevel.None);
-        builder.Logging.AddSimpleConsole(console => console.TimestampFormat = "HH:mm:ss.fff ");
+        builder.Logging.AddSimpleConsole(console =>
+        {
+            console.SingleLine = true;
+            console.TimestampFormat = "HH:mm:ss.fff ";
+        });
         builder.Services.AddWaverlessDbContext<ShopDb>(options =>
             ShopDb.Connect(options, provider, connection)
         );

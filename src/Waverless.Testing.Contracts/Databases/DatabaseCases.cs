@@ -29,6 +29,9 @@ internal abstract class DatabaseCases : CaseGroup
     private ProcessStartInfo _start = null!;
     private int _lastOrder;
 
+    // The load pauses at this number of orders, so that a slow machine builds no backlog.
+    private volatile int _committedMax;
+
     protected DatabaseStorageContract Suite { get; private set; } = null!;
 
     /// <summary>Selects the faults. Not thread-safe.</summary>
@@ -157,14 +160,18 @@ internal abstract class DatabaseCases : CaseGroup
 
         async Task SendAsync(Random random)
         {
+            // A frozen or starting host replies later, and must not stop the load on the others.
+            Dictionary<HostProcess, Task> orders = [];
             while (!running.IsCompleted)
             {
-                if (Running is [_, ..] hosts)
+                var idle = Array.FindAll(
+                    Running,
+                    host => orders.GetValueOrDefault(host)?.IsCompleted != false
+                );
+                if (idle.Length > 0 && _committed.Count < _committedMax)
                 {
-                    // A frozen or starting host replies later, and must not stop the load on the others.
-                    var host = hosts[random.Next(hosts.Length)];
-                    var order = TryOrderAsync(host, kinds[random.Next(kinds.Length)], null);
-                    await Task.WhenAny(order, Task.Delay(500, Ct));
+                    var host = idle[random.Next(idle.Length)];
+                    orders[host] = TryOrderAsync(host, kinds[random.Next(kinds.Length)], null);
                 }
 
                 await Task.Delay(random.Next(150), Ct);
@@ -176,10 +183,11 @@ internal abstract class DatabaseCases : CaseGroup
     protected async Task LetWorkAsync()
     {
         var target = _committed.Count + 10;
+        _committedMax = target + 15;
         await WaitAsync(() =>
             Task.FromResult(_committed.Count < target ? "The hosts commit no orders." : null)
         );
-        await Task.Delay(Faults.Next(1000), Ct);
+        await Task.Delay(Faults.Next(500), Ct);
     }
 
     protected async Task<string[]> ReadRowsAsync(HostProcess host) =>
@@ -187,8 +195,12 @@ internal abstract class DatabaseCases : CaseGroup
 
     protected Task WaitForRowAsync(HostProcess host, string row) =>
         WaitAsync(async () =>
-            (await ReadRowsAsync(host)).Contains(row) ? null : $"The row '{row}' is missing."
-        );
+        {
+            var rows = await ReadRowsAsync(host);
+            return rows.Contains(row)
+                ? null
+                : $"The row '{row}' is missing among {rows.Length} rows.";
+        });
 
     /// <summary>
     /// Checks the rows and counters, and again on a new host, which would repeat work whose end was lost.
@@ -273,7 +285,7 @@ internal abstract class DatabaseCases : CaseGroup
                 Fail(problem);
             }
 
-            await Task.Delay(200, Ct);
+            await Task.Delay(300, Ct);
         }
     }
 

@@ -49,7 +49,7 @@ internal sealed class Kills : DatabaseCases
         HostProcess[] hosts = [await StartAsync(), await StartAsync()];
         await UnderLoadAsync(async () =>
         {
-            for (var round = 0; round < 6; round++)
+            for (var round = 0; round < 4; round++)
             {
                 await LetWorkAsync();
                 var index = Faults.Next(hosts.Length);

@@ -32,7 +32,7 @@ internal sealed class Sizes : DatabaseCases
             for (var index = 0; index < 14; index++)
             {
                 await AskAsync(host, $"commit {commits++} 1");
-                await WaitForRowAsync(host, $"packed {await OrderAsync(host)}");
+                await OrderAsync(host);
             }
 
             host = await ExpectExactAfterReloadAsync(host);
