@@ -106,7 +106,7 @@ internal sealed class HostCommands(IServiceProvider services)
     private async Task<string> PostponeAsync()
     {
         var delay = TimeSpan.FromDays(1);
-        var time = FunctionTimer.Once(DateTimeOffset.UtcNow + delay);
+        var time = FunctionTimer.Once(TimeProvider.System.GetUtcNow() + delay);
         await Timers.SetAsync(new NamedTimer("later", "remind", time));
         return await Jobs.EnqueueAsync($"{OrderApp.Name}/fill", default, new() { Delay = delay });
     }

@@ -96,7 +96,7 @@ internal static class OrderApp
     {
         await HoldAsync("message", id);
         await AddRowAsync(context.Services, $"shipped {id}");
-        var time = FunctionTimer.Once(DateTimeOffset.UtcNow.AddMilliseconds(100));
+        var time = FunctionTimer.Once(TimeProvider.System.GetUtcNow().AddMilliseconds(100));
         await context.SetTimerAsync(new NamedTimer(id, "remind", time).WithText(id));
         ThrowIfPlanned(id, context);
     }
