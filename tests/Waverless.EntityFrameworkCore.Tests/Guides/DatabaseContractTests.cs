@@ -31,6 +31,9 @@ public sealed class DatabaseContractTests(Databases databases)
         Assert.SkipUnless(MariaDbServer.IsInstalled, "MariaDB is not installed.");
         using var server = new MariaDbServer();
         await server.StartAsync();
+
+        // InnoDB cannot recover new system files before they have been flushed once.
+        await server.RestartAsync(isKilled: false);
         var database = new Database("mariadb", $"{server.ConnectionString};Database=shop");
         await RunAsync(name, database, server.RestartAsync);
     }
