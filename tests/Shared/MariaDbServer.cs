@@ -9,24 +9,14 @@ internal sealed class MariaDbServer : IDisposable
 
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
 
-    private readonly Process _process;
+    private readonly string[] _settings;
+    private Process _process;
 
-    private MariaDbServer(string[] settings) =>
-        _process = Process.Start(
-            Program,
-            [
-                "--no-defaults",
-                $"--user={Environment.UserName}",
-                $"--datadir={Folder}",
-                $"--socket={Folder}/socket",
-                $"--log-error={Folder}/log.txt",
-                "--skip-networking",
-                "--skip-grant-tables",
-                "--max-connections=200",
-                "--table-open-cache=400",
-                .. settings,
-            ]
-        );
+    private MariaDbServer(string[] settings)
+    {
+        _settings = settings;
+        _process = Launch();
+    }
 
     /// <summary>The reason why no server can run here. Null if one can.</summary>
     public static string? MissingReason { get; } =
@@ -45,20 +35,30 @@ internal sealed class MariaDbServer : IDisposable
     public static MariaDbServer Start(params string[] settings)
     {
         var server = new MariaDbServer(settings);
-        var clock = Stopwatch.StartNew();
-        while (!File.Exists($"{server.Folder}/socket"))
+        try
         {
-            if (server._process.WaitForExit(20) || clock.Elapsed > StartTimeout)
-            {
-                using (server)
-                {
-                    var log = File.ReadAllText($"{server.Folder}/log.txt");
-                    throw new InvalidOperationException($"MariaDB did not start: {log}");
-                }
-            }
+            server.WaitForSocket();
+            return server;
         }
+        catch
+        {
+            server.Dispose();
+            throw;
+        }
+    }
 
-        return server;
+    /// <summary>Ends the server, by a kill or a shutdown, and starts it on the same data.</summary>
+    public void Restart(bool isKilled)
+    {
+        using var kill = Process.Start(
+            "/bin/sh",
+            ["-c", $"kill -s {(isKilled ? "KILL" : "TERM")} {_process.Id}"]
+        );
+        _process.WaitForExit();
+        _process.Dispose();
+        File.Delete($"{Folder}/socket");
+        _process = Launch();
+        WaitForSocket();
     }
 
     public void Dispose()
@@ -67,5 +67,36 @@ internal sealed class MariaDbServer : IDisposable
         _process.WaitForExit();
         _process.Dispose();
         Directory.Delete(Folder, recursive: true);
+    }
+
+    private Process Launch() =>
+        Process.Start(
+            Program,
+            [
+                "--no-defaults",
+                $"--user={Environment.UserName}",
+                $"--datadir={Folder}",
+                $"--socket={Folder}/socket",
+                $"--log-error={Folder}/log.txt",
+                "--skip-networking",
+                "--skip-grant-tables",
+                "--max-connections=200",
+                "--table-open-cache=400",
+                .. _settings,
+            ]
+        );
+
+    private void WaitForSocket()
+    {
+        var clock = Stopwatch.StartNew();
+        while (!File.Exists($"{Folder}/socket"))
+        {
+            if (_process.WaitForExit(20) || clock.Elapsed > StartTimeout)
+            {
+                throw new InvalidOperationException(
+                    $"MariaDB did not start: {File.ReadAllText($"{Folder}/log.txt")}"
+                );
+            }
+        }
     }
 }

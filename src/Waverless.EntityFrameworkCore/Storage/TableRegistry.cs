@@ -28,6 +28,7 @@ internal sealed class TableRegistry(StorageDatabase database, OwnNode own, TimeP
     private RegisteredNode _self = new(own.Self, 1, 0, false);
     private long _generation = 1;
     private long _opened;
+    private long _renewals;
     private volatile TaskCompletionSource _changed = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
@@ -173,7 +174,12 @@ internal sealed class TableRegistry(StorageDatabase database, OwnNode own, TimeP
             && (isRenewed is null || self.Heartbeat == _self.Heartbeat + 1);
         _opened = database.Leases.Opened;
         _self = self;
-        return new(cluster.Version, "", [.. nodes.Select(KeepDetails)], cluster.Shards)
+        return new(
+            cluster.Version,
+            "",
+            [.. nodes.Select(CountRenewal).Select(KeepDetails)],
+            cluster.Shards
+        )
         {
             MayHaveLostCommits = !isContinuation && !_view.Nodes.IsEmpty,
         };
@@ -267,6 +273,10 @@ internal sealed class TableRegistry(StorageDatabase database, OwnNode own, TimeP
 
         _changed.TrySetResult();
     }
+
+    /// <summary>A renewal without a write also counts. The node would otherwise remove itself.</summary>
+    private RegisteredNode CountRenewal(RegisteredNode node) =>
+        node.Id == own.Self.Id ? node with { Heartbeat = ++_renewals } : node;
 
     private RegisteredNode KeepDetails(RegisteredNode node) =>
         _view.Nodes.FirstOrDefault(known => known.Id == node.Id) is { Details: var known }

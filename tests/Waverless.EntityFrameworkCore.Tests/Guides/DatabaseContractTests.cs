@@ -28,14 +28,13 @@ public sealed class DatabaseContractTests(Databases databases)
     [FullRunTheory, MemberData(nameof(MariaDbCases))]
     public async Task MariaDB_keeps_the_contract(string name)
     {
-        Assert.SkipUnless(MariaDbServer.IsInstalled, "MariaDB is not installed.");
-        using var server = new MariaDbServer();
-        await server.StartAsync();
+        Assert.SkipWhen(MariaDbServer.MissingReason is not null, $"{MariaDbServer.MissingReason}");
+        using var server = Databases.StartMariaDb();
 
         // InnoDB cannot recover new system files before they have been flushed once.
-        await server.RestartAsync(isKilled: false);
+        server.Restart(isKilled: false);
         var database = new Database("mariadb", $"{server.ConnectionString};Database=shop");
-        await RunAsync(name, database, server.RestartAsync);
+        await RunAsync(name, database, isKilled => Task.Run(() => server.Restart(isKilled)));
     }
 
     [DeepRunTheory, MemberData(nameof(AllCases))]

@@ -15,7 +15,7 @@ public sealed class FailureTableTests(Databases databases)
     )
     {
         await using var rig = await LogRig.CreateAsync(databases, provider);
-        IFailureStore store = new TableFailures(rig.Database);
+        var store = new TableFailures(rig.Database);
         FailureRecord[] records =
         [
             .. Enumerable

@@ -98,7 +98,7 @@ public sealed class RegistryTests(Databases databases)
         await using var db = rig.Source.Open();
         await using (await db.Database.BeginTransactionAsync(Ct))
         {
-            Assert.Single((await RenewAsync(first)).Nodes);
+            Assert.Equal(2, Assert.Single((await RenewAsync(first)).Nodes).Heartbeat);
         }
 
         await Eventually.HoldsAsync(async () =>

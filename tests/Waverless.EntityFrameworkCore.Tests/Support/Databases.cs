@@ -1,7 +1,5 @@
-using System.Diagnostics;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
-using MySqlConnector;
 using Waverless.EntityFrameworkCore.Support;
 using Waverless.Hosting;
 using Waverless.OutboxNode;
@@ -13,14 +11,9 @@ namespace Waverless.EntityFrameworkCore.Support;
 /// <summary>Creates empty databases. Each server starts on first use, and has only a local socket.</summary>
 public sealed class Databases : IDisposable
 {
-    private const string MariaDb = "/usr/sbin/mariadbd";
-
     private readonly string _folder = Directory.CreateTempSubdirectory("wv-ef-").FullName;
     private readonly Lazy<PostgresServer> _postgres = new(() => PostgresServer.Start("fsync=off"));
-    private readonly Lazy<Task<string>> _maria;
-    private Process? _process;
-
-    public Databases() => _maria = new(StartMariaDbAsync);
+    private readonly Lazy<MariaDbServer> _maria = new(StartMariaDb);
 
     public string NewPath() => Path.Combine(_folder, $"d{Guid.NewGuid():N}");
 
@@ -33,8 +26,8 @@ public sealed class Databases : IDisposable
         var hasStorage = provider.EndsWith("+storage", StringComparison.Ordinal);
         provider = provider.Split('+')[0];
         Assert.SkipWhen(
-            provider == "mariadb" && !File.Exists(MariaDb),
-            "MariaDB is not installed."
+            provider == "mariadb" && MariaDbServer.MissingReason is not null,
+            $"{MariaDbServer.MissingReason}"
         );
         Assert.SkipWhen(
             provider is "npgsql" or "postgres" && PostgresServer.MissingReason is not null,
@@ -46,7 +39,7 @@ public sealed class Databases : IDisposable
             provider switch
             {
                 "sqlite" => $"Data Source={path}",
-                "mariadb" => $"{await _maria.Value};Database={Path.GetFileName(path)}",
+                "mariadb" => $"{_maria.Value.ConnectionString};Database={Path.GetFileName(path)}",
                 _ => $"{_postgres.Value.ConnectionString};Database={Path.GetFileName(path)}",
             }
         )
@@ -60,42 +53,19 @@ public sealed class Databases : IDisposable
 
     public void Dispose()
     {
-        _process?.Kill();
-        _process?.WaitForExit();
-        _process?.Dispose();
+        (_maria.IsValueCreated ? _maria.Value : null)?.Dispose();
         (_postgres.IsValueCreated ? _postgres.Value : null)?.Dispose();
         Microsoft.Data.Sqlite.SqliteConnection.ClearAllPools();
         Directory.Delete(_folder, recursive: true);
     }
 
-    private async Task<string> StartMariaDbAsync()
-    {
-        var data = Directory.CreateDirectory(NewPath()).FullName;
-        var connection = $"Server={data}/s;User=root";
-        _process = Process.Start(
-            MariaDb,
-            [
-                "--no-defaults",
-                $"--user={Environment.UserName}",
-                $"--datadir={data}",
-                $"--socket={data}/s",
-                $"--log-error={data}/log.txt",
-                "--table-open-cache=100",
-                "--skip-networking",
-                "--skip-grant-tables",
-                "--max-connections=1000",
-                "--innodb-flush-log-at-trx-commit=2",
-                "--innodb-log-file-size=16M",
-            ]
+    internal static MariaDbServer StartMariaDb() =>
+        MariaDbServer.Start(
+            "--max-connections=1000",
+            "--table-open-cache=100",
+            "--innodb-flush-log-at-trx-commit=2",
+            "--innodb-log-file-size=16M"
         );
-        await Eventually.HoldsAsync(
-            () => File.Exists($"{data}/s"),
-            () => File.ReadAllText($"{data}/log.txt")
-        );
-        await using var first = new MySqlConnection(connection);
-        await first.OpenAsync();
-        return connection;
-    }
 }
 
 /// <summary>A database, as a program without Waverless sees it.</summary>
