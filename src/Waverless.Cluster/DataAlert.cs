@@ -37,8 +37,8 @@ internal sealed record DataAlert(string Code, string Text)
     public static DataAlert TablesLost { get; } =
         new(
             "tables_lost",
-            "The 'wv_' tables of Waverless were emptied or dropped while this host was running, so the "
-                + "host serves no data. "
+            "The tables of Waverless (with UsePostgres, the 'wv_' tables) were emptied or dropped while this "
+                + "host was running, so the host serves no data. "
                 + "Restart it, after a restore if you need the data. Exclude these tables "
                 + "when you reset the database, and recreate it only before the first use of Waverless. In "
                 + "tests, call AddWaverlessIntegrationTesting() and the test host's ResetAsync()."

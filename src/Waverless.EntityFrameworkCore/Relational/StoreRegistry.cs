@@ -45,6 +45,16 @@ internal sealed partial class StoreRegistry(
     private readonly string? _folder = FindLastingFolder(database.Context, services);
     private Dictionary<string, Watched> _others = [];
 
+    /// <summary>
+    /// Returns the place of a registered store, and the statement that deletes all such rows.
+    /// </summary>
+    public static async Task<(string? Place, string Delete)> FindAnyAsync(OutboxDatabase database)
+    {
+        var rows = await ListAsync(database, default);
+        var delete = database.Inbox.Table.Translate("DELETE FROM [] WHERE [Id] LIKE ");
+        return (rows.FirstOrDefault()?.Place, $"{delete}'{IdPrefix}%';");
+    }
+
     public Task RunAsync(CancellationToken ct)
     {
         var loop = new BackgroundLoop(
@@ -132,7 +142,7 @@ internal sealed partial class StoreRegistry(
         while (true)
         {
             // In this order, a commit of another node cannot make the store look older than its row.
-            var rows = await ListAsync(ct);
+            var rows = await ListAsync(database, ct);
             var (numbers, revision) = await records.ReadAsync(Home, StoreRecords.Registration, ct);
             var own = numbers is [] ? null : rows.Find(row => row.Id == IdOf(numbers[0]));
             var isNew = numbers is [] || own?.Counter > numbers[1];
@@ -153,7 +163,7 @@ internal sealed partial class StoreRegistry(
 
     private static string IdOf(long id) => $"{IdPrefix}{id:x16}";
 
-    private Task<List<Row>> ListAsync(CancellationToken ct) =>
+    private static Task<List<Row>> ListAsync(OutboxDatabase database, CancellationToken ct) =>
         database.ReadAsync(
             on =>
                 database.Inbox.Table.QueryAsync(

@@ -70,6 +70,30 @@ internal sealed class ClusterStart(StorageDatabase database, TimeProvider time)
             );
     }
 
+    /// <summary>Returns null if the tables are empty.</summary>
+    public Task<ClusterRow?> FindAsync() =>
+        database.Control.ReadAsync(
+            async session =>
+            {
+                try
+                {
+                    return await ClusterRow.FindAsync(session);
+                }
+                catch (DbException failure)
+                    when (!failure.IsTransient
+                        && session.On.Connection.State == ConnectionState.Open
+                    )
+                {
+                    throw new ClusterSetupException(
+                        $"The tables of AddWaverlessStorage cannot be read. Apply the migrations of "
+                            + $"'{database.Name}' before the host starts. {failure.Message}",
+                        failure
+                    );
+                }
+            },
+            default
+        );
+
     /// <summary>Starts a new history, unless another host has done so for this number.</summary>
     public Task<bool> MarkRestoredAsync(long number) =>
         database.Copies.TransactAsync(
@@ -141,29 +165,6 @@ internal sealed class ClusterStart(StorageDatabase database, TimeProvider time)
 
         return true;
     }
-
-    private Task<ClusterRow?> FindAsync() =>
-        database.Control.ReadAsync(
-            async session =>
-            {
-                try
-                {
-                    return await ClusterRow.FindAsync(session);
-                }
-                catch (DbException failure)
-                    when (!failure.IsTransient
-                        && session.On.Connection.State == ConnectionState.Open
-                    )
-                {
-                    throw new ClusterSetupException(
-                        $"The tables of AddWaverlessStorage cannot be read. Apply the migrations of "
-                            + $"'{database.Name}' before the host starts. {failure.Message}",
-                        failure
-                    );
-                }
-            },
-            default
-        );
 
     private Task<int> ExecuteAsync(Statement statement) =>
         database.Control.ExecuteAsync(statement, default);

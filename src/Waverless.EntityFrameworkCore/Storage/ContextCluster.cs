@@ -60,16 +60,7 @@ internal sealed class ContextCluster(StorageSettings settings, IServiceProvider 
             Log.Created(Logger, cluster.Name, database.Name);
         }
 
-        if (!string.IsNullOrEmpty(settings.Attach))
-        {
-            await new FolderAttachment(
-                database,
-                Path.GetFullPath(settings.Attach, _contentRoot),
-                Logger
-            ).RunAsync(cluster);
-        }
-
-        FolderAttachment.RequireNoStore(Path.GetFullPath(_dataFolder, _contentRoot));
+        await AttachAsync(database, start, cluster);
         if (settings.Restored > cluster.Restore && await start.MarkRestoredAsync(settings.Restored))
         {
             Log.Restored(Logger, database.Name);
@@ -113,5 +104,28 @@ internal sealed class ContextCluster(StorageSettings settings, IServiceProvider 
             Nodes = [.. nodes.Select(other => other.Node), own.Self],
             Identity = own.Identity.WithRegistry(new NodeRows(database)),
         };
+    }
+
+    /// <summary>Moves the configured folder, and throws if the host would leave another one behind.</summary>
+    private async Task AttachAsync(StorageDatabase database, ClusterStart start, ClusterRow cluster)
+    {
+        if (!string.IsNullOrEmpty(settings.Attach))
+        {
+            var folder = Path.GetFullPath(settings.Attach, _contentRoot);
+            await new FolderAttachment(database, folder, Logger).RunAsync(cluster);
+        }
+
+        FolderAttachment.RequireNoStore(Path.GetFullPath(_dataFolder, _contentRoot));
+        if (cluster is not { LastNode: 0, Attached: 0 } || !string.IsNullOrEmpty(settings.Attach))
+        {
+            return;
+        }
+
+        // A host that starts at the same time registers the cluster's own store, but only after its node.
+        var refusal = await FolderAttachment.FindRegisteredFolderAsync(_outbox!);
+        if (refusal is not null && await start.FindAsync() is { LastNode: 0, Attached: 0 })
+        {
+            throw new ClusterSetupException(refusal);
+        }
     }
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Waverless.EntityFrameworkCore.Relational;
 using Waverless.Hosting;
 using Waverless.Hosting.Cluster;
 using Waverless.Kv;
@@ -27,6 +28,14 @@ internal sealed class FolderAttachment(StorageDatabase database, string folder, 
             );
         }
     }
+
+    /// <summary>Returns advice if the outbox was used with a data folder. Otherwise null.</summary>
+    public static async Task<string?> FindRegisteredFolderAsync(OutboxDatabase outbox) =>
+        await StoreRegistry.FindAnyAsync(outbox) is ({ } place, var delete)
+            ? $"The database was used with the data folder {place}. To move its jobs and keys to the "
+                + $"database, stop its host, and start this one with --{StorageSettings.Section}:Attach="
+                + $"FOLDER. To discard them, stop all earlier hosts, and run: {delete}"
+            : null;
 
     /// <exception cref="ClusterSetupException">The folder or the database cannot be used.</exception>
     public async Task RunAsync(ClusterRow cluster)

@@ -57,18 +57,25 @@ internal sealed class StorageDatabase : IAsyncDisposable
     /// <summary>Connections for loads, checkpoints and the history.</summary>
     public SessionPool Copies { get; }
 
+    private string? SessionSettings =>
+        _database.Kind switch
+        {
+            // The driver would pause for 150 ms each time that it finds the database locked.
+            DatabaseKind.Sqlite => "PRAGMA read_uncommitted = 0; PRAGMA busy_timeout = 250",
+
+            // With another default of the server, no statement of the node would commit.
+            DatabaseKind.MySql => "SET autocommit = 1",
+            _ => null,
+        };
+
     public async Task<OwnConnection> OpenAsync(CancellationToken ct)
     {
         var own = await _database.OpenAsync(isReadOnly: false, ct);
         try
         {
-            if (IsSqlite)
+            if (SessionSettings is { } sql)
             {
-                // The driver would pause for 150 ms each time that it finds the database locked.
-                var settings = new Statement(
-                    "PRAGMA read_uncommitted = 0; PRAGMA busy_timeout = 250"
-                );
-                await new Session(new(own.Connection, null), Tables, ct).ExecuteAsync(settings);
+                await new Session(new(own.Connection, null), Tables, ct).ExecuteAsync(new(sql));
             }
 
             return own;

@@ -39,9 +39,14 @@ internal sealed class LogRig : IAsyncDisposable
 
     public string SpillPath => Source.Connection["Data Source=".Length..];
 
-    public static async Task<LogRig> CreateAsync(Databases databases, string provider)
+    public static async Task<LogRig> CreateAsync(
+        Databases databases,
+        string provider,
+        string settings = ""
+    )
     {
-        var rig = new LogRig(await databases.CreateAsync(provider));
+        var database = await databases.CreateAsync(provider);
+        var rig = new LogRig(database with { Connection = database.Connection + settings });
         await new ClusterStart(rig.Database, TimeProvider.System).OpenAsync(name: null);
         return rig;
     }

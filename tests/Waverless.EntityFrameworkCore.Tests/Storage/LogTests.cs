@@ -143,6 +143,29 @@ public sealed class LogTests(Databases databases)
     }
 
     [Fact]
+    public async Task Entries_commit_on_a_connection_whose_last_user_has_turned_autocommit_off()
+    {
+        await using var rig = await LogRig.CreateAsync(
+            databases,
+            "mariadb",
+            ";ConnectionReset=false"
+        );
+        await using (var db = rig.Source.Open())
+        {
+            await db.Database.ExecuteSqlRawAsync("SET autocommit = 0", Shop.Ct);
+        }
+
+        // The first commit takes that connection from the pool.
+        var first = new LogRow(1, 1, 0, 0, RowKind.Claim);
+        await rig.Database.Commits.ExecuteAsync(first.ToInsert(rig.Tables, []), Shop.Ct);
+
+        Assert.Equal(
+            first,
+            await rig.Database.Control.ReadAsync(session => LogRows.FindAsync(session, 1), Shop.Ct)
+        );
+    }
+
+    [Fact]
     public async Task An_entry_without_its_last_part_is_ignored()
     {
         await using var rig = await LogRig.CreateAsync(databases, "sqlite");

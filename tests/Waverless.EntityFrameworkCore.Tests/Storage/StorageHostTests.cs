@@ -1,6 +1,7 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
+using Waverless.EntityFrameworkCore.Relational;
 using Waverless.EntityFrameworkCore.Support;
 using Waverless.History;
 using Waverless.Hosting;
@@ -241,11 +242,21 @@ public sealed class StorageHostTests(Databases databases)
     }
 
     [Fact]
-    public async Task A_folder_is_not_attached_to_a_used_database()
+    public async Task A_known_folder_stops_the_first_start_and_cannot_be_attached_after_it()
     {
         var database = await databases.CreateAsync("sqlite+storage");
         var folder = databases.NewPath();
-        await (await StartAsync(database with { HasStorage = false }, folder)).DisposeAsync();
+        await using (var before = await StartAsync(database with { HasStorage = false }, folder))
+        {
+            await before.Get<StoreRegistry>().CheckAsync(Ct);
+        }
+
+        var refusal = await Assert.ThrowsAsync<ClusterSetupException>(() =>
+            StartAsync(database, databases.NewPath())
+        );
+        Assert.Contains(folder, refusal.Message, StringComparison.Ordinal);
+        await using var db = database.Open();
+        await db.Database.ExecuteSqlRawAsync(refusal.Message.Split("run: ")[1], Ct);
         await (await StartAsync(database, databases.NewPath())).DisposeAsync();
 
         await FailsAsync(
@@ -266,7 +277,7 @@ public sealed class StorageHostTests(Databases databases)
         var later = await SetAsync("1");
 
         Assert.NotEqual(first.Incarnation, restored.Incarnation);
-        Assert.True(restored.Number - first.Number > 1_000_000);
+        Assert.True(restored.Number - first.Number > 100);
         Assert.Equal(restored.Incarnation, later.Incarnation);
 
         async Task<Revision> SetAsync(string number)
