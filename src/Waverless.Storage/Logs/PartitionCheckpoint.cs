@@ -76,6 +76,10 @@ internal sealed class PartitionCheckpoint(
     private TaskCompletionSource? _running;
     private TaskCompletionSource? _pause;
 
+    // Runs from a commit until a whole checkpoint is considered, whatever the length of the log.
+    private ITimer? _measurement;
+    private bool _isMeasurementDue;
+
     private string ClosedReason =>
         $"storage: this node no longer uses its copy of {head.Partition}";
 
@@ -127,6 +131,16 @@ internal sealed class PartitionCheckpoint(
         lock (_gate)
         {
             _revision = revision;
+            if (_measurement is null && !_isClosed && _whole?.MeasurementDelay(_bytes) is { } delay)
+            {
+                using var detached = ExecutionContext.SuppressFlow();
+                _measurement = context.Time.CreateTimer(
+                    _ => Measure(openView),
+                    null,
+                    delay,
+                    Timeout.InfiniteTimeSpan
+                );
+            }
         }
 
         StartIfDue(openView);
@@ -174,6 +188,18 @@ internal sealed class PartitionCheckpoint(
         }
     }
 
+    private void Measure(Func<IKeyspaceView> openView)
+    {
+        lock (_gate)
+        {
+            _measurement?.Dispose();
+            _measurement = null;
+            _isMeasurementDue = true;
+        }
+
+        StartIfDue(openView);
+    }
+
     private void StartIfDue(Func<IKeyspaceView> openView)
     {
         DueEntries? due;
@@ -196,6 +222,7 @@ internal sealed class PartitionCheckpoint(
         lock (_gate)
         {
             _isClosed = true;
+            _measurement?.Dispose();
             DropChanged();
             _pause?.TrySetResult();
             EndPurges(ulong.MaxValue, ClosedReason);
@@ -226,7 +253,8 @@ internal sealed class PartitionCheckpoint(
             _isClosed
             || _revision is not { } revision
             || (
-                _bytes < _bytesMax
+                !_isMeasurementDue
+                && _bytes < _bytesMax
                 && _entries < source.CheckpointEntries
                 && !(_purges is [var first, ..] && first.Revision <= revision)
             )
@@ -236,6 +264,12 @@ internal sealed class PartitionCheckpoint(
         }
 
         var due = new DueEntries(revision) { Changed = _changed };
+        if (_isMeasurementDue)
+        {
+            _isMeasurementDue = false;
+            _whole!.Expire();
+        }
+
         _whole?.Add(new(_entries, _bytes));
         _changed = _whole is null ? new ChangedKeys(revision) : null;
         _bytes = 0;

@@ -23,8 +23,25 @@ internal sealed class WholeCheckpoint(PartitionKeys keys, long checkpointBytes)
 
     private long _logBytes;
 
-    // The records are measured each time that the log has doubled.
+    // The records are measured each time that the log has doubled, and after a MeasurementDelay.
     private long _measuredLogBytes;
+
+    /// <summary>
+    /// Returns the time from a commit until the records are measured. Null for small tables.
+    /// </summary>
+    /// <remarks>
+    /// Small commits can delete large records. The delay grows with the cost of the measurement.
+    /// </remarks>
+    /// <param name="uncountedBytes">Size of the entries that <see cref="Add"/> has not received.</param>
+    public TimeSpan? MeasurementDelay(long uncountedBytes) =>
+        (checkpointBytes + _logBytes + uncountedBytes) / PartitionCheckpoint.LogBytesMax
+            is > 0
+                and var portions
+            ? TimeSpan.FromSeconds(10 + portions)
+            : null;
+
+    /// <summary>Makes the next call of <see cref="IsDue"/> measure the records.</summary>
+    public void Expire() => _measuredLogBytes = 0;
 
     /// <summary>Counts the entries that the log has received.</summary>
     public void Add(LogLength entries) =>
