@@ -50,7 +50,9 @@ internal sealed class ContextChanges : IUnsavedChanges
             (transactions.Database as ContextDatabase)?.OnFailed(failed.Exception);
             if (MayBePartial(failed.Exception))
             {
-                database.OnPartialSave();
+                database.OnPartialSave(
+                    isConflict: failed.Exception is DbUpdateConcurrencyException
+                );
             }
 
             EndSave(FindPending(_context), areWritten: false);

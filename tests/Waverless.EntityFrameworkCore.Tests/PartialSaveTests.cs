@@ -37,6 +37,33 @@ public sealed class PartialSaveTests(Databases databases)
     }
 
     [Fact]
+    [ExpectsLog(FunctionRowTests.CommandFailed, FunctionRowTests.SaveFailed)]
+    public async Task A_job_that_continues_after_a_rejected_row_is_not_retried()
+    {
+        var runs = 0;
+        await using var shop = await StartAsync(
+            databases,
+            "sqlite",
+            waverless => waverless.AddFunction("shop/f", SaveTwiceAsync, f => f.OnMessage())
+        );
+        await shop.Db.WriteAsync("first");
+
+        Assert.Contains(Refusal, await shop.RunAsync("f"), StringComparison.Ordinal);
+
+        Assert.Equal(1, runs);
+        await shop.Database.ExpectAsync("first");
+
+        async Task SaveTwiceAsync(string _, ShopDb db)
+        {
+            runs++;
+            db.Database.AutoSavepointsEnabled = false;
+            db.AddRange(new Note("half") { Id = -1 }, new Note("duplicate") { Id = 1 });
+            await Assert.ThrowsAsync<DbUpdateException>(() => db.SaveChangesAsync());
+            db.ChangeTracker.Clear();
+        }
+    }
+
+    [Fact]
     public async Task A_run_at_level_1_1_commits_no_part_of_a_failed_save()
     {
         await using var shop = await StartAsync(

@@ -28,6 +28,7 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
     private List<IUnsavedChanges>? _unsaved;
     private System.Transactions.Transaction? _ambient;
     private volatile string? _rollback;
+    private bool _isSaveRefused;
     private FunctionContext? _context;
 
     public abstract ISharedTransaction? Transaction { get; }
@@ -159,8 +160,12 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
     public void OnRollback(string reason) => _rollback ??= reason;
 
     /// <summary>Keeps the run from committing, unless it returns to an earlier savepoint.</summary>
-    public void OnPartialSave()
+    /// <param name="isConflict">
+    /// Whether another transaction had changed a row, so that a retry can pass.
+    /// </param>
+    public void OnPartialSave(bool isConflict)
     {
+        _isSaveRefused |= !isConflict;
         var savepoints = Savepoints;
         savepoints.OnPartialSave();
         CheckBeforeCommit(() => savepoints.HasPartialSave ? PartialSave : null);
@@ -260,11 +265,13 @@ internal abstract class RunDatabase(IContextCompletion completion) : ITransactio
             await RequestAsync(ct);
             if (WriteCount > 0 || FindUnsaved() is not [] || await HasRowsAsync(ct))
             {
+                // Code that continues after a rejected row would do so in each attempt.
+                var isPermanent = _isSaveRefused && Savepoints.HasPartialSave;
+                var status = isPermanent
+                    ? InvocationStatus.PermissionDenied
+                    : InvocationStatus.Failed;
                 Fail(
-                    new(InvocationStatus.Failed, $"The whole run was rolled back. {reason}")
-                    {
-                        IsRequested = true,
-                    }
+                    new(status, $"The whole run was rolled back. {reason}") { IsRequested = true }
                 );
                 if (!isError)
                 {
