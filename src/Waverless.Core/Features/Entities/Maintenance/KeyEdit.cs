@@ -98,9 +98,15 @@ internal sealed class KeyEdit(AppKvStore store, KvKey key, CancellationToken ct)
             this,
             edit => edit.CommitAsync(value, lifetime, write, other: null)
         );
+
+        // A further read could fail, and the caller would take the write for failed.
+        if (!result.IsCommitted || !DerivedKeys.IsPerPartition(_key.Span))
+        {
+            return result;
+        }
+
         var layout = (await _source.GetLayoutsAsync()).Stored;
-        var count = DerivedKeys.IsPerPartition(_key.Span) ? layout.Count : 1;
-        for (var number = 1; number < count && result.IsCommitted; number++)
+        for (var number = 1; number < layout.Count; number++)
         {
             var other = _source.Open(layout, number);
             if (
