@@ -253,8 +253,7 @@ internal sealed partial class StoreRegistry(
     private string AdviceFor(Row row) =>
         $"The database was used with {row.Place}, but no running host has the latest state of that "
         + "folder. Start its host with UseDbContextOutbox. UseDbContextStorage keeps all new work in the "
-        + "database. "
-        + "If the folder is lost or no longer needed, run: "
+        + "database. If the folder is lost or no longer needed, run: "
         + database.Inbox.Table.Translate("DELETE FROM [] WHERE [Id] = ")
         + $"'{row.Id}';";
 

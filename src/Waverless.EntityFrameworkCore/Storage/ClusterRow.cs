@@ -15,8 +15,7 @@ internal sealed record ClusterRow(string Name, long Token)
 {
     public const string Insert =
         "INSERT INTO [] ([Id], [Name], [Token], [Format], [Version], [LastNode], [Restore], "
-        + "[Attached], [Shards]) "
-        + "VALUES (1, @0, @1, @2, @3, 0, 0, 0, @4)";
+        + "[Attached], [Shards]) VALUES (1, @0, @1, @2, @3, 0, 0, 0, @4)";
     public const string Find =
         "SELECT [Name], [Token], [Format], [Version], [LastNode], [Restore], [Attached], [Shards] FROM [] "
         + "WHERE [Id] = 1";

@@ -31,12 +31,8 @@ internal sealed class ContextCluster(StorageSettings settings, IServiceProvider 
         var address = dataSource.StartsWith("tcp:", StringComparison.OrdinalIgnoreCase)
             ? dataSource[4..].Replace("//", "", StringComparison.Ordinal)
             : dataSource;
-        return
-            address.Split(',', ':', '\\', '/')[0].Trim()
-                is not ("." or "(local)" or "(localdb)")
-                    and var host
-            ? host
-            : "";
+        var host = address.Split(',', ':', '\\', '/')[0].Trim();
+        return host is "." or "(local)" or "(localdb)" ? "" : host;
     }
 
     public override async ValueTask DisposeAsync()
@@ -74,7 +70,7 @@ internal sealed class ContextCluster(StorageSettings settings, IServiceProvider 
         {
             throw new ClusterSetupException(
                 $"The database of '{database.Name}' is in memory. UseDbContextStorage needs a "
-                    + "file. In a test, call AddWaverlessTesting()."
+                    + "file. In a test, call AddWaverlessIntegrationTesting()."
             );
         }
 

@@ -22,9 +22,8 @@ internal sealed class FolderAttachment(StorageDatabase database, string folder, 
         {
             throw new ClusterSetupException(
                 $"The data folder {folder} has jobs and keys that are not in the database. To "
-                    + "move them there, "
-                    + $"start the host once with --{StorageSettings.Section}:Attach=\"{folder}\". To discard "
-                    + "them, delete the folder."
+                    + $"move them there, start the host once with --{StorageSettings.Section}:Attach="
+                    + $"\"{folder}\". To discard them, delete the folder."
             );
         }
     }

@@ -9,8 +9,7 @@ internal sealed class PartitionLoader(StorageDatabase database, LogHead head, IL
 {
     public const string ReadParts =
         "SELECT [Part], [Data] FROM [] WHERE [Partition] = @0 AND [Part] BETWEEN @1 AND @2 AND "
-        + "[Attempt] = @3 "
-        + "ORDER BY [Part]";
+        + "[Attempt] = @3 ORDER BY [Part]";
     public const string ReadEntries =
         "SELECT [Position], [Kind], [Data] FROM [] WHERE [Partition] = @0 AND [Position] BETWEEN @1 AND @2 "
         + "ORDER BY [Position]";

@@ -154,13 +154,12 @@ internal sealed class TableRegistry(StorageDatabase database, OwnNode own, TimeP
             throw new StorageException(
                 StorageError.Unavailable,
                 "A transaction holds the only write lock of SQLite. With several hosts, each "
-                    + "transaction must "
-                    + "end within 2 s."
+                    + "transaction must end within 2 s."
             );
         }
 
         var wasRemoved = FindSelf(nodes).Generation != _self.Generation;
-        if (wasRemoved || cluster.Version < _view.Version)
+        if (wasRemoved || HasLostChange(cluster))
         {
             await AssignAsync(row => row.Release(node => wasRemoved && node == own.Self.Id), ct);
             (cluster, nodes) = await ReadOwnAsync(ct);
@@ -184,6 +183,11 @@ internal sealed class TableRegistry(StorageDatabase database, OwnNode own, TimeP
             MayHaveLostCommits = !isContinuation && !_view.Nodes.IsEmpty,
         };
     }
+
+    /// <summary>Returns whether the version must increase, so that this node accepts the owners.</summary>
+    private bool HasLostChange(ClusterRow cluster) =>
+        cluster.Version < _view.Version
+        || (cluster.Version == _view.Version && !cluster.Shards.SequenceEqual(_view.Shards));
 
     private RegisteredNode FindSelf(List<RegisteredNode> nodes) =>
         nodes.Find(node => node.Id == own.Self.Id)
