@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Sockets;
 
 namespace Waverless.Shared;
 
@@ -37,7 +38,7 @@ internal sealed class MariaDbServer : IDisposable
         var server = new MariaDbServer(settings);
         try
         {
-            server.WaitForSocket();
+            server.WaitUntilReady();
             return server;
         }
         catch
@@ -58,7 +59,7 @@ internal sealed class MariaDbServer : IDisposable
         _process.Dispose();
         File.Delete($"{Folder}/socket");
         _process = Launch();
-        WaitForSocket();
+        WaitUntilReady();
     }
 
     public void Dispose()
@@ -86,10 +87,10 @@ internal sealed class MariaDbServer : IDisposable
             ]
         );
 
-    private void WaitForSocket()
+    private void WaitUntilReady()
     {
         var clock = Stopwatch.StartNew();
-        while (!File.Exists($"{Folder}/socket"))
+        while (!Greets())
         {
             if (_process.WaitForExit(20) || clock.Elapsed > StartTimeout)
             {
@@ -97,6 +98,28 @@ internal sealed class MariaDbServer : IDisposable
                     $"MariaDB did not start: {File.ReadAllText($"{Folder}/log.txt")}"
                 );
             }
+        }
+    }
+
+    /// <summary>
+    /// The socket exists before the server is ready, and a signal at that time hangs the server.
+    /// </summary>
+    private bool Greets()
+    {
+        using var socket = new Socket(
+            AddressFamily.Unix,
+            SocketType.Stream,
+            ProtocolType.Unspecified
+        );
+        socket.ReceiveTimeout = (int)StartTimeout.TotalMilliseconds;
+        try
+        {
+            socket.Connect(new UnixDomainSocketEndPoint($"{Folder}/socket"));
+            return socket.Receive(new byte[1]) == 1;
+        }
+        catch (SocketException)
+        {
+            return false;
         }
     }
 }

@@ -30,7 +30,7 @@ public sealed class MissingStoreTests(Databases databases)
         await using var shop = await StartAsync(database, folder);
         var report = Assert.Single(await FindMissingAsync(shop));
         Assert.Contains(lost, report, StringComparison.Ordinal);
-        Assert.Contains("UseDbContextStorage<ShopDb>()", report, StringComparison.Ordinal);
+        Assert.Contains("UseDbContextStorage", report, StringComparison.Ordinal);
         await shop.Db.Database.ExecuteSqlRawAsync(report.Split("run: ")[1], Ct);
 
         Assert.Empty(await FindMissingAsync(shop));

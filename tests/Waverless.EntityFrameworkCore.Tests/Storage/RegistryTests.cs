@@ -58,8 +58,8 @@ public sealed class RegistryTests(Databases databases)
         Assert.False((await RenewAsync(slow)).MayHaveLostCommits);
     }
 
-    [Fact]
-    public async Task The_version_increases_after_the_database_has_lost_a_change()
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task The_version_increases_after_the_database_has_lost_a_change(bool isReused)
     {
         await using var rig = await LogRig.CreateAsync(databases, "sqlite");
         var (registry, id) = await rig.RegisterAsync();
@@ -67,6 +67,12 @@ public sealed class RegistryTests(Databases databases)
         var before = await RenewAsync(registry);
 
         await rig.ExecuteAsync(new(rig.Tables.Cluster, "UPDATE [] SET [Version] = 1"));
+
+        if (isReused)
+        {
+            var (other, otherId) = await rig.RegisterAsync();
+            await other.AssignAsync([new(0, 1, otherId)], null, Ct);
+        }
 
         Assert.True((await RenewAsync(registry)).Version > before.Version);
     }

@@ -12,7 +12,11 @@ namespace Waverless.EntityFrameworkCore.Support;
 public sealed class Databases : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("wv-ef-").FullName;
-    private readonly Lazy<PostgresServer> _postgres = new(() => PostgresServer.Start("fsync=off"));
+
+    // Each test has its own database, whose pool keeps its idle connections.
+    private readonly Lazy<PostgresServer> _postgres = new(() =>
+        PostgresServer.Start("fsync=off", "max_connections=1000")
+    );
     private readonly Lazy<MariaDbServer> _maria = new(StartMariaDb);
 
     public string NewPath() => Path.Combine(_folder, $"d{Guid.NewGuid():N}");
@@ -61,7 +65,7 @@ public sealed class Databases : IDisposable
 
     internal static MariaDbServer StartMariaDb() =>
         MariaDbServer.Start(
-            "--max-connections=1000",
+            "--max-connections=2000",
             "--table-open-cache=100",
             "--innodb-flush-log-at-trx-commit=2",
             "--innodb-log-file-size=16M"
