@@ -3,12 +3,13 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 using Waverless.Generators.Models;
 using Waverless.Generators.Reading;
 using Waverless.Generators.Reading.Clients;
+using Waverless.Generators.Reading.Jobs;
 using Waverless.Generators.Writing;
 
 namespace Waverless.Generators;
 
 /// <summary>
-/// Generates code that adds the functions of classes with <c>[Functions]</c> to a node.
+/// Generates code that adds the functions of classes with <c>[Functions]</c>, and jobs, to a node.
 /// <c>AddGeneratedFunctions()</c> adds all functions of the assembly, and <c>Add{Class}()</c> adds
 /// those of one class.
 /// </summary>
@@ -24,11 +25,7 @@ public sealed class FunctionGenerator : IIncrementalGenerator
     /// <inheritdoc/>
     public void Initialize(IncrementalGeneratorInitializationContext context)
     {
-        var classes = context.SyntaxProvider.ForAttributeWithMetadataName(
-            Names.Functions,
-            static (node, _) => node is TypeDeclarationSyntax,
-            static (found, _) => ClassReader.Read(found)
-        );
+        var classes = Classes(context);
         var sets = classes
             .Select(static (read, _) => read.Set)
             .Where(static set => set is not null)
@@ -53,8 +50,11 @@ public sealed class FunctionGenerator : IIncrementalGenerator
             }
         );
         context.RegisterSourceOutput(
-            classes.SelectMany(static (read, _) => read.Findings),
-            static (output, finding) => output.ReportDiagnostic(finding.ToDiagnostic())
+            classes
+                .SelectMany(static (read, _) => read.Findings)
+                .Combine(TrimmingGenerator.IsTrimmed(context))
+                .Where(static one => one.Right || one.Left.Descriptor != Rules.JobsNeedJson),
+            static (output, one) => output.ReportDiagnostic(one.Left.ToDiagnostic())
         );
         context.RegisterSourceOutput(
             classes.SelectMany(static (read, _) => read.Declared).Collect(),
@@ -64,6 +64,26 @@ public sealed class FunctionGenerator : IIncrementalGenerator
         {
             RegisterOrphanCheck(context, trigger);
         }
+    }
+
+    private static IncrementalValuesProvider<ClassReadResult> Classes(
+        IncrementalGeneratorInitializationContext context
+    )
+    {
+        var marked = context.SyntaxProvider.ForAttributeWithMetadataName(
+            Names.Functions,
+            static (node, _) => node is TypeDeclarationSyntax,
+            static (found, _) => ClassReader.Read(found)
+        );
+        var services = context.SyntaxProvider.ForAttributeWithMetadataName(
+            Names.Job,
+            static (_, _) => true,
+            static (found, _) => ClassReader.ReadOfJob(found)
+        );
+        return marked
+            .Collect()
+            .Combine(services.Collect())
+            .SelectMany(static (all, _) => all.Left.Concat(all.Right.OfType<ClassReadResult>()));
     }
 
     private static IncrementalValuesProvider<ClientModel> Clients(
@@ -116,6 +136,15 @@ public sealed class FunctionGenerator : IIncrementalGenerator
         }
     }
 
+    // An abstract type with jobs can have [Functions], but no other functions.
+    private static bool IsOrphan(ISymbol method) =>
+        method.Find(Names.Job) is null
+        && (
+            method.ContainingType?.Find(Names.Functions) is null
+            || method.ContainingType is { IsAbstract: true, IsStatic: false } type
+                && JobReader.MethodsOf(type).Any()
+        );
+
     private static void RegisterOrphanCheck(
         IncrementalGeneratorInitializationContext context,
         string trigger
@@ -126,7 +155,7 @@ public sealed class FunctionGenerator : IIncrementalGenerator
                     trigger,
                     static (node, _) => node is MethodDeclarationSyntax,
                     static (found, _) =>
-                        found.TargetSymbol.ContainingType?.Find(Names.Functions) is null
+                        IsOrphan(found.TargetSymbol)
                             ? Finding.At(
                                 Rules.NoClass,
                                 found.TargetSymbol.Locations.FirstOrDefault(),

@@ -348,6 +348,31 @@ internal static class Rules
         "The set of keys of '{0}' is invalid; expected {1}"
     );
 
+    public static readonly DiagnosticDescriptor BadJob = Error(
+        "WVL080",
+        "The method cannot be a job",
+        "The method '{0}' cannot be a job: {1}"
+    );
+
+    public static readonly DiagnosticDescriptor JobsNeedJson = Error(
+        "WVL081",
+        "Jobs need a JSON context",
+        "The jobs of '{0}' have arguments or results, which a trimmed or native program cannot serialize by "
+            + "reflection; add [Functions(\"jobs\", Json = typeof(...))] to '{0}'"
+    );
+
+    public static readonly DiagnosticDescriptor MisplacedJobSetting = Error(
+        "WVL082",
+        "The attribute does not apply to the job",
+        "[{0}] has no effect here, because the job is declared by '{1}'; move the attribute there"
+    );
+
+    public static readonly DiagnosticDescriptor DroppedJob = Warning(
+        "WVL083",
+        "The job is not enqueued",
+        "'{0}' only describes a job; pass the result to IJobs.EnqueueAsync"
+    );
+
     private static DiagnosticDescriptor Error(string id, string title, string message) =>
         new(id, title, message, "Waverless", DiagnosticSeverity.Error, isEnabledByDefault: true);
 

@@ -16,12 +16,8 @@ internal sealed class TrimmingGenerator : IIncrementalGenerator
 
     public void Initialize(IncrementalGeneratorInitializationContext context)
     {
-        var isTrimmed = context.AnalyzerConfigOptionsProvider.Select(
-            static (options, _) =>
-                IsSet(options, "PublishTrimmed") || IsSet(options, "EnableTrimAnalyzer")
-        );
         context.RegisterImplementationSourceOutput(
-            context.CompilationProvider.Combine(isTrimmed),
+            context.CompilationProvider.Combine(IsTrimmed(context)),
             static (output, input) =>
             {
                 if (input.Right && DependenciesOf(input.Left).Distinct().ToList() is [_, ..] all)
@@ -31,6 +27,15 @@ internal sealed class TrimmingGenerator : IIncrementalGenerator
             }
         );
     }
+
+    /// <summary>Provides whether the project is trimmed, or is meant for trimmed programs.</summary>
+    public static IncrementalValueProvider<bool> IsTrimmed(
+        IncrementalGeneratorInitializationContext context
+    ) =>
+        context.AnalyzerConfigOptionsProvider.Select(
+            static (options, _) =>
+                IsSet(options, "PublishTrimmed") || IsSet(options, "EnableTrimAnalyzer")
+        );
 
     public static bool IsSet(AnalyzerConfigOptionsProvider options, string property) =>
         options.GlobalOptions.TryGetValue($"build_property.{property}", out var text)

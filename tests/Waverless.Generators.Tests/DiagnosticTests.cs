@@ -266,6 +266,7 @@ public sealed class DiagnosticTests
             .Concat(UnseenTransactionTests.Rules)
             .Concat(RawEntityReadTests.Rules)
             .Concat(TenantScopeTests.Rules)
+            .Concat(JobTests.Rules)
             .Concat(Cleanup.CleanupFixTests.Rules)
             .Append(Cleanup.ParallelStepTests.Rule)
             .ToHashSet();

@@ -68,6 +68,7 @@ internal sealed class Node : IAsyncDisposable
             _writes.Sweeps,
             ready
         );
+        _node.Catalog.Plugins.Add(new JobPredecessors(Jobs, _writes.Jobs.Records));
         Workflows = new NodeWorkflows(
             _writes.Commits,
             _events.Jobs,

@@ -64,7 +64,7 @@ internal sealed class NodeWrites
             Tenants = parts.Contexts.Tenants is null ? null : new(node.Rules.Lockouts, node.Tasks),
         };
         node.Catalog.Plugins.Add(
-            new JobOwner(Jobs, events.Jobs),
+            new JobOwner(Jobs, events.Jobs, node.Catalog.Plugins),
             IrrevocableCalls.Adapt(new CallOwners(Commits, events.Jobs), settings.Behaviors)
         );
 

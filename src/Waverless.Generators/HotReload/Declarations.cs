@@ -1,5 +1,6 @@
 using Microsoft.CodeAnalysis;
 using Waverless.Generators.Reading;
+using Waverless.Generators.Reading.Jobs;
 
 namespace Waverless.Generators.HotReload;
 
@@ -50,7 +51,10 @@ internal static class Declarations
     private static IEnumerable<ISymbol> MembersOf(INamedTypeSymbol type)
     {
         var hierarchy = HierarchyOf(type);
-        if ((type.Find(Names.Functions) ?? type.Find(Names.Client)) is not null)
+        if (
+            (type.Find(Names.Functions) ?? type.Find(Names.Client)) is not null
+            || JobReader.MethodsOf(type).Any()
+        )
         {
             var marked = hierarchy
                 .SelectMany(one => one.GetMembers())

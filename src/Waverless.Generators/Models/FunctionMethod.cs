@@ -25,7 +25,13 @@ internal sealed record FunctionMethod(
     /// <summary>Input and result of a workflow. Null if the function is not a workflow.</summary>
     public WorkflowModel? Workflow { get; init; }
 
+    /// <summary>The call of a job, and its instance. Null if the method has no <c>[Job]</c>.</summary>
+    public JobModel? Job { get; init; }
+
     /// <summary>Whether the generated handler must be asynchronous.</summary>
     public bool IsAsync =>
-        Response.IsAwaited || Response.HasAwait || Arguments.Any(argument => argument.IsAwaited);
+        Job is not null
+        || Response.IsAwaited
+        || Response.HasAwait
+        || Arguments.Any(argument => argument.IsAwaited);
 }

@@ -27,6 +27,12 @@ internal sealed record FunctionSet(
     public string GeneratedType =>
         Namespace.Length == 0 ? $"global::{GeneratedName}" : $"global::{Namespace}.{GeneratedName}";
 
+    /// <summary>Name of the generated class that creates the calls of jobs.</summary>
+    public string JobsName { get; init; } = "";
+
+    /// <summary>Whether jobs create the class if it is not registered.</summary>
+    public bool IsCreatedForJobs { get; init; }
+
     /// <summary>Calls that configure the app.</summary>
     public EquatableArray<string> AppSettings { get; init; }
 }

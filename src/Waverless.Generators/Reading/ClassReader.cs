@@ -2,24 +2,66 @@ using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
 using Waverless.Apps;
 using Waverless.Generators.Models;
+using Waverless.Generators.Reading.Jobs;
 
 namespace Waverless.Generators.Reading;
 
-/// <summary>Reads a class with the attribute <c>[Functions]</c>.</summary>
+/// <summary>
+/// Reads a type with the attribute <c>[Functions]</c>, or with methods that have <c>[Job]</c>.
+/// </summary>
 internal sealed class ClassReader
 {
     private readonly INamedTypeSymbol _type;
-    private readonly AttributeData _attribute;
+    private readonly AttributeData? _attribute;
+    private readonly List<IMethodSymbol> _jobs;
     private readonly List<Finding> _findings = [];
 
-    private ClassReader(INamedTypeSymbol type, AttributeData attribute)
+    private ClassReader(INamedTypeSymbol type, AttributeData? attribute)
     {
         _type = type;
         _attribute = attribute;
+        _jobs = [.. JobReader.MethodsOf(type)];
     }
+
+    private string JobsName => $"{JobReader.ServiceNameOf(_type)}Jobs";
 
     public static ClassReadResult Read(GeneratorAttributeSyntaxContext found) =>
         new ClassReader((INamedTypeSymbol)found.TargetSymbol, found.Attributes[0]).Read();
+
+    /// <summary>
+    /// Reads the type of a job. Null if another job or <c>[Functions]</c> leads to that type.
+    /// </summary>
+    public static ClassReadResult? ReadOfJob(GeneratorAttributeSyntaxContext found)
+    {
+        var type = found.TargetSymbol.ContainingType;
+        var first = JobReader.MethodsOf(type).FirstOrDefault();
+        if (
+            found.TargetSymbol
+            is not IMethodSymbol
+            {
+                MethodKind: not (MethodKind.LocalFunction or MethodKind.AnonymousFunction)
+            }
+        )
+        {
+            var location = found.TargetSymbol.Locations.FirstOrDefault();
+            var finding = Finding.At(
+                Rules.BadJob,
+                location,
+                found.TargetSymbol.Name,
+                "expected an ordinary method"
+            );
+            return new(null, new([]), new([finding]));
+        }
+
+        var method = (IMethodSymbol)found.TargetSymbol;
+        var isFirst = SymbolEqualityComparer.Default.Equals(
+            first,
+            method.PartialDefinitionPart ?? method
+        );
+        return isFirst && type.Find(Names.Functions) is null
+            ? new ClassReader(type, null).Read()
+            : null;
+    }
 
     private ClassReadResult Read()
     {
@@ -29,7 +71,9 @@ internal sealed class ClassReader
             return CreateResult(null, []);
         }
 
-        var app = _attribute.ConstructorArguments.FirstOrDefault().Value as string ?? "";
+        var app = _attribute is null
+            ? JobReader.DefaultApp
+            : _attribute.ConstructorArguments.FirstOrDefault().Value as string ?? "";
         if (NameRules.RefuseApp(app) is { } refusal)
         {
             Report(Rules.BadName, app, refusal);
@@ -37,22 +81,28 @@ internal sealed class ClassReader
         }
 
         var json = JsonTypes.Of(JsonContext());
-        var constructor = _type.IsStatic ? null : ConstructorReader.Read(_type, _findings);
+        var hasFunctions = _attribute is not null && (_type.IsStatic || !_type.IsAbstract);
+        var constructor =
+            hasFunctions && !_type.IsStatic ? ConstructorReader.Read(_type, _findings) : null;
+        var needs = constructor?.RequiredServices ?? [];
         var functions = new List<FunctionMethod>();
         var declared = new List<DeclaredAddress>();
         foreach (var method in _type.GetMembers().OfType<IMethodSymbol>())
         {
-            var reader = new MethodReader(method, app, json, _findings);
-            // Without a valid constructor, only static methods can be functions.
-            if (
-                reader.Read(constructor?.RequiredServices ?? []) is { } function
-                && (function.IsStatic || constructor is not null)
-            )
+            var function = _jobs.Contains(method)
+                ? new JobReader(method, app, json.OrReflection(), _findings).Read(needs)
+                : ReadFunction(method);
+            if (function is not null)
             {
                 functions.Add(function);
                 var place = LocationData.Of(method.Locations.FirstOrDefault());
                 declared.Add(new DeclaredAddress(function.Address, place));
             }
+        }
+
+        if (json.Context is null && json.Used.Count > 0)
+        {
+            Report(Rules.JobsNeedJson, _type.Name);
         }
 
         var set = new FunctionSet(
@@ -67,9 +117,22 @@ internal sealed class ClassReader
             new EquatableArray<FunctionMethod>([.. functions])
         )
         {
-            AppSettings = new([.. AppSettingsReader.Read(_type, _attribute, app)]),
+            AppSettings = new(
+                _attribute is null ? [] : [.. AppSettingsReader.Read(_type, _attribute, app)]
+            ),
+            JobsName = JobsName,
+            IsCreatedForJobs =
+                _attribute is null && !_type.IsAbstract && _jobs.Exists(one => !one.IsStatic),
         };
         return CreateResult(set, declared);
+
+        // Without a valid constructor, only static methods can be functions.
+        FunctionMethod? ReadFunction(IMethodSymbol method) =>
+            hasFunctions
+            && new MethodReader(method, app, json, _findings).Read(needs) is { } function
+            && (function.IsStatic || constructor is not null)
+                ? function
+                : null;
     }
 
     private ClassReadResult CreateResult(FunctionSet? set, List<DeclaredAddress> declared) =>
@@ -87,10 +150,35 @@ internal sealed class ClassReader
                 || type.DeclaredAccessibility
                     is not (Accessibility.Public or Accessibility.Internal)
             );
-        return isHidden ? "it must be public or internal"
-            : NestingChain(_type).Any(type => type.IsGenericType) ? "it must not be generic"
-            : _type.IsAbstract && !_type.IsStatic ? "it must not be abstract"
+        if (isHidden)
+        {
+            return "it must be public or internal";
+        }
+
+        if (NestingChain(_type).Any(type => type.IsGenericType))
+        {
+            return "it must not be generic";
+        }
+
+        if (_jobs.Count == 0)
+        {
+            return _type.IsAbstract && !_type.IsStatic ? "it must not be abstract" : null;
+        }
+
+        if (_type.IsValueType)
+        {
+            return "it must be a class or an interface";
+        }
+
+        return _type.ContainingNamespace.GetTypeMembers(JobsName, 0).Any(IsOwn)
+            ? $"the calls of its jobs need a class '{JobsName}', which exists; rename one of the types"
             : null;
+
+        bool IsOwn(INamedTypeSymbol other) =>
+            SymbolEqualityComparer.Default.Equals(
+                other.ContainingAssembly,
+                _type.ContainingAssembly
+            );
     }
 
     /// <summary>
@@ -108,7 +196,7 @@ internal sealed class ClassReader
 
     private INamedTypeSymbol? JsonContext()
     {
-        if (ContextOf(_attribute) is not { } type)
+        if (_attribute is null || ContextOf(_attribute) is not { } type)
         {
             return null;
         }
@@ -123,7 +211,13 @@ internal sealed class ClassReader
     }
 
     private void Report(DiagnosticDescriptor rule, params string[] arguments) =>
-        _findings.Add(Finding.At(rule, Names.LocationOf(_attribute, _type), arguments));
+        _findings.Add(
+            Finding.At(
+                rule,
+                Names.LocationOf(_attribute ?? _jobs[0].Find(Names.Job)!, _type),
+                arguments
+            )
+        );
 
     /// <summary>Returns the containing classes and the class itself, the outermost first.</summary>
     private static ImmutableStack<INamedTypeSymbol> NestingChain(INamedTypeSymbol type)

@@ -5,10 +5,10 @@ namespace Waverless.Generators.Reading;
 /// <summary>Tracks which types a JSON context contains and which of them are used.</summary>
 internal sealed class JsonTypes
 {
-    private readonly HashSet<string> _known;
-    private readonly List<string> _used = [];
+    private readonly HashSet<string>? _known;
+    private List<string> _used = [];
 
-    private JsonTypes(string? context, HashSet<string> known)
+    private JsonTypes(string? context, HashSet<string>? known)
     {
         Context = context;
         _known = known;
@@ -54,8 +54,13 @@ internal sealed class JsonTypes
         return false;
     }
 
+    /// <summary>
+    /// Returns these types, or without a context all types, whose metadata is then reflected.
+    /// </summary>
+    public JsonTypes OrReflection() => Context is null ? new(null, null) { _used = _used } : this;
+
     /// <summary>Returns whether the JSON context contains a type.</summary>
-    public bool Contains(ITypeSymbol type) => _known.Contains(Names.Of(type));
+    public bool Contains(ITypeSymbol type) => _known?.Contains(Names.Of(type)) ?? true;
 
     /// <summary>Returns an expression for the metadata of a type.</summary>
     public string Metadata(ITypeSymbol type)

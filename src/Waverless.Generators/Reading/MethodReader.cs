@@ -18,6 +18,11 @@ internal sealed class MethodReader(
     /// <returns>Null if the method is not a function or is invalid.</returns>
     public FunctionMethod? Read(IReadOnlyList<string> needs)
     {
+        if (method.Find(Names.Job) is not null)
+        {
+            return null;
+        }
+
         if (!Names.TriggerAttributes.Any(name => method.Find(name) is not null))
         {
             // A method with only these attributes can be a step or a delegate.
@@ -33,7 +38,7 @@ internal sealed class MethodReader(
             return null;
         }
 
-        if (ValidateMethod() is { } reason)
+        if (Validate(method) is { } reason)
         {
             Report(Rules.BadMethod, method.Name, reason);
             return null;
@@ -147,7 +152,8 @@ internal sealed class MethodReader(
             ) + $".DeclaredBy({LookupOf(method)})";
     }
 
-    private static string LookupOf(IMethodSymbol method)
+    /// <summary>Returns an expression that finds a method by reflection.</summary>
+    public static string LookupOf(IMethodSymbol method)
     {
         const string Flags = "global::System.Reflection.BindingFlags";
         var types = method.Parameters.Select(one =>
@@ -160,7 +166,8 @@ internal sealed class MethodReader(
             + $"null, new global::System.Type[] {{ {string.Join(", ", types)} }}, null)";
     }
 
-    private string? ValidateMethod()
+    /// <summary>Returns why generated code cannot call a method. Null if it can.</summary>
+    public static string? Validate(IMethodSymbol method)
     {
         var isAsyncVoid = method is { IsAsync: true, ReturnsVoid: true };
         return method.DeclaredAccessibility

@@ -39,8 +39,11 @@ internal static class Names
     public const string ActivatorConstructor =
         "Microsoft.Extensions.DependencyInjection.ActivatorUtilitiesConstructorAttribute";
 
+    public const string Job = "Waverless.Jobs.Methods.JobAttribute";
     public const string Client = "Waverless.Functions.FunctionClientAttribute";
 
+    public const string JobCall = "global::Waverless.Jobs.Methods.JobCall";
+    public const string JobBinding = "global::Waverless.Jobs.Methods.JobBinding";
     public const string Context = "global::Waverless.Runtime.FunctionContext";
     public const string WorkflowContext = "global::Waverless.Workflows.WorkflowContext";
     public const string WorkflowCalls = "global::Waverless.Workflows.WorkflowCalls";

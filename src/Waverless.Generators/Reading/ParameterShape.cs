@@ -47,21 +47,38 @@ internal static class ParameterShape
             : null;
 
     /// <summary>Returns an expression for the value of an omitted argument.</summary>
-    public static string DefaultValueOf(Parameter parameter)
+    public static string DefaultValueOf(Parameter parameter) => ValueOf(parameter, parameter.Type);
+
+    /// <summary>
+    /// Returns the default value of a parameter as a constant, which a declaration requires.
+    /// </summary>
+    public static string ConstantOf(Parameter parameter) =>
+        parameter.ExplicitDefaultValue is null
+            ? "default"
+            : ValueOf(parameter, Underlying(parameter.Type) ?? parameter.Type);
+
+    private static string ValueOf(Parameter parameter, ITypeSymbol target)
     {
-        var type = Names.Of(parameter.Type);
+        var type = Names.Of(target);
         if (parameter is not { HasExplicitDefaultValue: true, ExplicitDefaultValue: { } value })
         {
             return $"default({type})";
         }
 
-        var literal = SymbolDisplay.FormatPrimitive(
-            value,
-            quoteStrings: true,
-            useHexadecimalNumbers: false
-        );
+        var literal = value switch
+        {
+            double.NaN or float.NaN => "double.NaN",
+            double.PositiveInfinity or float.PositiveInfinity => "double.PositiveInfinity",
+            double.NegativeInfinity or float.NegativeInfinity => "double.NegativeInfinity",
+            _ => SymbolDisplay.FormatPrimitive(
+                value,
+                quoteStrings: true,
+                useHexadecimalNumbers: false
+            ),
+        };
+
         // The parentheses are necessary: otherwise, a cast of a negative number would be a
         // subtraction.
-        return $"({type})({literal})";
+        return $"({type})({literal}{(value is decimal ? "m" : "")})";
     }
 }

@@ -113,7 +113,7 @@ internal sealed class ReturnValueReader(IMethodSymbol method, JsonTypes json)
             "byte[]" or Names.Memory => $"{ResponseExtensions}.AnswerBytes(context, answer)",
             Names.Result => $"{ResponseExtensions}.Answer(context, answer)",
             Names.Response => $"{ResponseExtensions}.Answer(context, answer, {JsonContext})",
-            _ when json.Contains(type) =>
+            _ when json.Contains(type) && (json.Context is not null || !IsUnserializable(type)) =>
                 $"{ResponseExtensions}.AnswerJson(context, answer, {json.Metadata(type)})",
             _ => null,
         };

@@ -128,9 +128,10 @@ internal sealed class SensitiveMembers
         var attributes = parameter.GetAttributes().Select(one => one.AttributeClass?.Name).ToList();
         var isGroup = attributes.Contains("AsParametersAttribute");
         var isNamed =
-            !isGroup
-            && !attributes.Contains("FromFormAttribute")
-            && request.Contains(Parameter.Of(parameter));
+            parameter.ContainingSymbol.Find(Names.Job) is not null
+            || !isGroup
+                && !attributes.Contains("FromFormAttribute")
+                && request.Contains(Parameter.Of(parameter));
         var isMarked = IsMarkedOrInherits(parameter);
         if (isMarked)
         {

@@ -24,7 +24,9 @@ internal static class SettingsReader
                 .ToList()
             where attributes.Count > 0
             let kind = source is ITypeSymbol ? "Class"
-            : source.ContainingType.TypeKind == TypeKind.Interface ? "Interface"
+            : source.ContainingType.TypeKind == TypeKind.Interface
+            && !SymbolEqualityComparer.Default.Equals(source, method)
+                ? "Interface"
             : "Method"
             select $".DeclaresAttributes(global::System.AttributeTargets.{kind}, "
                 + $"{string.Join(", ", attributes)})";

@@ -8,6 +8,7 @@ internal static class MethodWriter
 {
     public const string Middleware = "global::Waverless.Runtime.Middleware.MiddlewareBinding";
 
+    private const string Arguments = "global::Waverless.Jobs.Methods.JobArguments";
     private const string Result = "global::Waverless.Invocations.InvocationResult";
     private const string Context = "global::Waverless.Runtime.FunctionContext context";
     private const string Task = $"global::System.Threading.Tasks.ValueTask<{Result}>";
@@ -30,6 +31,14 @@ internal static class MethodWriter
         var kind = function.IsAsync ? "static async" : "static";
         var name = NameOf(function);
         code.Open($"private {kind} {Task} {name}({Context})");
+        if (function.Job is { } job)
+        {
+            var stored = string.Concat(
+                job.Parameters.Select(one => $", {Names.Literal(one.Name)}")
+            );
+            code.Line($"var stored = await {Arguments}.ReadAsync(context{stored});");
+        }
+
         var arguments = function
             .Arguments.Select((argument, i) => (argument, Local: $"argument{i}"))
             .ToList();
@@ -114,6 +123,11 @@ internal static class MethodWriter
         if (function.IsStatic)
         {
             return set.Type;
+        }
+
+        if (function.Job is { } job)
+        {
+            return job.Instance!;
         }
 
         code.Line(

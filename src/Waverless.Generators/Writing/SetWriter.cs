@@ -49,6 +49,7 @@ internal static class SetWriter
         }
 
         code.Close();
+        JobsWriter.Write(code, set);
         if (set.Namespace.Length > 0)
         {
             code.Close();
@@ -59,14 +60,18 @@ internal static class SetWriter
 
     private static void WriteJson(CodeText code, FunctionSet set)
     {
+        var source = set.JsonContext is null
+            ? "global::System.Text.Json.JsonSerializerOptions.Web"
+            : $"{set.JsonContext}.Default";
+
+        // The calls of jobs use the metadata too.
+        var access = set.Functions.Any(one => one.Job is not null) ? "internal" : "private";
         foreach (var type in set.JsonTypes)
         {
             var name = JsonTypes.PropertyOf(type);
             code.Line($"private static {Metadata}<{type}>? _{name};")
-                .Line($"private static {Metadata}<{type}> {name} => _{name} ??=")
-                .Line(
-                    $"    ({Metadata}<{type}>?){set.JsonContext}.Default.GetTypeInfo(typeof({type}))"
-                )
+                .Line($"{access} static {Metadata}<{type}> {name} => _{name} ??=")
+                .Line($"    ({Metadata}<{type}>?){source}.GetTypeInfo(typeof({type}))")
                 .Line(
                     "    ?? throw new global::System.InvalidOperationException(\"The JSON context "
                         + "does not contain the type.\");"
@@ -84,15 +89,17 @@ internal static class SetWriter
             WriteService(code, set, [.. arguments]);
         }
 
+        JobsWriter.WriteServices(code, set);
         foreach (var function in set.Functions)
         {
+            var builder = function.Job is null ? "f" : $"{Names.JobBinding}.Declare(f)";
             var settings = string.Concat(function.Settings);
             settings += set.JsonContext is null
                 ? ""
                 : $".UsesJson(static () => {set.JsonContext}.Default.Options)";
             var canDefer = function.Workflow is null ? "true" : "false";
             var configure =
-                $"static f => {MethodWriter.Middleware}.Declare(f{settings}, "
+                $"static f => {MethodWriter.Middleware}.Declare({builder}{settings}, "
                 + $"static () => {function.Lookup}, {canDefer})";
             var (add, handler) = RegistrationOf(function, MethodWriter.NameOf(function));
             code.Line($"global::Microsoft.Extensions.DependencyInjection.{add}(")

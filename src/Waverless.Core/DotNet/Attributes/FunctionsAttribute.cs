@@ -8,10 +8,11 @@ namespace Waverless.Functions;
 /// <remarks>
 /// For each invocation, an instance of the class is created and disposed by the invocation's
 /// service scope. The constructor can have services as parameters. Static classes are also
-/// supported.
+/// supported. On a class or interface with <c>[Job]</c> methods, the attribute sets their app and JSON
+/// context.
 /// </remarks>
 /// <param name="app">Name of the app that the functions belong to.</param>
-[AttributeUsage(AttributeTargets.Class, Inherited = false)]
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Interface, Inherited = false)]
 public sealed class FunctionsAttribute(string app) : Attribute
 {
     /// <summary>Name of the app that the functions belong to.</summary>

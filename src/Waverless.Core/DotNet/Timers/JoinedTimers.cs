@@ -2,6 +2,7 @@ using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Flow;
 using Waverless.Invocations;
+using Waverless.Jobs.Methods;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Sql;
@@ -59,6 +60,22 @@ internal sealed class JoinedTimers(Func<string> app, INodeSource node, IWorkOutb
         Joins(out var run, isSend: false)
             ? ChangeAsync(run, new KvBatch().DeleteTimer(name), partition)
             : Timers.DeleteAsync(name, partition, ct).Under(Commits.Behaviors);
+
+    public ValueTask<CommitResult> FireNowAsync(
+        string name,
+        int partition = 0,
+        CancellationToken ct = default
+    )
+    {
+        RefuseIfJoined("fire a timer");
+        return Timers.FireNowAsync(name, partition, ct).Under(Commits.Behaviors);
+    }
+
+    public ValueTask<TimerJob?> GetLastJobAsync(
+        string name,
+        int partition = 0,
+        CancellationToken ct = default
+    ) => Timers.GetLastJobAsync(name, partition, ct);
 
     public async ValueTask<TimerState?> GetAsync(
         string name,

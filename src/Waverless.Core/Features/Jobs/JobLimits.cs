@@ -37,6 +37,9 @@ internal static class JobLimits
     /// </summary>
     public static readonly TimeSpan ArrivalTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>Maximum time between two checks whether the predecessor of a job has ended.</summary>
+    public static readonly TimeSpan PredecessorDelayMax = TimeSpan.FromSeconds(15);
+
     public static string Truncate(string text) =>
         text.Length <= TextCharsMax ? text : text[..TextCharsMax];
 }

@@ -62,6 +62,7 @@ internal static class JobMessage
         JobOptions options
     )
     {
+        options = JobPredecessors.Mark(id, options);
         var message = Message.Create(function, payload, options.ToMessage());
         var target = message.Resolve(id.Home.App);
         return target.App == id.Home.App

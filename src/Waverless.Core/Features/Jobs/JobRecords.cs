@@ -172,7 +172,10 @@ internal sealed class JobRecords(
             tag,
             Describe(home, function, record, tag) with
             {
-                State = JobState.Retrying,
+                State =
+                    record.Attempt == 0 && JobPredecessors.Of(record, tag) is not null
+                        ? JobState.Waiting
+                        : JobState.Retrying,
                 DueAt = Time(dueMs),
             }
         );

@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.Text;
 using Waverless.Apps;
 using Waverless.Concurrency;
 using Waverless.Flow;
@@ -10,7 +8,7 @@ using Waverless.Tenancy;
 namespace Waverless.Timers;
 
 /// <summary>Gives host code access to the timers of an app.</summary>
-internal sealed class AppTimers(
+internal sealed partial class AppTimers(
     string app,
     CommitPipeline commits,
     NodeReadiness ready,
@@ -208,58 +206,6 @@ internal sealed class AppTimers(
                 return found;
             }
         }
-    }
-
-    /// <summary>
-    /// Fires a timer now, without changing its schedule. Returns null if the function has no such timer.
-    /// </summary>
-    /// <param name="function">Name of the function that the timer runs.</param>
-    /// <param name="name">
-    /// Name of the timer, as <c>KEY/NAME</c> if it has a partition key. Null for the declared timer.
-    /// </param>
-    /// <param name="partition">Number of the timer's partition.</param>
-    /// <param name="ct">Cancels the operation.</param>
-    public async ValueTask<CommitResult?> FireAsync(
-        string function,
-        string? name,
-        int partition,
-        CancellationToken ct
-    )
-    {
-        if (Encoding.UTF8.GetByteCount(name ?? function) > 2 * TimerLimits.NameBytesMax)
-        {
-            return null;
-        }
-
-        await commits.OpenAsync(ready, app, ct);
-        var (home, into) = (Locate(partition).Home, new ArrayBufferWriter<byte>());
-        var key = TimerKeys.TimerOf(name ?? function, isDeclared: name is null);
-        await commits.Engine.GetAsync(home, new KvKey(key), ReadOptions.System, into, ct);
-        if (
-            into.WrittenCount == 0
-            && Layout is { IsKeyed: true } layout
-            && name?.Split('/', 2) is [var scope, var rest]
-        )
-        {
-            (home, key) = (
-                layout.IdOfValue(scope),
-                TimerKeys.TimerOf(rest, PartitionKeyText.Normalize(scope))
-            );
-            await commits.Engine.GetAsync(home, new KvKey(key), ReadOptions.System, into, ct);
-        }
-
-        if (
-            TimerRecord.Decode(into.WrittenSpan) is not { } timer
-            || timer.Function != function
-            || (AmbientTenant.Current.Key is { } tenant && timer.PartitionKey != tenant)
-        )
-        {
-            return null;
-        }
-
-        var (commit, nowMs) = (new Commit(), commits.NowMs);
-        FiringCommit.AddEvent(commit, commits, home, key, timer, nowMs, missed: 0, nowMs);
-        return await commits.CommitAsync(app, home, commit, default, ct);
     }
 
     // Until an app has been repartitioned, the timers of all keys have the same prefix.

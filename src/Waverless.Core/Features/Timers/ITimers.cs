@@ -1,3 +1,4 @@
+using Waverless.Jobs.Methods;
 using Waverless.Kv;
 
 namespace Waverless.Timers;
@@ -74,6 +75,35 @@ public interface ITimers
         int partition = 0,
         CancellationToken ct = default
     );
+
+    /// <summary>
+    /// Fires a timer now, and leaves its schedule as it is. Rejected if the timer does not exist.
+    /// </summary>
+    /// <param name="name">The name of the timer. A declared timer has the name of its function.</param>
+    /// <param name="partition">The partition of the timer. Default 0.</param>
+    /// <param name="ct">Cancels the wait for the commit to start.</param>
+    ValueTask<CommitResult> FireNowAsync(
+        string name,
+        int partition = 0,
+        CancellationToken ct = default
+    ) => throw new NotSupportedException($"{GetType().Name} does not implement FireNowAsync.");
+
+    /// <summary>
+    /// Returns the last job that a repeating timer has enqueued. Null if the timer does not exist, or has not
+    /// fired for 400 days.
+    /// </summary>
+    /// <param name="name">The name of the timer. A declared timer has the name of its function.</param>
+    /// <param name="partition">The partition of the timer. Default 0.</param>
+    /// <param name="ct">Cancels the operation.</param>
+    /// <exception cref="NotSupportedException">
+    /// The timer's function is not a method with <c>[Job]</c>.
+    /// </exception>
+    /// <exception cref="StorageException">The store is closed or has failed.</exception>
+    ValueTask<TimerJob?> GetLastJobAsync(
+        string name,
+        int partition = 0,
+        CancellationToken ct = default
+    ) => throw new NotSupportedException($"{GetType().Name} does not implement GetLastJobAsync.");
 
     /// <summary>Returns a copy of this service that joins no transaction and commits at once.</summary>
     /// <remarks>Its changes remain if the calling function fails, and repeat if it runs again.</remarks>

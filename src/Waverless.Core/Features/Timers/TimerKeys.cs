@@ -53,8 +53,8 @@ internal static class TimerKeys
     /// </summary>
     public static byte[] AlarmOf(ReadOnlySpan<byte> timer) => [.. Alarm, .. timer[Timer.Length..]];
 
-    /// <summary>Returns the key that stores the id of the last workflow that a timer has started.</summary>
-    public static byte[] WorkflowOf(ReadOnlySpan<byte> timer) =>
+    /// <summary>Returns the key that stores the id of a timer's last workflow or job.</summary>
+    public static byte[] StartedBy(ReadOnlySpan<byte> timer) =>
         [.. "workflow-started/"u8, .. timer];
 
     /// <summary>

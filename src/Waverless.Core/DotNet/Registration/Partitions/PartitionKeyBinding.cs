@@ -172,7 +172,15 @@ internal sealed class PartitionKeyBinding(FunctionDeclaration function, HostJson
             yield return new(KeyInputPart.Header, name, header);
         }
 
-        if (TypeOf(RequestPart.Query, name) is { } query)
+        if (function.Manifest.Traits.IsJob && TypeOf(RequestPart.Query, name) is { } argument)
+        {
+            // The parameters of a job are the members of its payload.
+            yield return PartitionKeyPlace.OfMember(name) with
+            {
+                Type = argument,
+            };
+        }
+        else if (TypeOf(RequestPart.Query, name) is { } query)
         {
             yield return new(KeyInputPart.Query, name, query);
         }

@@ -6,7 +6,9 @@ using Waverless.Kv;
 namespace Waverless.Jobs;
 
 /// <summary>Changes the status of a job together with its event.</summary>
-internal sealed class JobOwner(JobRuns runs, JobRecords records) : IOutcomeOwner, IArrivalRule
+internal sealed class JobOwner(JobRuns runs, JobRecords records, Plugins plugins)
+    : IOutcomeOwner,
+        IArrivalRule
 {
     public bool WatchesAttempts => true;
 
@@ -55,6 +57,16 @@ internal sealed class JobOwner(JobRuns runs, JobRecords records) : IOutcomeOwner
     )
     {
         pending.JobRun?.Dispose();
+        if (
+            JobPredecessors.Of(pending.Record, pending.Job!) is { } predecessor
+            && await plugins.Find<JobPredecessors>()!.CheckAsync(pending.Record, predecessor)
+                is { } refusal
+        )
+        {
+            pending.Run = null;
+            return refusal;
+        }
+
         pending.Run = await runs.BeginAsync(lane, pending, pending.Job!);
         return pending.Run.IsCancelled
             ? InvocationResult.Fail(

@@ -113,7 +113,7 @@ internal sealed class TimerReplacement(IStorageEngine engine, EventQueues queues
     /// <summary>Lets the id of a timer's last workflow expire only while the timer is deleted.</summary>
     private async ValueTask KeepWorkflowAsync(PartitionId partition, Commit commit, Change change)
     {
-        var key = TimerKeys.WorkflowOf(change.Key);
+        var key = TimerKeys.StartedBy(change.Key);
         if (
             await new RecordReader(engine, partition).ReadEntryAsync(key) is
             (_, var id, var number, _)

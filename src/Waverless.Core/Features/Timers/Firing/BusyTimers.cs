@@ -1,5 +1,6 @@
 using System.Text;
 using Waverless.Events;
+using Waverless.Jobs;
 using Waverless.Kv;
 
 namespace Waverless.Timers;
@@ -8,7 +9,7 @@ namespace Waverless.Timers;
 /// <remarks>After a restart or a move, <see cref="TimerSetup"/> sets their alarms again.</remarks>
 internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
 {
-    /// <summary>Interval of the checks for workflows on other nodes, and after failures.</summary>
+    /// <summary>Interval of the checks for workflows and jobs on other nodes, and after failures.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>Interval of the checks for events on other nodes.</summary>
@@ -31,6 +32,18 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
         var catalog = parts.Catalog.Current;
         var home = TimerChange.PlaceOf(catalog, partition, timer).Home;
         catalog.TryFind(partition.App, timer.Function, out var function);
+        if (
+            TimerJobs.AppliesTo(function, key)
+            && await TimerJobs.IsBusyAsync(
+                new(parts.Engine, partition),
+                new(parts.Engine, home),
+                key
+            )
+        )
+        {
+            return new KvKey(key);
+        }
+
         foreach (
             var name in function?.Manifest.FormerNames.Add(function.Manifest.Name)
                 ?? [timer.Function]
@@ -58,7 +71,7 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
             if (
                 function is { Manifest.IsWorkflow: true }
                 && await new RecordReader(parts.Engine, home).ReadEntryAsync(
-                    TimerKeys.WorkflowOf(own.Span)
+                    TimerKeys.StartedBy(own.Span)
                 )
                     is { Value: var id }
                 && await parts
@@ -85,6 +98,7 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
             _checks is not null
             && (
                 pending.Record.Kind == EventKind.Timer
+                || pending.Job is not null
                 || EventHeaders.Has(pending.Record.Key.Span, EventTraits.Addressed)
             )
         )

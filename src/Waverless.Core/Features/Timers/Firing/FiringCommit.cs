@@ -43,6 +43,28 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
     )
     {
         var (home, partitionKey) = TimerChange.PlaceOf(commits.Catalog, from, timer);
+        var record = new EventRecord
+        {
+            Kind = EventKind.Timer,
+            Key = TimerFiring.Encode(TimerKeys.NameOf(key), momentMs, missed),
+            Payload = timer.Payload,
+            OrderingKey = timer.When.MayOverlap
+                ? commits.Catalog.Plugins.Find<ITimerRuns>()!.OverlapKeyOf(key, momentMs)
+                : key,
+            Cascade = new CascadeRef(0, 0, 0, 1),
+            CreatedMs = nowMs,
+            PartitionKey = partitionKey,
+            Context = timer.Context.For(partitionKey),
+        };
+        if (
+            commits.Catalog.TryFind(from.App, timer.Function, out var function)
+            && TimerJobs.AppliesTo(function, key)
+        )
+        {
+            var repeats = timer.When.At is null;
+            record = TimerJobs.Add(commit, function, (from, key, repeats), home, record);
+        }
+
         commit.AddEvent(
             EventCondition.Always,
             default,
@@ -51,19 +73,7 @@ internal sealed class FiringCommit(DeadlineParts parts, PartitionId partition)
             EventState.Ready,
             dueMs: 0,
             timer.Context.Priority,
-            new EventRecord
-            {
-                Kind = EventKind.Timer,
-                Key = TimerFiring.Encode(TimerKeys.NameOf(key), momentMs, missed),
-                Payload = timer.Payload,
-                OrderingKey = timer.When.MayOverlap
-                    ? commits.Catalog.Plugins.Find<ITimerRuns>()!.OverlapKeyOf(key, momentMs)
-                    : key,
-                Cascade = new CascadeRef(0, 0, 0, 1),
-                CreatedMs = nowMs,
-                PartitionKey = partitionKey,
-                Context = timer.Context.For(partitionKey),
-            }
+            record
         );
     }
 

@@ -50,7 +50,7 @@ internal static class TimerKinds
         {
             commit.Delete(key, KeyArea.System);
             commit.Delete(TimerKeys.AlarmOf(key), KeyArea.System);
-            commit.Delete(TimerKeys.WorkflowOf(key), KeyArea.System);
+            commit.Delete(TimerKeys.StartedBy(key), KeyArea.System);
             return true;
         }
 
@@ -106,7 +106,7 @@ internal static class TimerKinds
     }
 
     private sealed class StartedKind()
-        : RecordKind(new(TimerKeys.WorkflowOf([])), RecordExport.Unordered, null),
+        : RecordKind(new(TimerKeys.StartedBy([])), RecordExport.Unordered, null),
             IMovableKind
     {
         public override RecordClaim ClaimOf(RecordOwner owner, KvEntry record) =>
@@ -127,7 +127,7 @@ internal static class TimerKinds
             )
             {
                 name = TimerPlacement.Of(placement.App, to, at, name, timer.Value.Span).Key;
-                entry = id with { Key = new KvKey(TimerKeys.WorkflowOf(name)) };
+                entry = id with { Key = new KvKey(TimerKeys.StartedBy(name)) };
             }
 
             var scope = TimerKeys.ScopeOf(name);

@@ -319,7 +319,7 @@ internal static class WorkflowFunction
         )
         {
             batch.Commit.Put(
-                TimerKeys.WorkflowOf(timer.Span),
+                TimerKeys.StartedBy(timer.Span),
                 System.Text.Encoding.UTF8.GetBytes(id),
                 KeyArea.System
             );

@@ -21,6 +21,9 @@ internal readonly record struct FunctionTraits
     /// <summary>Whether work that a key trigger has started stores the data key as its input.</summary>
     public bool StoresTriggerKey { get; init; }
 
+    /// <summary>Whether the function is a job's method, to which other such functions may send.</summary>
+    public bool IsJob { get; init; }
+
     /// <summary>Whether the function is host code, which declares nothing and handles its failures.</summary>
     public bool IsHostCode { get; init; }
 }

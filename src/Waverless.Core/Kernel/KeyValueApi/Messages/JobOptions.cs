@@ -42,6 +42,13 @@ public sealed record JobOptions
     public string? OnFailure { get; init; }
 
     /// <summary>
+    /// Id of an existing job that must succeed before this job runs. If that job fails or is cancelled, this
+    /// job fails without running.
+    /// </summary>
+    /// <value>Default: null.</value>
+    public string? After { get; init; }
+
+    /// <summary>
     /// Key that prevents duplicates: if a job with the same key was enqueued for the function before,
     /// <see cref="IJobs.EnqueueAsync"/> returns the id of that job. The node keeps idempotency keys for
     /// 24 hours by default. Only host code can use this property.

@@ -125,6 +125,7 @@ internal sealed record MessageRejection(InvocationStatus Status, string Reason)
         if (
             sender is not null
             && !sender.Manifest.Sends.Contains(target)
+            && !(sender.Manifest.Traits.IsJob && found.Manifest.Traits.IsJob)
             && !(
                 found.Manifest.Traits.HasReceivers
                 && sender.Manifest.Sends.Select(catalog.CurrentOf).Contains(found.Address)

@@ -73,7 +73,7 @@ internal static class Backdating
         {
             var sends = found[at].Sends.Select(target => target.Function).ToList();
 
-            var callsAny = found[at].Traits.CallsUndeclared;
+            var callsAny = found[at].Traits is { CallsUndeclared: true } or { IsJob: true };
             Take(other => callsAny || other.FormerNames.Append(other.Name).Any(sends.Contains));
             foreach (var (pattern, isWritten) in UsesOf(found[at]))
             {

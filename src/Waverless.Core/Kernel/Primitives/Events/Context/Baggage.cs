@@ -32,6 +32,12 @@ internal enum BaggageTag : ushort
     /// <summary>The number of scripts in the chain of events that has led to the work.</summary>
     Hops = 44,
 
+    /// <summary>
+    /// The key of a job, a space, and the id of the job that it waits for. Work that inherits the value has
+    /// another key, and ignores it.
+    /// </summary>
+    After = 45,
+
     /// <summary>The hash of a header that another system has sent. The tag can repeat.</summary>
     Received = 46,
 

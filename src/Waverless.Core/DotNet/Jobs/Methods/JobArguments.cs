@@ -1,0 +1,110 @@
+using System.ComponentModel;
+using System.Runtime.InteropServices;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Waverless.Invocations;
+using Waverless.Runtime;
+using Waverless.Runtime.Managed;
+using Waverless.Serialization;
+
+namespace Waverless.Jobs.Methods;
+
+/// <summary>The stored arguments of a running job. Used by generated code.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class JobArguments
+{
+    // The contract of each argument limits its own depth.
+    private static readonly JsonDocumentOptions AnyDepth = new() { MaxDepth = int.MaxValue };
+
+    private readonly FunctionContext _context;
+    private readonly Dictionary<string, JsonElement> _values = [];
+
+    private JobArguments(FunctionContext context) => _context = context;
+
+    /// <summary>Reads the payload of a job.</summary>
+    /// <param name="context">Context of the invocation.</param>
+    /// <param name="names">Names of the parameters that take arguments.</param>
+    /// <exception cref="InvocationRefusedException">The payload does not match the parameters.</exception>
+    public static async ValueTask<JobArguments> ReadAsync(
+        FunctionContext context,
+        params string[] names
+    )
+    {
+        var arguments = new JobArguments(context);
+        var payload = await context.ReadBytesAsync();
+
+        // A method without parameters can also continue a job, whose response it then ignores.
+        if (payload.IsEmpty || names is [])
+        {
+            return arguments;
+        }
+
+        try
+        {
+            using var document = JsonDocument.Parse(payload, AnyDepth);
+            arguments.Add(document.RootElement.Clone(), names);
+            return arguments;
+        }
+        catch (JsonException failure)
+        {
+            throw arguments.Invalid($"expected a JSON object of arguments. {failure.Message}");
+        }
+    }
+
+    /// <summary>Returns the argument of a required parameter.</summary>
+    /// <typeparam name="T">Type of the parameter.</typeparam>
+    /// <param name="name">Name of the parameter.</param>
+    /// <param name="type">JSON metadata of the type.</param>
+    /// <exception cref="InvocationRefusedException">The argument is missing or invalid.</exception>
+    public T Read<T>(string name, JsonTypeInfo<T> type)
+    {
+        if (!_values.TryGetValue(name, out var value))
+        {
+            throw Invalid($"it has no argument '{name}'. Give a new parameter a default value.");
+        }
+
+        try
+        {
+            return JsonCodec.Read(JsonMarshal.GetRawUtf8Value(value), type)!;
+        }
+        catch (Exception failure)
+            when (failure is JsonException || JsonCodec.IsUnsupported(failure))
+        {
+            throw Invalid(
+                $"its argument '{name}' is not a valid {TypeText.Of(typeof(T))}. {failure.Message}"
+            );
+        }
+    }
+
+    /// <summary>Returns whether the job has an argument.</summary>
+    /// <param name="name">Name of the parameter.</param>
+    public bool Contains(string name) => _values.ContainsKey(name);
+
+    private void Add(JsonElement all, string[] names)
+    {
+        if (all.ValueKind != JsonValueKind.Object)
+        {
+            throw Invalid($"expected a JSON object with the arguments {string.Join(", ", names)}.");
+        }
+
+        foreach (var member in all.EnumerateObject())
+        {
+            _values[member.Name] = member.Value;
+        }
+
+        // Either alone is a removed or an added parameter. Both together can be a renamed one.
+        if (
+            Array.Find(names, name => !Contains(name)) is { } missing
+            && _values.Keys.FirstOrDefault(name => !names.Contains(name)) is { } unknown
+        )
+        {
+            throw Invalid(
+                $"it has an argument '{unknown}', but none for the parameter '{missing}'. Keep the "
+                    + "name of a parameter while jobs are waiting."
+            );
+        }
+    }
+
+    private InvocationRefusedException Invalid(string reason) =>
+        new(InvocationStatus.BadPayload, $"The job of '{_context.Address}' cannot run: {reason}");
+}

@@ -1,0 +1,147 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
+using Waverless.Hosting;
+using Waverless.Invocations;
+using Waverless.Jobs;
+
+namespace Waverless.Testing.JobMethods;
+
+public sealed class JobMethodTests : JobHost
+{
+    [Fact]
+    public async Task A_job_gets_its_arguments_and_injected_values_and_returns_its_result()
+    {
+        var id = Guid.NewGuid();
+        var call = ScannerJobs.DescribeAsync(
+            new("Émile \"1\"", ["ann"]),
+            (7, Cover.Front),
+            new[] { id }.Select(one => one),
+            tags: ["a", "b"]
+        );
+
+        var job = await RunAsync(await Jobs.EnqueueAsync(call));
+
+        Assert.Equal([$"jobs/scanner.describe (7, Front) {id} True 5 1.25 2"], Runs);
+        var book = job.Result!.Value.ReadJson<Book>()!;
+        Assert.Equal("Émile \"1\"", book.Title);
+        Assert.Equal(["ann"], book.Authors);
+    }
+
+    [Theory]
+    [InlineData("""{"library":7}""", "scan 7 False")]
+    [InlineData("""{"folder":"a","force":true,"library":7}""", "scan 7 True a")]
+    [InlineData("""{"library":7,"force":true,"folder":null,"removed":1}""", "scan 7 True")]
+    public async Task A_waiting_job_runs_after_parameters_were_added_reordered_or_removed(
+        string stored,
+        string run
+    )
+    {
+        await RunAsync(await Jobs.EnqueueTextAsync("jobs/scanner.scan", stored));
+
+        Assert.Equal([run], Runs);
+    }
+
+    [Theory]
+    [InlineData("", "no argument 'library'")]
+    [InlineData("7", "expected a JSON object with the arguments library, force, folder")]
+    [InlineData("{", "expected a JSON object")]
+    [InlineData("""{"library":"seven"}""", "argument 'library' is not a valid Int32")]
+    [InlineData(
+        """{"library":7,"forced":true}""",
+        "argument 'forced', but none for the parameter 'force'"
+    )]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
+    public async Task A_job_whose_arguments_do_not_match_fails_without_running(
+        string stored,
+        string error
+    )
+    {
+        var id = await Jobs.EnqueueTextAsync("jobs/scanner.scan", stored);
+
+        Assert.Contains(error, await FailAsync(id));
+        Assert.Empty(Runs);
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
+    public async Task The_arguments_of_a_job_are_validated()
+    {
+        var id = await Jobs.EnqueueAsync(ScannerJobs.ScanAsync(first: 0, last: 1));
+
+        Assert.Contains("first", await FailAsync(id));
+    }
+
+    [Fact]
+    public async Task A_job_enqueues_the_jobs_of_any_app_without_declaring_them()
+    {
+        await RunAsync(await Jobs.EnqueueAsync(ScannerJobs.ScanAsync(first: 1, last: 2)));
+
+        Assert.Equal(["scan 1 False", "scan 2 False", "sort 1"], Runs.Order());
+    }
+
+    [Fact]
+    public async Task A_function_that_is_no_job_must_declare_the_jobs_that_it_enqueues()
+    {
+        var refused = await Assert.ThrowsAsync<InvocationRefusedException>(() =>
+            Host.Invoke("web/scan")
+        );
+
+        Assert.Contains("cannot send messages to 'jobs/scanner.scan'", refused.Message);
+    }
+
+    [Fact]
+    public async Task A_job_of_a_class_runs_on_the_instance_that_is_registered_for_its_interface()
+    {
+        var job = await RunAsync(await Jobs.EnqueueAsync(ScannerJobs.Identify()));
+
+        var registered = (Scanner)Host.Services.GetRequiredService<IScanner>();
+        Assert.Equal(registered.Identify(), job.Result?.Text);
+    }
+
+    [Fact]
+    public async Task An_unregistered_class_is_created_and_disposed_for_each_job()
+    {
+        await RunAsync(await Jobs.EnqueueAsync(CleanerJobs.Sweep(3)));
+        var sum = await RunAsync(await Jobs.EnqueueAsync(CleanerJobs.Add(2, 3)));
+
+        Assert.Equal(["sweep 3", "disposed"], Runs);
+        Assert.Equal("5", sum.Result?.Text);
+        Assert.Null(Host.Services.GetService<Cleaner>());
+    }
+
+    [Fact]
+    public async Task A_parameter_can_be_the_partition_key()
+    {
+        var job = await RunAsync(await Jobs.EnqueueAsync(ShelfJobs.Sort(12)));
+
+        Assert.Equal("library/shelf.sort", job.Function.ToString());
+        Assert.Equal("12", job.Result?.Text);
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed)]
+    public async Task A_sensitive_argument_is_masked_and_the_others_are_not()
+    {
+        var job = await RunAsync(
+            await Jobs.EnqueueAsync(ScannerJobs.SignIn("annabel", "hunter22"))
+        );
+
+        Assert.Contains("annabel has not", job.Error);
+        Assert.DoesNotContain("hunter22", job.Error);
+    }
+
+    [Fact]
+    public async Task A_host_does_not_start_without_the_service_of_an_interface()
+    {
+        var refused = await Assert.ThrowsAnyAsync<Exception>(() =>
+            WaverlessTestHost.StartAsync(waverless => waverless.AddIShelf())
+        );
+
+        Assert.Contains("IShelf", refused.Message);
+    }
+
+    protected override void Configure(IWaverlessBuilder waverless) =>
+        waverless
+            .AddCleaner()
+            .AddFunction("web/scan", (IJobs jobs) => jobs.EnqueueAsync(ScannerJobs.ScanAsync(1)));
+}

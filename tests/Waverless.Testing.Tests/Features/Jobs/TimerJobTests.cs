@@ -1,0 +1,170 @@
+using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
+using Waverless.Hosting;
+using Waverless.Jobs;
+using Waverless.Kv;
+using Waverless.Tenancy;
+using Waverless.Timers;
+
+namespace Waverless.Testing.JobMethods;
+
+public sealed class TimerJobTests : JobHost
+{
+    private static readonly FunctionTimer EachMinute = FunctionTimer.Every(TimeSpan.FromMinutes(1));
+
+    [Fact]
+    public async Task Each_occurrence_is_a_job_and_the_timer_keeps_the_id_of_the_last()
+    {
+        await Timers.SetAsync(ScannerJobs.ScanAsync(7, force: true).ToTimer("scan", EachMinute));
+        Assert.Null(await Timers.GetLastJobAsync("scan"));
+
+        await Host.AdvanceAsync(TimeSpan.FromMinutes(2));
+
+        var jobs = (await Jobs.ListAsync()).Jobs;
+        Assert.Equal(["scan 7 True", "scan 7 True"], Runs);
+        Assert.Equal([JobState.Succeeded, JobState.Succeeded], jobs.Select(one => one.State));
+        Assert.Equal(new(jobs[0].Id, jobs[0].CreatedAt), await Timers.GetLastJobAsync("scan"));
+    }
+
+    [Fact]
+    public async Task The_last_run_outlasts_its_status_and_a_change_of_the_schedule()
+    {
+        var call = ScannerJobs.ScanAsync(7);
+        await Timers.SetAsync(call.ToTimer("scan", EachMinute));
+        await Host.AdvanceAsync(TimeSpan.FromMinutes(1));
+        var last = await Timers.GetLastJobAsync("scan");
+
+        await Timers.SetAsync(call.ToTimer("scan", FunctionTimer.Every(TimeSpan.FromDays(30))));
+        await Host.AdvanceAsync(TimeSpan.FromDays(8));
+
+        Assert.Null(await Jobs.FindAsync(last!.Id));
+        Assert.Equal(last, await Timers.GetLastJobAsync("scan"));
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 5)]
+    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed)]
+    public async Task A_timer_waits_for_its_job_unless_its_runs_may_overlap(
+        bool mayOverlap,
+        int count
+    )
+    {
+        Runs.Failures = 1;
+
+        var when = EachMinute with { MayOverlap = mayOverlap };
+        await Timers.SetAsync(ScannerJobs.Flaky("run").ToTimer("flaky", when));
+
+        await Host.AdvanceAsync(TimeSpan.FromMinutes(5));
+
+        var jobs = (await Jobs.ListAsync()).Jobs;
+        Assert.Equal(count, jobs.Count);
+        Assert.Equal(JobState.Retrying, jobs[^1].State);
+
+        // The timer continues as soon as its job has ended.
+        await Jobs.CancelAsync(jobs[^1].Id);
+        await Host.RunUntilIdleAsync();
+        Assert.Equal(Math.Max(2, count), Runs.Count);
+    }
+
+    [Fact]
+    public async Task A_timer_that_is_fired_now_keeps_its_schedule()
+    {
+        await Timers.SetAsync(ScannerJobs.ScanAsync(7).ToTimer("scan", EachMinute));
+        var next = (await Timers.GetAsync("scan"))!.Next;
+
+        await Timers.FireNowAsync("scan");
+
+        var job = await RunAsync((await Timers.GetLastJobAsync("scan"))!.Id);
+        Assert.Equal(JobState.Succeeded, job.State);
+        Assert.Equal(next, (await Timers.GetAsync("scan"))!.Next);
+    }
+
+    [Fact]
+    public async Task A_declared_timer_enqueues_jobs_with_the_default_arguments()
+    {
+        await Timers.FireNowAsync("cleaner.sweep");
+        await Host.AdvanceAsync(TimeSpan.FromHours(1));
+
+        Assert.Equal(["sweep 30", "disposed", "sweep 30", "disposed"], Runs);
+        Assert.Equal(
+            (await Jobs.ListAsync()).Jobs[0].Id,
+            (await Timers.GetLastJobAsync("cleaner.sweep"))?.Id
+        );
+    }
+
+    [Fact]
+    public async Task The_timer_of_another_function_can_be_fired_but_has_no_last_job()
+    {
+        await Timers.FireNowAsync("plain");
+        await Host.RunUntilIdleAsync();
+
+        Assert.Equal(["plain"], Runs);
+        await Assert.ThrowsAsync<NotSupportedException>(() =>
+            Timers.GetLastJobAsync("plain").AsTask()
+        );
+    }
+
+    [Fact]
+    public async Task Firing_an_unknown_timer_throws()
+    {
+        var refused = await Assert.ThrowsAsync<KvWriteException>(() =>
+            Timers.FireNowAsync("gone").AsTask()
+        );
+
+        Assert.Contains("no timer 'gone'", refused.Message);
+    }
+
+    [Fact]
+    public async Task A_timer_enqueues_a_job_in_the_partition_of_its_argument()
+    {
+        var timers = Host.Services.GetRequiredKeyedService<ITimers>("library");
+        await timers.SetAsync(ShelfJobs.Sort(12).ToTimer("sort", EachMinute));
+
+        await Host.AdvanceAsync(TimeSpan.FromMinutes(2));
+
+        Assert.Equal(["sort 12", "sort 12"], Runs);
+        Assert.Equal(
+            "12",
+            (await FindAsync((await timers.GetLastJobAsync("sort"))!.Id)).Result?.Text
+        );
+    }
+
+    [Fact]
+    public async Task The_timers_of_tenants_enqueue_jobs_that_only_their_tenants_find()
+    {
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+        {
+            waverless.Services.AddSingleton(Runs);
+            waverless
+                .UseDefaults("1.3")
+                .UseTenants(tenants => tenants.FromClaim("tid"))
+                .AddBilling();
+        });
+        var timers = host.Services.GetRequiredService<ITimers>();
+        var jobs = host.Services.GetRequiredService<IJobs>();
+        foreach (var tenant in (string[])["a", "b"])
+        {
+            using var scope = TenantScope.Begin(tenant);
+            await host.Store("jobs").SetTextAsync("plan", "basic");
+            var hourly = FunctionTimer.Every(TimeSpan.FromHours(1));
+            await timers.SetAsync(BillingJobs.Bill(5).ToTimer("bill", hourly));
+        }
+
+        await host.AdvanceAsync(TimeSpan.FromMinutes(61));
+
+        Assert.Equal(["bill 5 a", "bill 5 b", "remind a", "remind b"], Runs.Order());
+        using var ofA = TenantScope.Begin("a");
+        var own = (await jobs.ListAsync()).Jobs;
+        Assert.Equal(
+            ["billing.bill", "billing.remind"],
+            own.Select(one => one.Function.Function).Order()
+        );
+        Assert.Contains((await timers.GetLastJobAsync("bill"))!.Id, own.Select(one => one.Id));
+    }
+
+    protected override void Configure(IWaverlessBuilder waverless) =>
+        waverless
+            .AddCleaner()
+            .AddFunction("jobs/plain", () => Runs.Add("plain"), f => f.Timer("300d"));
+}
