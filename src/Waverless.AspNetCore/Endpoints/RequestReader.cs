@@ -1,5 +1,6 @@
 using System.Security.Claims;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
 using Waverless.AspNetCore.Tenancy;
 using Waverless.AspNetCore.Users;
 using Waverless.Flow;
@@ -21,6 +22,7 @@ internal sealed class RequestReader(HttpContext http, MappedRules rules)
         new(Scope, User, isolation)
         {
             Owner = Owner,
+            Route = Route,
             Tenant = rules.Tenants is null ? null : Tenant,
         };
 
@@ -42,6 +44,19 @@ internal sealed class RequestReader(HttpContext http, MappedRules rules)
     {
         using var locked = _lock.EnterScope();
         return _isDetached ? _successor?.User?.Invoke() : CallerIdentity.UserOf(http);
+    }
+
+    // The template has none of the values that the path can contain.
+    private string? Route()
+    {
+        using var locked = _lock.EnterScope();
+        if (_isDetached)
+        {
+            return null;
+        }
+
+        var route = (http.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText;
+        return $"{http.Request.Method} {route}".TrimEnd();
     }
 
     private string? Owner()

@@ -195,6 +195,7 @@ internal sealed class EventPlacer(
         var turn = pending.Suspicion.IsSuspect
             ? pending.Suspicion.TurnFor(functionTimeout)
             : TimeSpan.Zero;
+        pending.RemoteNode = node.Value;
         request.Run = Interlocked.Increment(ref _lastRun);
         request.LayoutEpoch = catalog.GateOf(request.App).Epoch;
         request.AloneMs = (long)turn.TotalMilliseconds;
@@ -219,6 +220,11 @@ internal sealed class EventPlacer(
         if (response.Reply is not null)
         {
             pending.Suspicion = default;
+            pending
+                .Run
+                ?.Invocation = HistoryId.TryParse(response.Reply.Invocation, out var id)
+                    ? id
+                    : null;
         }
         else if ((isBroken || isLost) && response.Refusal is null && !ct.IsCancellationRequested)
         {

@@ -317,6 +317,7 @@ internal sealed class EventRequests(
             }
 
             var reply = EventCodec.Encode(outcome with { Result = result }, pending);
+            reply.Invocation = pending.Run?.Invocation?.ToString() ?? "";
             if (!result.IsCompleted)
             {
                 if (

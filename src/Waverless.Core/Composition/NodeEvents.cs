@@ -22,7 +22,8 @@ internal sealed class NodeEvents
             EarlierJobRules.Adapt(
                 new JobRules(node.Catalog, settings.Kv, settings.JobRetention),
                 settings.Behaviors
-            )
+            ),
+            new JobRecorder(node.Catalog, settings.Kv, settings.NodeId)
         );
         var rules = EarlierEventRules.Adapt(new EventRules(), settings.Behaviors);
         Retries = new RetryPolicy(
@@ -109,7 +110,7 @@ internal sealed class NodeEvents
             Functions.Parked,
             Queues.Keeper,
             node.Readiness,
-            UncheckedReplays.Adapt(new JobReplays(Jobs), settings.Behaviors)
+            UncheckedReplays.Adapt(new JobReplays(Jobs, engine), settings.Behaviors)
         );
     }
 

@@ -11,5 +11,5 @@ internal sealed class UncheckedReplays : IReplayRules
 
     public string? FindObstacle(DeadLetter letter) => null;
 
-    public void AddTo(Commit commit, DeadLetterId id, EventRecord record) { }
+    public ValueTask AddToAsync(Commit commit, DeadLetterId id, EventRecord record) => default;
 }

@@ -9,10 +9,8 @@ namespace Waverless.Runtime.Managed;
 /// Adds the lines that a .NET function writes to any <see cref="ILogger"/> to the history of its invocation.
 /// Thread-safe.
 /// </summary>
-internal sealed class LoggerCapture
+internal sealed class LoggerCapture : AmbientLog
 {
-    private static readonly AsyncLocal<LoggerCapture?> Running = new();
-
     private readonly Lock _lock = new();
 
     // Null after the invocation, because a timer that the function has started keeps this object alive.
@@ -21,7 +19,9 @@ internal sealed class LoggerCapture
     private LoggerCapture(InvocationLog log) => _log = log;
 
     /// <summary>Whether the calling code belongs to an invocation whose lines are collected.</summary>
-    public static bool IsActive => Running.Value?._log is not null;
+    public static bool IsActive => Current is not null;
+
+    protected override InvocationLog? Log => _log;
 
     /// <summary>
     /// Assigns the lines of the calling asynchronous method, and of the code that it calls, to an
@@ -48,7 +48,7 @@ internal sealed class LoggerCapture
         Func<TState, Exception?, string> formatter
     )
     {
-        if (Running.Value is not { _log.HasRoomForLine: true } capture)
+        if (Running.Value is not LoggerCapture { _log.HasRoomForLine: true } capture)
         {
             return;
         }
@@ -74,7 +74,7 @@ internal sealed class LoggerCapture
     /// <summary>Stops collecting the lines of the invocation that the calling code belongs to.</summary>
     public static void End()
     {
-        if (Running.Value is { } capture)
+        if (Running.Value is LoggerCapture capture)
         {
             lock (capture._lock)
             {

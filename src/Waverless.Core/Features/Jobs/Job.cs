@@ -10,6 +10,8 @@ namespace Waverless.Jobs;
 /// <summary>Status of a job. Immutable.</summary>
 public sealed record Job
 {
+    private readonly Uncompared _details;
+
     /// <summary>Id of the job.</summary>
     public required string Id { get; init; }
 
@@ -96,6 +98,28 @@ public sealed record Job
     /// <summary>The tenant that has started the job, in normal form. Null if there is none.</summary>
     internal string? Tenant { get; init; }
 
+    /// <summary>Takes no part in equality.</summary>
+    internal JobDetails Details
+    {
+        get => _details.Value ?? JobDetails.None;
+        init => _details = new(value);
+    }
+
+    /// <summary>The unmasked payload. Null if it was not kept.</summary>
+    internal ReadOnlyMemory<byte>? Payload => Details.Payload;
+
+    /// <summary>Returns the payload of the job, with the real values of sensitive fields.</summary>
+    /// <remarks>
+    /// A job keeps a payload of up to 16 KiB. After its end, it keeps the payload only if its function
+    /// has <see cref="HistoryMode.Full"/>, which is the default.
+    /// </remarks>
+    /// <exception cref="InvalidOperationException">The payload was not kept.</exception>
+    public ReadOnlyMemory<byte> GetPayload() =>
+        Payload
+        ?? throw new InvalidOperationException(
+            $"The payload of the job '{Id}' was not kept. {Details.ExplainLoss()}"
+        );
+
     /// <summary>Returns whether code in a host with tenants may read and cancel the job.</summary>
     internal bool IsVisibleTo(AmbientTenant caller, CatalogSnapshot catalog) =>
         caller.IsAcross
@@ -120,4 +144,11 @@ public sealed record Job
                 .Append(layout)
                 .Any(one => one.IsKeyed && one.PartitionOfValue(tenant) == id.Home.Number)
         );
+
+    private readonly record struct Uncompared(JobDetails? Value)
+    {
+        public bool Equals(Uncompared other) => true;
+
+        public override int GetHashCode() => 0;
+    }
 }

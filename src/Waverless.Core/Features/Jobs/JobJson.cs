@@ -13,7 +13,7 @@ internal static class JobJson
 {
     public static byte[] Write(Job job)
     {
-        var into = new ArrayBufferWriter<byte>(256);
+        var into = new ArrayBufferWriter<byte>(512);
         using (var json = new Utf8JsonWriter(into))
         {
             json.WriteStartObject();
@@ -52,6 +52,7 @@ internal static class JobJson
                 json.WriteBase64String("result", result.Body.Span);
             }
 
+            JobDetailsJson.WriteTo(json, job.Details);
             json.WriteEndObject();
         }
 
@@ -82,6 +83,7 @@ internal static class JobJson
                 User = Text(json, "user"),
                 Tenant = Text(json, "tenant"),
                 OwnTags = new(Text(json, "tags")),
+                Details = JobDetailsJson.ReadFrom(json),
                 Progress = json.TryGetProperty("progress", out var part) ? part.GetDouble() : null,
                 IsCancelling = json.TryGetProperty("cancelling", out _),
                 KeepsOutput = json.TryGetProperty("output", out _),
@@ -109,7 +111,7 @@ internal static class JobJson
         return InvocationResult.Completed(body, contentType) with { Head = head };
     }
 
-    private static void Write(Utf8JsonWriter json, string name, DateTimeOffset? time)
+    public static void Write(Utf8JsonWriter json, string name, DateTimeOffset? time)
     {
         if (time is { } known)
         {
@@ -117,7 +119,7 @@ internal static class JobJson
         }
     }
 
-    private static void Write(Utf8JsonWriter json, string name, string? text)
+    public static void Write(Utf8JsonWriter json, string name, string? text)
     {
         if (text is not null)
         {
@@ -125,11 +127,11 @@ internal static class JobJson
         }
     }
 
-    private static DateTimeOffset? Time(JsonElement json, string name) =>
+    public static DateTimeOffset? Time(JsonElement json, string name) =>
         json.TryGetProperty(name, out var ms)
             ? DateTimeOffset.FromUnixTimeMilliseconds(ms.GetInt64())
             : null;
 
-    private static string? Text(JsonElement json, string name) =>
+    public static string? Text(JsonElement json, string name) =>
         json.TryGetProperty(name, out var text) ? text.GetString() : null;
 }

@@ -11,11 +11,17 @@ internal static class JobLimits
     /// </summary>
     public const int ResultBytesMax = IdempotencyLimits.ResponseBytesMax;
 
-    /// <summary>Total size of the results at which a page of jobs ends early.</summary>
+    /// <summary>Total size of the results and payloads at which a page of jobs ends early.</summary>
     public const int PageBytesMax = 64 << 20;
 
     /// <summary>Maximum number of characters in an error message or a progress description.</summary>
     public const int TextCharsMax = 1_024;
+
+    /// <summary>Maximum size of a payload that is stored with the status of its job, in bytes.</summary>
+    public const int KeptPayloadBytesMax = 16 * 1024;
+
+    /// <summary>Maximum number of attempts that the status of a job describes.</summary>
+    public const int ListedAttemptsMax = 12;
 
     /// <summary>Maximum number of jobs that one request reads from a partition.</summary>
     public const int ScannedMax = 1_000;

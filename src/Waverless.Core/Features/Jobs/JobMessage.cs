@@ -70,7 +70,10 @@ internal static class JobMessage
             {
                 Target = target,
                 Home = id.Home,
-                Tag = JobTag.Of(id.Key, id.Home.App, options),
+                Tag = JobTag.Of(id.Key, id.Home.App, options) with
+                {
+                    Details = new() { Origin = JobOrigin.OfCaller() },
+                },
             }
             : throw new ArgumentException(
                 $"The id '{id}' was created for a function of the app '{id.Home.App}', not for "

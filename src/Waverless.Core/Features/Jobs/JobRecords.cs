@@ -18,12 +18,14 @@ namespace Waverless.Jobs;
 /// <param name="retention">Time for which the status is kept after the job has ended.</param>
 /// <param name="catalog">Deployed apps.</param>
 /// <param name="rules">Rules of the host's level.</param>
+/// <param name="recorder">Decides which details a status keeps.</param>
 internal sealed class JobRecords(
     Random random,
     TimeProvider time,
     TimeSpan retention,
     AppCatalog catalog,
-    IJobRules rules
+    IJobRules rules,
+    JobRecorder recorder
 )
 {
     private readonly byte[] _secret = SecretOf(random);
@@ -38,6 +40,8 @@ internal sealed class JobRecords(
     public TimeSpan Retention => retention;
 
     public IJobRules Rules => rules;
+
+    public JobRecorder Recorder => recorder;
 
     public DateTimeOffset Now => time.GetUtcNow();
 
@@ -95,7 +99,7 @@ internal sealed class JobRecords(
             lane.Partition.Id,
             lane.Function,
             pending.JobRun?.Tags.Over(pending.Record) ?? pending.Record,
-            pending.Job!,
+            recorder.AfterRun(pending),
             elapsed,
             pending.JobRun?.Progress,
             keepsOutput: false,
@@ -111,7 +115,8 @@ internal sealed class JobRecords(
         string function,
         EventRecord record,
         JobTag tag,
-        long dueMs
+        long dueMs,
+        long batchBytes = 0
     ) =>
         Put(
             commit,
@@ -125,7 +130,8 @@ internal sealed class JobRecords(
                 ContinuedBy = record is { LastError: not null, Attempt: 0 }
                     ? ContinueFailed(commit, tag, LetterOf(home, function, record))
                     : null,
-            }
+            },
+            batchBytes
         );
 
     /// <summary>Records in a commit that a failed job waits for another attempt.</summary>
@@ -189,7 +195,7 @@ internal sealed class JobRecords(
     {
         var (commit, lane, pending) = change;
         var (home, function) = (lane.Partition.Id, lane.Function);
-        var (record, tag) = (letter.Record, pending.Job!);
+        var (record, tag) = (letter.Record, recorder.AfterRun(pending));
         if (tag.Caller is { } caller)
         {
             rules.EndAttempt(commit, caller, record);
@@ -200,12 +206,14 @@ internal sealed class JobRecords(
         }
 
         RequireUncancelled(commit, new(tag.Key, home), function);
+        var job = Describe(home, function, record, tag);
         Put(
             commit,
             tag,
-            Describe(home, function, record, tag) with
+            job with
             {
                 State = JobState.Failed,
+                Details = job.Details with { Letter = letter.Id.ToString() },
                 Progress = pending.JobRun?.Progress?.Value,
                 ProgressText = pending.JobRun?.Progress?.Text,
                 StartedAt = pending.JobRun?.StartedAt,
@@ -299,7 +307,8 @@ internal sealed class JobRecords(
                     : !verdict.IsFailure && tag.Then is { } next
                         ? Continue(
                             commit,
-                            home,
+                            new JobId(tag.Key, home),
+                            function,
                             next,
                             FollowUp.PlaceOf(
                                 catalog.Current,
@@ -322,13 +331,15 @@ internal sealed class JobRecords(
     }
 
     /// <summary>Adds the new status of a job to a commit. It expires only if the job has ended.</summary>
-    public void Put(Commit commit, JobTag tag, Job job)
+    /// <remarks><c>batchBytes</c> is the size of the messages that the commit can still receive.</remarks>
+    public void Put(Commit commit, JobTag tag, Job job, long batchBytes = 0)
     {
         if (tag.Caller is not null)
         {
             return;
         }
 
+        job = recorder.Finish(job, Now, commit.EncodedBytes + batchBytes);
         if (job.HasEnded)
         {
             commit.PutFor(
@@ -372,7 +383,8 @@ internal sealed class JobRecords(
         tag.OnFailure is { } next
             ? Continue(
                 commit,
-                letter.Id.Partition,
+                new JobId(tag.Key, letter.Id.Partition),
+                letter.Function.Function,
                 next,
                 FollowUp.PlaceOf(
                     catalog.Current,
@@ -391,7 +403,8 @@ internal sealed class JobRecords(
     /// <summary>Adds the event of a continuation job to a commit. Returns the id of the new job.</summary>
     private string Continue(
         Commit commit,
-        PartitionId from,
+        JobId ended,
+        string function,
         FunctionAddress target,
         (PartitionId Home, string? Key) place,
         ReadOnlyMemory<byte> payload,
@@ -400,7 +413,8 @@ internal sealed class JobRecords(
     )
     {
         var tag = new JobTag(NewKey(), User: JobTag.Of(cause)?.User);
-        var home = place.Home;
+        var (from, home) = (ended.Home, place.Home);
+        var origin = new JobOrigin(JobOrigin.Continuation, $"{from.App}/{function}", $"{ended}");
         var record = FollowUp.Add(
             commit,
             from,
@@ -410,7 +424,8 @@ internal sealed class JobRecords(
             tag.Encode(),
             cause,
             NowMs,
-            depthMax
+            depthMax,
+            origin.Encode()
         );
         if (home == from)
         {
@@ -458,6 +473,7 @@ internal sealed class JobRecords(
             User = tag.User,
             OwnTags = WorkTags.In(record.Context.Baggage),
             Tenant = catalog.Current.TenantOf(home.App, record),
+            Details = recorder.Describe(new(home.App, function), record, tag.Details),
         };
 
     private static DateTimeOffset Time(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(ms);

@@ -4,7 +4,7 @@ using Waverless.Kv;
 namespace Waverless.Jobs;
 
 /// <summary>Lets a replayed job wait again, and keeps a workflow's failed call from running again.</summary>
-internal sealed class JobReplays(JobRecords records) : IReplayRules
+internal sealed class JobReplays(JobRecords records, IStorageEngine engine) : IReplayRules
 {
     // The workflow still waits for a call that became a dead letter without an attempt.
     public string? FindObstacle(DeadLetter letter) =>
@@ -13,11 +13,16 @@ internal sealed class JobReplays(JobRecords records) : IReplayRules
                 + "of another run. Retry the workflow if necessary, and drop the dead letter."
             : null;
 
-    public void AddTo(Commit commit, DeadLetterId id, EventRecord record)
+    public async ValueTask AddToAsync(Commit commit, DeadLetterId id, EventRecord record)
     {
         if (JobTag.Of(record) is { Caller: null } job)
         {
-            records.Replayed(commit, id.Partition, id.Function, record with { Attempt = 0 }, job);
+            var stored = await new RecordReader(engine, id.Partition).ReadEntryAsync(
+                JobRecords.StoreKeyOf(job.Key)
+            );
+            var earlier = stored is { } status ? JobScan.Read(id.Partition, status) : null;
+            var tag = job with { Details = earlier?.Details };
+            records.Replayed(commit, id.Partition, id.Function, record with { Attempt = 0 }, tag);
         }
     }
 }

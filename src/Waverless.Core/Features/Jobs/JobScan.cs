@@ -67,7 +67,7 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
     private void Add(string key, Job job)
     {
         _found.Add((key, job));
-        _resultBytes += job.Result?.Body.Length ?? 0;
+        _resultBytes += BytesOf(job);
         if (_resultBytes <= JobLimits.PageBytesMax)
         {
             return;
@@ -76,12 +76,15 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
         _found.Sort((one, other) => string.CompareOrdinal(other.Key, one.Key));
         while (_resultBytes > JobLimits.PageBytesMax)
         {
-            _resultBytes -= _found[^1].Job.Result?.Body.Length ?? 0;
+            _resultBytes -= BytesOf(_found[^1].Job);
             _found.RemoveAt(_found.Count - 1);
         }
 
         _floor = string.CompareOrdinal(_found[^1].Key, _floor) > 0 ? _found[^1].Key : _floor;
     }
+
+    private static int BytesOf(Job job) =>
+        (job.Result?.Body.Length ?? 0) + (job.Payload?.Length ?? 0);
 
     private static string KeyOf(KvEntry entry) =>
         Encoding.UTF8.GetString(entry.Key.Span[JobRecords.Prefix.Length..]);

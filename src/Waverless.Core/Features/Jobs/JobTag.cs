@@ -30,6 +30,9 @@ internal sealed record JobTag(
     private const char Separator = '\n';
     private const int Lines = 5;
 
+    /// <summary>The origin and the attempts for the next status. Not encoded. Null if unknown.</summary>
+    public JobDetails? Details { get; init; }
+
     FunctionAddress[] IMessageTag.Followers =>
         (Then ?? OnFailure) is null
             ? []

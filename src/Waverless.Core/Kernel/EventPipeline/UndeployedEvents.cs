@@ -163,6 +163,7 @@ internal sealed class UndeployedEvents(
     )
     {
         await DurabilityStage.WaitAsync(parts.Engine, lane.Partition, pending.Position.Revision);
+        pending.RemoteNode = 0;
         if (
             await starts.StartAsync(lane, pending, lane.Address) is
             { Outcome.Result: var cancelled }

@@ -154,6 +154,9 @@ internal sealed record AmbientSender(
     /// <summary>Returns the tenant of a request in normal form. Null for a function.</summary>
     public Func<string?>? Tenant { get; init; }
 
+    /// <summary>Returns the method and the route template of a request. Null for a function.</summary>
+    public Func<string?>? Route { get; init; }
+
     /// <summary>0 for a request.</summary>
     public ulong InvocationId { get; init; }
 

@@ -6,6 +6,7 @@ using Waverless.Apps;
 using Waverless.Diagnostics;
 using Waverless.Flow;
 using Waverless.Invocations;
+using Waverless.Kv;
 
 namespace Waverless.History;
 
@@ -27,6 +28,11 @@ internal sealed class InvocationLog(
     private readonly Lock _lock = new();
     private int _loggedChars;
     private InvocationSecrets? _secrets;
+
+    public Invocation Call => call;
+
+    /// <summary>Id of the invocation in the history. Null if the node has no history.</summary>
+    public HistoryId? Id { get; init; }
 
     /// <summary>Whether lines are collected for the history.</summary>
     public required bool StoresLines { get; init; }

@@ -145,7 +145,16 @@ internal sealed class DetachedCalls(
                     request,
                     request.PartitionKey
                 ),
-            Tag = new JobTag(jobs.Records.NewKey(), User: request.JobUser),
+            Tag = new JobTag(jobs.Records.NewKey(), User: request.JobUser)
+            {
+                Details = new()
+                {
+                    Origin =
+                        request.Trigger == TriggerKind.Http
+                            ? new(JobOrigin.Request, $"{request.Function}")
+                            : JobOrigin.OfCaller(),
+                },
+            },
         };
         if (jobs.Records.RefuseWorkflow(request.Function, message.Job) is { } refused)
         {

@@ -11,7 +11,16 @@ internal sealed class JobSends(JobRecords records) : IMessageStage
 
     public void Prepare(ref MessageEvent draft, Commit commit)
     {
-        if (draft.IsLocal && draft.Message.Job is { } job)
+        if (draft.Message.Job is not { Caller: null } job)
+        {
+            return;
+        }
+
+        var origin = draft.Call is { } call
+            ? JobOrigin.Of(call, draft.Writer)
+            : job.Details?.Origin;
+        draft.Record = draft.Record with { Origin = origin?.Encode() };
+        if (draft.IsLocal)
         {
             var (target, record) = (draft.Target, draft.Record);
             records.Enqueued(
@@ -19,8 +28,12 @@ internal sealed class JobSends(JobRecords records) : IMessageStage
                 target.Partition,
                 target.Function,
                 record,
-                job.OwnedBy(record.Context.Baggage),
-                target.DueMs
+                job.OwnedBy(record.Context.Baggage) with
+                {
+                    Details = null,
+                },
+                target.DueMs,
+                draft.BatchBytes
             );
         }
     }

@@ -293,6 +293,7 @@ internal sealed class NodeJobs(
                     OwnTags = WorkTags.In(
                         entry.Message.BaggageWith(entry.Message.Sender?.Value.Baggage ?? default)
                     ),
+                    Details = JobRecorder.WithPayload(JobDetails.None, entry.Message.Payload),
                     State = JobState.Waiting,
                     CreatedAt = DateTimeOffset.FromUnixTimeMilliseconds(id.CreatedMs),
                 };

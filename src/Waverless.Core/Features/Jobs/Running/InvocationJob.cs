@@ -69,7 +69,7 @@ internal sealed class InvocationJob(InvocationRun run, JobRuns jobs, JobRecords 
             home,
             run.Call.Address.Function,
             _tags.Over(run.Call.Event!),
-            tag,
+            records.Recorder.InRun(tag, run.Call.Run as JobRun),
             TimeSpan.FromMicroseconds(run.MicrosSinceBegin),
             _progress?.Last,
             KeepsOutput,

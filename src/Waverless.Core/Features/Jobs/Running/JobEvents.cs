@@ -13,9 +13,17 @@ internal static class JobEvents
         /// <summary>The latest attempt. Null if there is none.</summary>
         public JobRun? JobRun => pending.Run as JobRun;
 
-        /// <summary>Copies added tags to the event, from which later statuses are written.</summary>
-        public void KeepTagsOf(Job? job)
+        /// <summary>Sets the details from which the next status of the job is written.</summary>
+        public void Keep(JobDetails? details) =>
+            pending.Tag = pending.Job! with
+            {
+                Details = details is null ? null : details with { Payload = null },
+            };
+
+        /// <summary>Copies tags and details to the event, from which later statuses are written.</summary>
+        public void Continue(Job? job)
         {
+            pending.Keep(job?.Details);
             if (
                 job?.OwnTags is { Text: not null } tags
                 && tags != WorkTags.In(pending.Record.Context.Baggage)

@@ -30,7 +30,7 @@ internal sealed class JobOwner(JobRuns runs, JobRecords records, Plugins plugins
     {
         var id = new JobId(pending.Job!.Key, lane.Partition.Id);
         var (job, _) = await runs.ReadAsync(id, CancellationToken.None);
-        pending.KeepTagsOf(job);
+        pending.Continue(job);
         if (job is not ({ State: JobState.Cancelled } or { IsCancelling: true }))
         {
             return null;
@@ -44,6 +44,10 @@ internal sealed class JobOwner(JobRuns runs, JobRecords records, Plugins plugins
             Progress = pending.JobRun?.Progress?.Value ?? job.Progress,
             ProgressText = pending.JobRun?.Progress is { } last ? last.Text : job.ProgressText,
             EndedAt = job.EndedAt ?? records.Now,
+            Details = job.Details with
+            {
+                Attempts = records.Recorder.AfterRun(pending).Details!.Attempts,
+            },
         };
         records.Put(commit, pending.Job!, ended);
         commit.Delete(JobRecords.SweepOf(id, job.Function.Function, job.DueAt).Key, KeyArea.System);
@@ -81,7 +85,7 @@ internal sealed class JobOwner(JobRuns runs, JobRecords records, Plugins plugins
         try
         {
             var id = new JobId(pending.Job!.Key, lane.Partition.Id);
-            pending.KeepTagsOf((await runs.ReadAsync(id, CancellationToken.None)).Job);
+            pending.Continue((await runs.ReadAsync(id, CancellationToken.None)).Job);
         }
         catch (StorageException)
         {
@@ -94,7 +98,8 @@ internal sealed class JobOwner(JobRuns runs, JobRecords records, Plugins plugins
         var (commit, lane, pending) = change;
         if ((record.Flags & EventFlags.Parked) == 0)
         {
-            records.Retrying(commit, lane.Partition.Id, lane.Function, record, pending.Job!, dueMs);
+            var tag = records.Recorder.AfterRun(pending);
+            records.Retrying(commit, lane.Partition.Id, lane.Function, record, tag, dueMs);
         }
     }
 

@@ -1,4 +1,5 @@
 using Waverless.Events;
+using Waverless.Kv;
 
 namespace Waverless.Jobs;
 
@@ -53,6 +54,11 @@ internal sealed class JobRun(DateTimeOffset startedAt, bool isAwaited, Cancellat
 
     /// <summary>The last progress that the function reported. Null if there is none.</summary>
     public (double Value, string? Text)? Progress { get; set; }
+
+    public HistoryId? Invocation { get; set; }
+
+    /// <summary>The details of the job at the start of the attempt. Null if they are unknown.</summary>
+    public JobDetails? Details { get; set; }
 
     /// <summary>All tags of the job, if the attempt has added some.</summary>
     public WorkTags Tags { get; set; }

@@ -51,6 +51,9 @@ internal sealed class JobRuns(
         var id = new JobId(tag.Key, lane.Partition.Id);
         var run = NewRun(id, records.Rules.AwaitsCancelled, lane.Partition.Ownership.Token);
         _runs[id] = run;
+
+        // An attempt that no other node has accepted starts again on this node.
+        var continues = pending.JobRun is not null && pending.Reruns is null;
         while (!lane.Partition.Ownership.HasEnded)
         {
             var (job, number) = await ReadAsync(id, CancellationToken.None);
@@ -73,8 +76,10 @@ internal sealed class JobRuns(
                 );
             }
 
-            pending.KeepTagsOf(job);
-            records.Started(commit, lane.Partition.Id, lane.Function, pending, tag);
+            pending.Continue(job);
+            records.Recorder.Begin(pending, run.StartedAt, continues);
+            run.Details = pending.Job!.Details;
+            records.Started(commit, lane.Partition.Id, lane.Function, pending, pending.Job!);
             var result = await system.CommitAsync(id.Home, commit, CancellationToken.None);
             if (result.Status != CommitStatus.ConditionFailed || result.FailedCondition > 0)
             {
@@ -90,9 +95,10 @@ internal sealed class JobRuns(
     /// <summary>Watches for the cancellation of a job that this node runs for another node.</summary>
     public async ValueTask<JobRun> BeginRemoteAsync(JobId id, CancellationToken ends)
     {
-        var isCancelling = await IsCancellingAsync(id);
+        var job = await TryReadAsync(id);
         var run = _runs[id] = NewRun(id, isAwaited: true, ends);
-        if (isCancelling)
+        run.Details = job?.Details;
+        if (job is { IsCancelling: true })
         {
             run.Cancel();
         }
@@ -336,7 +342,7 @@ internal sealed class JobRuns(
         {
             foreach (var (id, run) in _runs)
             {
-                if (!run.IsCancelled && await IsCancellingAsync(id))
+                if (!run.IsCancelled && await TryReadAsync(id) is { IsCancelling: true })
                 {
                     run.Cancel();
                 }
@@ -352,16 +358,16 @@ internal sealed class JobRuns(
         }
     }
 
-    private async ValueTask<bool> IsCancellingAsync(JobId id)
+    private async ValueTask<Job?> TryReadAsync(JobId id)
     {
         try
         {
-            return await ReadAsync(id, CancellationToken.None) is { Job.IsCancelling: true };
+            return (await ReadAsync(id, CancellationToken.None)).Job;
         }
         catch (StorageException)
         {
             // The partition is moving to another node. Try again later.
-            return false;
+            return null;
         }
     }
 }

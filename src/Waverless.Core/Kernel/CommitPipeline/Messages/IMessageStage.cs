@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Events;
+using Waverless.Invocations;
 
 namespace Waverless.Kv.Messages;
 
@@ -50,6 +51,15 @@ internal struct MessageEvent
 
     /// <summary>Whether the target is in the partition of the commit.</summary>
     public required bool IsLocal { get; init; }
+
+    /// <inheritdoc cref="CommitOrigin.Call"/>
+    public required Invocation? Call { get; init; }
+
+    /// <inheritdoc cref="CommitOrigin.Writer"/>
+    public required HistoryId? Writer { get; init; }
+
+    /// <summary>Total size of the payloads of the commit's messages.</summary>
+    public required long BatchBytes { get; init; }
 
     public required OutboxTarget Target { get; set; }
 

@@ -22,12 +22,18 @@ internal readonly ref struct MessageAppender(
     /// <returns>Number of delayed messages.</returns>
     public int Append(IReadOnlyList<Message> messages)
     {
+        var batchBytes = 0L;
+        for (var index = 0; index < messages.Count; index++)
+        {
+            batchBytes += messages[index].Payload.Length;
+        }
+
         var delayed = 0;
         for (var index = 0; index < messages.Count; index++)
         {
             var message = messages[index];
             delayed += message.Options.IsDeferred ? 1 : 0;
-            Append(message);
+            Append(message, batchBytes);
         }
 
         return delayed;
@@ -54,7 +60,7 @@ internal readonly ref struct MessageAppender(
         }
     }
 
-    private void Append(Message message)
+    private void Append(Message message, long batchBytes)
     {
         var options = message.Options;
         var target = message.Resolve(app);
@@ -129,6 +135,9 @@ internal readonly ref struct MessageAppender(
             App = deployed,
             Layout = layout,
             IsLocal = home == partition,
+            Call = origin.Call,
+            Writer = origin.Writer,
+            BatchBytes = batchBytes,
             Target = new(home, target.Function, state, isDelayed ? nowMs + delayMs : 0, priority),
             Record = record,
         };

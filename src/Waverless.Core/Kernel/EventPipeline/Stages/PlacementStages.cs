@@ -48,6 +48,7 @@ internal sealed class RemoteStage(
 
     public override ValueTask<EarlyEnd?> EnterAsync(EventWork work)
     {
+        work.Event.RemoteNode = null;
         work.Lane.Partition.Marks.Recall(work.Event);
         if (work.Event.Suspicion.IsCulprit)
         {
@@ -67,6 +68,7 @@ internal sealed class RemoteStage(
         await DurabilityStage.WaitAsync(parts.Engine, lane.Partition, pending.Position.Revision);
         var dropped = owners.AppliesTo(work) ? await owners.EnterAsync(work) : null;
         var isPlaced = place.Node is not null;
+        pending.RemoteNode = place.Node?.Value ?? 0;
         if (
             (dropped ?? await starts.StartAsync(lane, pending, function.Address, isPlaced)) is
             { } cancelled
@@ -90,6 +92,7 @@ internal sealed class RemoteStage(
                 work.Handout,
                 ends
             );
+            pending.RemoteNode = outcome is null ? null : pending.RemoteNode;
             return outcome is null ? null : new(outcome);
         }
         finally

@@ -346,7 +346,7 @@ internal sealed class DeadLetters(
                     id.Priority,
                     ToReplayRecord(letter)
                 );
-                rules.AddTo(commit, id, letter.Record);
+                await rules.AddToAsync(commit, id, letter.Record);
                 dead.Add(id);
             }
         }
@@ -402,7 +402,7 @@ internal sealed class DeadLetters(
         var record = stored with { Attempt = 0, Flags = stored.Flags & ~EventFlags.Parked };
         var commit = new Commit();
         commit.Reschedule(lane.Utf8Function, parked.State, parked.Position, nowMs, record);
-        rules.AddTo(commit, id, record);
+        await rules.AddToAsync(commit, id, record);
         if (!await parts.Records.CommitAsync(id.Partition, commit))
         {
             throw CommitRejected(id.Partition);

@@ -9,5 +9,5 @@ internal interface IReplayRules
     string? FindObstacle(DeadLetter letter);
 
     /// <summary>Adds the new state of the event's work to the commit of its replay.</summary>
-    void AddTo(Commit commit, DeadLetterId id, EventRecord record);
+    ValueTask AddToAsync(Commit commit, DeadLetterId id, EventRecord record);
 }

@@ -252,6 +252,13 @@ internal sealed class PendingEvent
         set => RareFor(value)?.Run = value;
     }
 
+    /// <summary>The node of the latest run. Null for this node, and 0 until another is selected.</summary>
+    public uint? RemoteNode
+    {
+        get => _rare?.RemoteNode;
+        set => (value is null ? _rare : Rare)?.RemoteNode = value;
+    }
+
     /// <summary>Permit of the current run or batch. Null if the function has no named limits.</summary>
     public LimitPermit? Permit { get; set; }
 
@@ -321,6 +328,7 @@ internal sealed class PendingEvent
         public object? Progress;
         public object? Tag;
         public IEventAttempt? Run;
+        public uint? RemoteNode;
         public Suspicion Suspicion;
         public SuspectRun? SuspectRun;
         public Reruns? Reruns;

@@ -1,3 +1,5 @@
+using Waverless.Kv;
+
 namespace Waverless.Events;
 
 /// <summary>A run of an event that can be cancelled from outside. Thread-safe.</summary>
@@ -14,6 +16,9 @@ internal interface IEventAttempt
 
     /// <summary>Whether the attempt was cancelled because its data is being erased.</summary>
     bool IsErased { get; }
+
+    /// <summary>Id of the latest invocation in the history. Null if there is none.</summary>
+    HistoryId? Invocation { get; set; }
 
     /// <summary>Stops watching for a cancellation. Can be called several times.</summary>
     void End();

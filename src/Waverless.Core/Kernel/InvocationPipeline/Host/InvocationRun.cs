@@ -59,6 +59,7 @@ internal sealed class InvocationRun : IFetchMeter, IDisposable
             ? Listeners.Recorder?.TraceOf(Call) ?? Call.Trace
             : TraceRef.From(activity.Context);
         Inherit(trace);
+        Call.Run?.Invocation = Listeners.Recorder?.IdOf(Call);
         IsAtomic = function.Commit == CommitMode.Atomic;
         IsEarly = call.RunsEarly;
         if (
@@ -232,6 +233,7 @@ internal sealed class InvocationRun : IFetchMeter, IDisposable
                 Time
             )
             {
+                Id = Listeners.Recorder?.IdOf(Call),
                 StoresLines = StoresLines,
                 AmbientActivity = _ambientActivity,
             }

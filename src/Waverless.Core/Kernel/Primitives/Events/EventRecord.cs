@@ -53,6 +53,15 @@ public sealed record EventRecord
         init => _rare = value == Node ? _rare : _rare with { Node = value };
     }
 
+    /// <summary>
+    /// Describes the sender to the event's owner. Null if unknown. Stored only with tagged fields.
+    /// </summary>
+    internal string? Origin
+    {
+        get => _rare.Origin;
+        init => _rare = value == Origin ? _rare : _rare with { Origin = value };
+    }
+
     /// <summary>Creation time in Unix milliseconds, according to the store's clock.</summary>
     public long CreatedMs { get; init; }
 
@@ -191,9 +200,10 @@ public sealed record EventRecord
         EventId? Source,
         ImmutableArray<EventError> Errors,
         string? StackTrace,
-        uint Node
+        uint Node,
+        string? Origin
     )
     {
-        public static readonly Rare None = new(null, 0, null, null, [], null, 0);
+        public static readonly Rare None = new(null, 0, null, null, [], null, 0, null);
     }
 }

@@ -22,6 +22,8 @@ internal static class EventFields
     /// <summary>The id of the only node that may run the event (4 bytes).</summary>
     private const int Node = 21;
 
+    private const int Origin = 22;
+
     private const int Required = (1 << PartitionKey) | (1 << Debounce) | (1 << Node);
 
     /// <summary>Writes the fields, and returns their length. An empty span only measures them.</summary>
@@ -54,6 +56,7 @@ internal static class EventFields
             fields.Write(Node, value[..sizeof(uint)]);
         }
 
+        fields.Write(Origin, record.Origin);
         ContextCodec.Write(ref fields, record.Context);
         return fields.Length;
     }
@@ -96,6 +99,9 @@ internal static class EventFields
                 case Node when value.Length == sizeof(uint):
                     frame.Node = BinaryPrimitives.ReadUInt32LittleEndian(value);
                     break;
+                case Origin:
+                    frame.Origin = fields.Text;
+                    break;
                 case Debounce or Node:
                     return false;
             }
@@ -116,4 +122,5 @@ internal struct EventFrame
     public string? PartitionKey;
     public EventTiming? Timing;
     public uint Node;
+    public string? Origin;
 }

@@ -152,6 +152,7 @@ internal static class EventRecordCodec
                 PartitionKey = frame.PartitionKey,
                 Timing = frame.Timing,
                 Node = frame.Node,
+                Origin = frame.Origin,
                 Errors = errors,
                 StackTrace = stackTrace,
             };
@@ -162,7 +163,10 @@ internal static class EventRecordCodec
     {
         var (context, hasState) = (record.Context, EarlierEventVersions.HasState(record));
         var hasTags = context.PrefersTags
-            ? hasState || record.Timing is not null || !context.Baggage.IsEmpty
+            ? hasState
+                || record.Timing is not null
+                || record.Origin is not null
+                || !context.Baggage.IsEmpty
             : context.Baggage.NeedsTags || record.Timing is ExpiryTiming;
         if (hasTags || record.Node != 0)
         {
