@@ -6,6 +6,7 @@
     - { name: "Add Waverless to an existing application", href: start/existing-application.md }
     - { name: "Concepts", href: start/concepts.md }
     - { name: "Coming from Azure Functions, Hangfire or Temporal", href: start/coming-from.md }
+    - { name: "Move from Hangfire or Quartz", href: start/hangfire.md }
     - { name: "Samples", href: start/samples.md }
     - { name: "Tutorial in Python", href: start/tutorial-python.md }
     - { name: "The development loop", href: start/development-loop.md }

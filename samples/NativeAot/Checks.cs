@@ -32,6 +32,9 @@ internal static class Checks
             "packed tea, tea is in the box"
         );
 
+        var reminded = await jobs.WaitAsync(await jobs.EnqueueAsync(RemindersJobs.Remind(order)));
+        passed &= Show("a method as a job", reminded?.Result?.Text, "tea arrives in 3 days");
+
         var workflows = services.GetRequiredService<IWorkflows>();
         var shipping = await workflows.StartAsync("shop/ship", order, PayloadJson.Default.Order);
         var output = services.GetRequiredService<IWorkOutputs>().OfWorkflow("shop/ship", shipping);

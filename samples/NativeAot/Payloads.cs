@@ -39,4 +39,5 @@ internal sealed record Payment([Range(1, 1000)] decimal Amount, [Sensitive] stri
 [JsonSerializable(typeof(Order))]
 [JsonSerializable(typeof(Customer))]
 [JsonSerializable(typeof(Payment))]
+[JsonSerializable(typeof(int))]
 internal sealed partial class PayloadJson : JsonSerializerContext;

@@ -19,6 +19,7 @@ if (check)
 }
 
 builder.Services.AddSingleton<PriceList>();
+builder.Services.AddSingleton<IReminders, Reminders>();
 builder.Services.AddAuthentication("bearer").AddBearerToken("bearer");
 builder.Services.AddAuthorization();
 builder.Services.ConfigureHttpJsonOptions(options =>

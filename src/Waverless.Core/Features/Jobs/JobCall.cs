@@ -24,6 +24,19 @@ public sealed partial class JobCall
     /// <summary>The arguments, as a JSON object with a member for each parameter.</summary>
     public ReadOnlyMemory<byte> Payload { get; }
 
+    /// <summary>Returns whether a job runs this method with the same arguments.</summary>
+    /// <param name="job">The job.</param>
+    /// <exception cref="InvalidOperationException">
+    /// The job can have these arguments, but has not kept its <see cref="Job.GetPayload">payload</see>.
+    /// </exception>
+    public bool Matches(Job job)
+    {
+        ArgumentNullException.ThrowIfNull(job);
+        return job.Function == Function
+            && (job.Details.PayloadBytes ?? Payload.Length) == Payload.Length
+            && job.GetPayload().Span.SequenceEqual(Payload.Span);
+    }
+
     /// <summary>Returns the address of the function. Omits the arguments, which can be sensitive.</summary>
     public override string ToString() => Function.ToString();
 }

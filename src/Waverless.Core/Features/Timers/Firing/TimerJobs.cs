@@ -43,7 +43,8 @@ internal static class TimerJobs
         var records = function.Plan.Find<JobResults>()!.Records;
         var baggage = occurrence.Context.Baggage;
         var tag = new JobTag(JobId.KeyFor(baggage.Tenant, records.NewKey())).OwnedBy(baggage);
-        var job = occurrence with { Kind = EventKind.Message, Key = tag.Encode() };
+        var name = TimerFiring.Of(occurrence)!.Name.ReplaceLineEndings(" ");
+        var job = occurrence with { Kind = EventKind.Message, Key = tag.Encode(), Origin = new JobOrigin(JobOrigin.Timer, name).Encode() };
 
         // A job in another partition gets its status when it arrives.
         if (home == timer.Partition)
