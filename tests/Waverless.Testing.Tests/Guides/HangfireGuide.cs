@@ -64,6 +64,30 @@ public sealed class HangfireGuide : IAsyncLifetime
     }
 
     [Fact]
+    public void The_registration_adds_the_job_services()
+    {
+        var services = new ServiceCollection();
+
+        services.AddWaverless(waverless =>
+            waverless
+                .UseDefaults("1.3")
+                .AddGeneratedFunctions()
+                .ConfigureApp(
+                    "jobs",
+                    app =>
+                        app.Defaults(jobs =>
+                            jobs.Commit(CommitMode.Immediate)
+                                .Timeout(TimeSpan.FromHours(24))
+                                .Retry(11, TimeSpan.FromSeconds(30), TimeSpan.FromHours(2))
+                                .Concurrency(20)
+                        )
+                )
+        );
+
+        Assert.Contains(services, service => service.ServiceType == typeof(IJobs));
+    }
+
+    [Fact]
     public async Task Jobs_run_now_later_after_another_and_on_a_schedule()
     {
         var jobs = Jobs;
@@ -71,7 +95,10 @@ public sealed class HangfireGuide : IAsyncLifetime
         _work.Gate.SetResult();
 
         var id = await jobs.EnqueueAsync(LibraryServiceJobs.Scan(7, force: true));
-        await jobs.EnqueueAsync(LibraryServiceJobs.Scan(8), new() { Delay = TimeSpan.FromHours(3) });
+        await jobs.EnqueueAsync(
+            LibraryServiceJobs.Scan(8),
+            new() { Delay = TimeSpan.FromHours(3) }
+        );
         await jobs.EnqueueAsync(LibraryServiceJobs.ClearCache(), new() { After = id });
 
         var daily = FunctionTimer.ByCron("0 3 * * *", CronDialect.Hangfire, "Europe/Berlin");
@@ -81,12 +108,17 @@ public sealed class HangfireGuide : IAsyncLifetime
         Assert.Equal(["scan 7 True", "clear"], _work.Runs);
 
         var call = LibraryServiceJobs.Scan(8);
-        var page = await jobs.ListAsync(new() { Function = call.Function.Function, State = JobState.Waiting });
+        var page = await jobs.ListAsync(
+            new() { Function = call.Function.Function, State = JobState.Waiting }
+        );
         var isQueued = page.Jobs.Any(call.Matches);
 
         Assert.True(isQueued);
         Assert.DoesNotContain(page.Jobs, LibraryServiceJobs.Scan(9).Matches);
-        Assert.Equal(8, JsonElement.Parse(page.Jobs[0].GetPayload().Span).GetProperty("library").GetInt32());
+        Assert.Equal(
+            8,
+            JsonElement.Parse(page.Jobs[0].GetPayload().Span).GetProperty("library").GetInt32()
+        );
         await _host.AdvanceAsync(TimeSpan.FromDays(1) - TimeSpan.FromSeconds(1));
         Assert.Equal(["clear", "scan 7 False", "scan 7 True", "scan 8 False"], _work.Runs.Order());
     }
@@ -113,7 +145,11 @@ public sealed class HangfireGuide : IAsyncLifetime
     [InlineData("0 0 * * *", null, null)]
     [InlineData("0 0 * * 1", DayOfWeek.Monday, null)]
     [InlineData("0 0 1 * *", null, 1)]
-    public async Task The_schedules_of_Hangfire_fire_at_midnight_in_UTC(string cron, DayOfWeek? weekday, int? day)
+    public async Task The_schedules_of_Hangfire_fire_at_midnight_in_UTC(
+        string cron,
+        DayOfWeek? weekday,
+        int? day
+    )
     {
         var when = FunctionTimer.ByCron(cron, CronDialect.Hangfire);
         await Timers.SetAsync(LibraryServiceJobs.ClearCache().ToTimer("clear", when));
@@ -164,7 +200,9 @@ public sealed class HangfireGuide : IAsyncLifetime
         Assert.Equal(JobState.Retrying, (await Jobs.FindAsync(failing))!.State);
         Assert.Equal(JobState.Succeeded, (await Jobs.FindAsync(other))!.State);
 
-        await Assert.ThrowsAsync<FailedEventsException>(() => _host.AdvanceAsync(TimeSpan.FromDays(1)));
+        await Assert.ThrowsAsync<FailedEventsException>(() =>
+            _host.AdvanceAsync(TimeSpan.FromDays(1))
+        );
         Assert.Equal(4, (await Jobs.FindAsync(failing))!.Attempts);
     }
 
@@ -174,7 +212,9 @@ public sealed class HangfireGuide : IAsyncLifetime
     {
         var id = await Jobs.EnqueueAsync(ImporterJobs.Fail());
 
-        await Assert.ThrowsAsync<FailedEventsException>(() => _host.AdvanceAsync(TimeSpan.FromDays(1)));
+        await Assert.ThrowsAsync<FailedEventsException>(() =>
+            _host.AdvanceAsync(TimeSpan.FromDays(1))
+        );
 
         var job = (await Jobs.FindAsync(id))!;
         Assert.Equal(11, job.Attempts);
@@ -192,12 +232,17 @@ public sealed class HangfireGuide : IAsyncLifetime
         var id = await jobs.EnqueueAsync(MailServiceJobs.SendAsync("ann@example.org", "Welcome"));
 
         var weekly = FunctionTimer.ByCron("0 8 * * MON");
-        await timers.SetAsync(MailServiceJobs.SendAsync("ann@example.org", "News").ToTimer("news", weekly));
+        await timers.SetAsync(
+            MailServiceJobs.SendAsync("ann@example.org", "News").ToTimer("news", weekly)
+        );
         var last = await timers.GetLastJobAsync("news"); // Its id and time, or null.
 
         await _host.AdvanceAsync(TimeSpan.FromDays(7));
         Assert.Null(last);
-        Assert.Equal("jobs/mail_service.send", (await jobs.FindAsync((await timers.GetLastJobAsync("news"))!.Id))!.Function.ToString());
+        Assert.Equal(
+            "jobs/mail_service.send",
+            (await jobs.FindAsync((await timers.GetLastJobAsync("news"))!.Id))!.Function.ToString()
+        );
         Assert.NotEqual(id, (await timers.GetLastJobAsync("news"))!.Id);
         Assert.Equal(["Welcome", "News"], _work.Runs);
     }
@@ -211,18 +256,25 @@ public sealed class Work : ILibraryService, IMailService
 
     public ConcurrentQueue<string> Runs { get; } = [];
 
-    public TaskCompletionSource Gate { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    public TaskCompletionSource Gate { get; } =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>The largest number of concurrent runs.</summary>
     public int Most { get; private set; }
 
     public Task Scan(int library, bool force = false, CancellationToken ct = default) =>
-        library < 0 ? throw new IOException("The folder is gone.") : RunAsync($"scan {library} {force}");
+        library < 0
+            ? throw new IOException("The folder is gone.")
+            : RunAsync($"scan {library} {force}");
 
     public void ClearCache() => Runs.Enqueue("clear");
 
-    public Task SendAsync(string to, string subject, int copies = 1, CancellationToken ct = default) =>
-        RunAsync(subject);
+    public Task SendAsync(
+        string to,
+        string subject,
+        int copies = 1,
+        CancellationToken ct = default
+    ) => RunAsync(subject);
 
     public async Task RunAsync(string run)
     {
