@@ -399,17 +399,20 @@ public sealed class WaverlessTestHost : IAsyncDisposable
             byte[] bytes => Payload.From(bytes),
             ReadOnlyMemory<byte> bytes => Payload.From(bytes),
             Payload given => given,
-            _ => Payload.From(
-                ScriptPeer
-                    .Of(_node.Catalog.Current, function)
-                    .Write(
-                        _session.Recorder.Json.Write(function, payload, Losses),
-                        payload,
-                        _session.Recorder.Json.TypeOf(function, payload.GetType())
-                    ),
-                WebJson.MediaType
-            ),
+            _ => ToJson(function, payload),
         };
+
+    private Payload ToJson(FunctionAddress function, object value)
+    {
+        var catalog = _node.Catalog.Current;
+        var type = _session.Recorder.Json.TypeOf(function, value.GetType());
+        var json = _session.Recorder.Json.Write(function, value, Losses);
+        PayloadReceiver.Of(catalog, function).DemandMatch(new(value, type), json);
+        return Payload.From(
+            ScriptPeer.Of(catalog, function).Write(json, value, type),
+            WebJson.MediaType
+        );
+    }
 
     private LossPolicy Losses => Services.GetRequiredService<Behaviors>().Losses;
 

@@ -18,6 +18,34 @@ public sealed class HostSendTests(Databases databases)
     public static TheoryData<string> All =>
         ["sqlite", "mariadb", "npgsql", "postgres", "sqlite+storage", "mariadb+storage"];
 
+    [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
+    public async Task A_job_from_the_outbox_fails_if_no_member_would_arrive()
+    {
+        await using var shop = await StartAsync(
+            databases,
+            "sqlite",
+            waverless =>
+                waverless.AddFunction(
+                    "other/add",
+                    ((int A, int B) pair) => pair.A + pair.B,
+                    f => f.OnMessage()
+                )
+        );
+
+        await using var transaction = await shop.Db.Database.BeginTransactionAsync(Ct);
+        var id = await shop
+            .Jobs.InTransaction(transaction)
+            .EnqueueJsonAsync("other/add", new { A = 1, B = 2 }, ct: Ct);
+        await transaction.CommitAsync(Ct);
+
+        Assert.Contains(
+            "no value would arrive",
+            (await shop.Jobs.WaitAsync(id, Ct))!.Error,
+            StringComparison.Ordinal
+        );
+    }
+
     [Theory, MemberData(nameof(All))]
     public async Task A_send_joins_a_transaction_and_is_refused_only_with_unsaved_changes(
         string provider

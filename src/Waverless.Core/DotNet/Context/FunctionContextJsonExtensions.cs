@@ -129,7 +129,9 @@ public static class FunctionContextJsonExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         var body = JsonCodec.WritePayload(input, inputType, context.Behaviors.Losses);
-        var peer = ScriptPeer.Of((context.Host as INodeHost)?.Catalog, function);
+        var catalog = (context.Host as INodeHost)?.Catalog;
+        PayloadReceiver.Of(catalog, function).DemandMatch(new(input, inputType), body);
+        var peer = ScriptPeer.Of(catalog, function);
         var json = peer.Write(body, input, inputType, outputType);
         var result = await context.CallAsync(function, Payload.From(json, WebJson.MediaType));
         return CallResponse.Read(
@@ -170,12 +172,15 @@ public static class FunctionContextJsonExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         var address = FunctionAddress.Parse(function);
-        var app = ITypedApp.Of((context.Host as INodeHost)?.Catalog, address);
+        var catalog = (context.Host as INodeHost)?.Catalog;
+        var app = ITypedApp.Of(catalog, address);
         context.Behaviors.Losses.Report(app?.FindLoss(address, input));
         var body = WebJson.Write(input, context.Behaviors.Losses);
-        var peer = ScriptPeer.Of((context.Host as INodeHost)?.Catalog, address);
+        var type = WebJson.TypeOf(input);
+        PayloadReceiver.Of(catalog, address).DemandMatch(new(input, type), body);
+        var peer = ScriptPeer.Of(catalog, address);
         var output = WebJson.TypeOf<TOut>();
-        var json = peer.Write(body, input, WebJson.TypeOf(input), output);
+        var json = peer.Write(body, input, type, output);
         var result = await context.CallAsync(address, Payload.From(json, WebJson.MediaType));
         return CallResponse.Read(context.Address, address, peer.Accept(result, output), output);
     }

@@ -1,5 +1,6 @@
 using System.Data.Common;
 using Microsoft.Extensions.DependencyInjection;
+using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Invocations;
@@ -17,7 +18,8 @@ namespace Waverless.Runtime;
 /// </remarks>
 internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
     : WorkSender,
-        IHasLossPolicy
+        IHasLossPolicy,
+        IHasCatalog
 {
     public const string Advice = "To do this separately, call OutsideTransaction() on the service.";
 
@@ -32,6 +34,8 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
         : running;
 
     public LossPolicy Losses => Commits.Behaviors.Losses;
+
+    CatalogSnapshot IHasCatalog.Catalog => Commits.Catalog;
 
     protected CommitPipeline Commits => node.Commits;
 

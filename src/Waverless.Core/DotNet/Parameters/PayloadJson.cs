@@ -61,6 +61,7 @@ internal static class PayloadJson
     )
         where TType : JsonTypeInfo
     {
+        PayloadMatch.Demand(context);
         var bytes = KeyCopies.FillJson(context, type);
         if (bytes.IsEmpty)
         {

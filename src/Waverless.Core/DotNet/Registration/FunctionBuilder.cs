@@ -437,6 +437,10 @@ public sealed class FunctionBuilder
             }
         );
 
+    /// <summary>Declares the payload of a function that is registered with a contract.</summary>
+    internal FunctionBuilder Binds(JsonTypeInfo input, bool isOptional) =>
+        With(Endpoint with { Input = input }).Binds(null, "", input.Type, isOptional);
+
     /// <summary>Declares that the function does not read the request's body. For generated code.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public FunctionBuilder IgnoresPayload() => With(Declared with { IgnoresPayload = true });

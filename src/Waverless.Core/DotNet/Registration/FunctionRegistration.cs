@@ -241,8 +241,7 @@ internal sealed partial class FunctionRegistration
                 address,
                 input is null
                     ? configure
-                    : configure
-                        + (builder => builder.Binds(null, "", typeof(TIn), isOptional: false))
+                    : configure + (builder => builder.Binds(input, isOptional: false))
             ),
             declaration =>
                 input is not null && declaration.Manifest.IsStartedByKeysOnly

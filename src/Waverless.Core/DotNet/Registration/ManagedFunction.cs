@@ -48,7 +48,9 @@ internal sealed record ManagedFunction(
     public Func<JsonSerializerOptions>? Json { get; init; }
 
     public FunctionInputs Inputs =>
-        field ??= new(Endpoint.Parameters, Json, ReadsQuery, IgnoresPayload);
+        field ??= new(Endpoint.Parameters, Json, ReadsQuery, IgnoresPayload, () => PayloadMatch);
+
+    public PayloadMatch PayloadMatch => field ??= new(this);
 
     /// <summary>Whether the function reads its payload while the payload arrives.</summary>
     public bool ReadsStream => Endpoint.Parameters.Any(parameter => parameter.IsStream);

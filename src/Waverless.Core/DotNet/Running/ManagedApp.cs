@@ -27,7 +27,8 @@ namespace Waverless.Runtime.Managed;
 /// </remarks>
 internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction[] functions)
     : IMiddlewareApp,
-        ITypedApp
+        ITypedApp,
+        IPayloadTypes
 {
     /// <summary>
     /// Maximum number of delegates per app that are still running after their invocation has ended.
@@ -64,6 +65,10 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
 
         return null;
     }
+
+    /// <inheritdoc/>
+    public string? FindMismatch(int function, in TypedValue sent, ReadOnlyMemory<byte> json) =>
+        function < functions.Length ? functions[function].PayloadMatch.Find(sent, json) : null;
 
     /// <inheritdoc/>
     public JsonTypeInfo<T> ContractOf<T>(in InvocationResult result, JsonTypeInfo<T> declared) =>

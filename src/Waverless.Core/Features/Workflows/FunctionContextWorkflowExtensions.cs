@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
+using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
@@ -37,7 +38,7 @@ public static class FunctionContextWorkflowExtensions
         var adding = new WorkflowSender(context.Host, context.Call).AddStartAsync(
             batch,
             function,
-            JsonCodec.WritePayload(input, type, context.Behaviors.Losses),
+            WriteInput(context, function, input, type),
             options,
             () => context.CancellationToken
         );
@@ -143,7 +144,7 @@ public static class FunctionContextWorkflowExtensions
         batch.Add(
             await new WorkflowSender(context.Host, context.Call).CombineAsync(
                 function,
-                JsonCodec.WritePayload(input, inputType, losses),
+                WriteInput(context, function, input, inputType),
                 WorkflowMessage.Event(function, id, name, json),
                 options,
                 () => context.CancellationToken
@@ -237,5 +238,19 @@ public static class FunctionContextWorkflowExtensions
                     + (result.Reason ?? "the result of the commit is unknown.")
             );
         }
+    }
+
+    private static byte[] WriteInput<T>(
+        FunctionContext context,
+        string function,
+        T input,
+        JsonTypeInfo<T> type
+    )
+    {
+        var json = JsonCodec.WritePayload(input, type, context.Behaviors.Losses);
+        PayloadReceiver
+            .Of((context.Host as INodeHost)?.Catalog, function, context.Address.App)
+            .DemandMatch(new(input, type), json);
+        return json;
     }
 }

@@ -21,13 +21,15 @@ internal sealed class NodeWorkflows(
     IWorkOutbox? outbox,
     JobRuns runs,
     NodeReadiness ready
-) : WorkSender, IWorkflows, IHasLossPolicy
+) : WorkSender, IWorkflows, IHasLossPolicy, IHasCatalog
 {
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
 
     private readonly OldMarkers _markers = new(commits);
 
     public LossPolicy Losses => commits.Behaviors.Losses;
+
+    public CatalogSnapshot Catalog => commits.Catalog;
 
     /// <summary>Limits each wait for the end of a workflow. Null outside of tests.</summary>
     public Func<

@@ -255,7 +255,7 @@ public sealed class WorkflowContext
     {
         ArgumentException.ThrowIfNullOrEmpty(function);
         var id = NewGuid().ToString("N");
-        Turn.Start(function, id, Serializer.Write(input, type));
+        Turn.Start(function, id, Serializer.Write(input, type), new(input, type));
         return id;
     }
 

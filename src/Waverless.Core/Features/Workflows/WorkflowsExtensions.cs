@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
+using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Kv;
 using Waverless.Serialization;
@@ -33,7 +34,7 @@ public static class WorkflowsExtensions
         ArgumentNullException.ThrowIfNull(workflows);
         return workflows.StartAsync(
             function,
-            JsonCodec.WritePayload(input, type, LossPolicy.Of(workflows)).AsMemory(),
+            WriteInput(workflows, function, input, type),
             options,
             ct
         );
@@ -116,7 +117,7 @@ public static class WorkflowsExtensions
         ArgumentNullException.ThrowIfNull(workflows);
         return workflows.TryStartAsync(
             function,
-            JsonCodec.WritePayload(input, WebJson.TypeOf<T>(), LossPolicy.Of(workflows)).AsMemory(),
+            WriteInput(workflows, function, input, WebJson.TypeOf<T>()),
             options,
             ct
         );
@@ -155,7 +156,7 @@ public static class WorkflowsExtensions
         return workflows.StartOrRaiseAsync(
             function,
             id,
-            JsonCodec.WritePayload(input, inputType, losses).AsMemory(),
+            WriteInput(workflows, function, input, inputType),
             name,
             JsonCodec.WritePayload(data, dataType, losses).AsMemory(),
             options,
@@ -204,4 +205,18 @@ public static class WorkflowsExtensions
                 options,
                 ct
             );
+
+    private static ReadOnlyMemory<byte> WriteInput<T>(
+        IWorkflows workflows,
+        string function,
+        T input,
+        JsonTypeInfo<T> type
+    )
+    {
+        var json = JsonCodec.WritePayload(input, type, LossPolicy.Of(workflows));
+        PayloadReceiver
+            .Of((workflows as IHasCatalog)?.Catalog, function)
+            .DemandMatch(new(input, type), json);
+        return json;
+    }
 }

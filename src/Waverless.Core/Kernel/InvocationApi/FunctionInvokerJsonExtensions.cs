@@ -42,7 +42,9 @@ public static class FunctionInvokerJsonExtensions
         ArgumentNullException.ThrowIfNull(invoker);
         var address = FunctionAddress.Parse(function);
         var body = JsonCodec.WritePayload(input, inputType, LossPolicy.Of(invoker));
-        var peer = ScriptPeer.Of((invoker as INodeInvoker)?.Catalog, address);
+        var catalog = (invoker as INodeInvoker)?.Catalog;
+        PayloadReceiver.Of(catalog, address).DemandMatch(new(input, inputType), body);
+        var peer = ScriptPeer.Of(catalog, address);
         var payload = Payload.From(
             peer.Write(body, input, inputType, outputType),
             WebJson.MediaType
@@ -81,6 +83,7 @@ public static class FunctionInvokerJsonExtensions
         losses.Report(app?.FindLoss(address, input));
         var type = WebJson.TypeOf(input);
         var body = JsonCodec.Of(type).WritePayload(input, isDeclared: false, losses);
+        PayloadReceiver.Of(catalog, address).DemandMatch(new(input, type), body);
         var output = WebJson.TypeOf<TOut>();
         var peer = app is null ? ScriptPeer.Of(catalog, address) : default;
         var payload = Payload.From(peer.Write(body, input, type, output), WebJson.MediaType);

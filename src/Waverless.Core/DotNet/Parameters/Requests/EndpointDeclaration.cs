@@ -32,6 +32,9 @@ internal sealed record EndpointDeclaration
     /// </summary>
     public bool IsWorkflow { get; init; }
 
+    /// <summary>The contract of the payload, if the registration has passed one.</summary>
+    public JsonTypeInfo? Input { get; init; }
+
     /// <summary>The contract of a workflow's result. Null if it has none.</summary>
     public JsonTypeInfo? WorkflowResult { get; init; }
 

@@ -13,11 +13,13 @@ namespace Waverless.Runtime.Managed;
 /// <param name="Json">Returns the options of the function's JSON context. Null if it has none.</param>
 /// <param name="ReadsQuery">Whether the function has query parameters that are never the payload.</param>
 /// <param name="IgnoresPayload">Whether the function cannot read its payload.</param>
+/// <param name="Match">Returns the rule for objects that .NET code has sent.</param>
 internal sealed record FunctionInputs(
     ImmutableArray<EndpointParameter> Parameters,
     Func<JsonSerializerOptions>? Json,
     bool ReadsQuery,
-    bool IgnoresPayload
+    bool IgnoresPayload,
+    Func<PayloadMatch> Match
 )
 {
     /// <summary>Returns the values of a simple parameter in the payload of a call or message.</summary>

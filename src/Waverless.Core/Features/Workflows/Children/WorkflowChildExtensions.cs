@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
+using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Serialization;
 
@@ -36,6 +37,7 @@ public static class WorkflowChildExtensions
             flow,
             function,
             json.Write(input, inputType),
+            new(input, inputType),
             result => json.ReadResponse(result, outputType)
         );
     }
@@ -55,6 +57,7 @@ public static class WorkflowChildExtensions
             flow,
             function,
             flow.Turn.WriteInput(function, input),
+            new(input, WebJson.TypeOf(input)),
             result => json.ReadResponse(result, type)
         );
     }
@@ -69,18 +72,25 @@ public static class WorkflowChildExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(flow);
-        return StartAsync(flow, function, flow.Turn.WriteInput(function, input), result => result);
+        return StartAsync(
+            flow,
+            function,
+            flow.Turn.WriteInput(function, input),
+            new(input, WebJson.TypeOf(input)),
+            result => result
+        );
     }
 
     private static async Task<WorkflowChildHandle<T>> StartAsync<T>(
         WorkflowContext flow,
         string function,
         byte[] input,
+        TypedValue source,
         Func<InvocationResult, T?> read
     )
     {
         ArgumentException.ThrowIfNullOrEmpty(function);
-        var call = flow.Turn.BeginCall(function, input, isJson: true, needsChild: true);
+        var call = flow.Turn.BeginCall(function, input, isJson: true, source, needsChild: true);
         if (call.Item.Child is null)
         {
             // The start was rejected or refused, so this throws.

@@ -46,7 +46,7 @@ internal static class WorkflowFunction
                     );
             },
             SensitiveMembers.Declare(
-                WithInput<TIn>(code, configure + WithResult(output)),
+                WithInput(code, input, configure + WithResult(output)),
                 code,
                 input,
                 output
@@ -74,7 +74,7 @@ internal static class WorkflowFunction
                 await code(flow, flow.Serializer.ReadInput(payload.Span, input));
                 return InvocationResult.Completed();
             },
-            SensitiveMembers.Declare(WithInput<TIn>(code, configure), code, input, null),
+            SensitiveMembers.Declare(WithInput(code, input, configure), code, input, null),
             readRequest: context => ReadRequest(context, input, IsInputOptional(code)),
             inputType: input
         );
@@ -118,12 +118,13 @@ internal static class WorkflowFunction
         );
     }
 
-    private static Action<FunctionBuilder> WithInput<TIn>(
+    private static Action<FunctionBuilder> WithInput(
         Delegate code,
+        JsonTypeInfo input,
         Action<FunctionBuilder>? configure
     ) =>
         FunctionRegistration.WithCode(code, configure)
-        + (builder => builder.Binds(null, "", typeof(TIn), IsInputOptional(code)));
+        + (builder => builder.Binds(input, IsInputOptional(code)));
 
     private static Action<FunctionBuilder> WithResult(JsonTypeInfo type) =>
         builder =>
@@ -152,6 +153,7 @@ internal static class WorkflowFunction
         bool isOptional
     )
     {
+        PayloadMatch.Demand(context);
         if (typeof(T) == typeof(string))
         {
             // Without quotation marks, this text would be read as null.

@@ -179,18 +179,24 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         var peer = string.IsNullOrEmpty(function)
             ? default
             : ScriptPeer.Of(turn.Host.Catalog, TargetOf(function));
-        return Call(function, peer.Write(json, input.Value, input.Type, output), isJson: true);
+        return Call(
+            function,
+            peer.Write(json, input.Value, input.Type, output),
+            isJson: true,
+            input
+        );
     }
 
     public async Task<InvocationResult> Call(
         string function,
         ReadOnlyMemory<byte> payload,
-        bool isJson
+        bool isJson,
+        TypedValue? source = null
     )
     {
         ArgumentException.ThrowIfNullOrEmpty(function);
         var ended = await TurnScheduler.ContinueInline(
-            BeginCall(function, payload.ToArray(), isJson).Ended
+            BeginCall(function, payload.ToArray(), isJson, source).Ended
         );
         return ResponseOf(function, ended!);
     }
@@ -324,7 +330,13 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         Write(batch, start: name, name);
     }
 
-    private void Write(KvBatch batch, string? start, string name = "", string? digest = null)
+    private void Write(
+        KvBatch batch,
+        string? start,
+        string name = "",
+        string? digest = null,
+        Func<byte[]?>? refuse = null
+    )
     {
         var step = run.Begin(
             HistoryKind.Write,
@@ -333,7 +345,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
             {
                 var copy = new KvBatch();
                 copy.Append(batch);
-                return AddEffects(item.Step, copy) is { } error
+                return (refuse?.Invoke() ?? AddEffects(item.Step, copy)) is { } error
                     ? item with
                     {
                         Data = error,
@@ -354,7 +366,7 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
     }
 
     /// <summary>Starts a workflow that is not a child of this workflow.</summary>
-    public void Start(string function, string id, byte[] payload)
+    public void Start(string function, string id, byte[] payload, TypedValue source)
     {
         var target = TargetOf(function);
         var batch = new KvBatch();
@@ -367,7 +379,8 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         Write(
             batch,
             start: $"{target}/{Convert.ToHexString(SHA256.HashData(payload))}",
-            digest: run is ScopedRun ? ChangedInputs.DigestOf(payload) : null
+            digest: run is ScopedRun ? ChangedInputs.DigestOf(payload) : null,
+            refuse: () => Refuse(target, source, payload)
         );
     }
 
@@ -375,8 +388,15 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
     /// <param name="function">Address of the function, or the name of one in the same app.</param>
     /// <param name="payload">Input of the function.</param>
     /// <param name="isJson">Whether the input is JSON.</param>
+    /// <param name="source">The value in the input. Null for bytes.</param>
     /// <param name="needsChild">Whether the call fails unless the function is a workflow.</param>
-    public OpenStep BeginCall(string function, byte[] payload, bool isJson, bool needsChild = false)
+    public OpenStep BeginCall(
+        string function,
+        byte[] payload,
+        bool isJson,
+        TypedValue? source,
+        bool needsChild = false
+    )
     {
         var target = TargetOf(function);
         var known = run.History.Count;
@@ -396,6 +416,11 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
                         Type = HistoryItem.Rejected,
                         Data = Encoding.UTF8.GetBytes(text),
                     };
+                }
+
+                if (Refuse(target, source, payload) is { } mismatch)
+                {
+                    return item with { Type = HistoryItem.Rejected, Data = mismatch };
                 }
 
                 var child = isWorkflow ? ChildId(item.Step) : null;
@@ -423,6 +448,13 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
         run.ChangedInputs.Check(call.Item, payload, isNew: run.History.Count > known);
         return call;
     }
+
+    /// <summary>Returns the error of a new step, which the history keeps for every replay, or null.</summary>
+    private byte[]? Refuse(FunctionAddress target, TypedValue? source, byte[] payload) =>
+        source is { } sent
+        && PayloadReceiver.Of(turn.Host.Catalog, target).FindMismatch(sent, payload) is { } mismatch
+            ? Encoding.UTF8.GetBytes(WorkflowLimits.Truncate(mismatch))
+            : null;
 
     private FunctionAddress TargetOf(string function) =>
         FunctionAddress.TryParse(function, out var parsed)

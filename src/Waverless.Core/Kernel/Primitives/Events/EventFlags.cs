@@ -33,7 +33,8 @@ public enum EventFlags : byte
     Request = 8,
 
     /// <summary>
-    /// The media type of the HTTP request is JSON, or the message was sent as a JSON string.
+    /// The media type of the HTTP request is JSON, or the message was sent as a JSON string, or as a .NET
+    /// value whose members the function did not have.
     /// </summary>
     JsonRequest = 16,
 

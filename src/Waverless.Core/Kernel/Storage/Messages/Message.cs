@@ -246,6 +246,20 @@ internal sealed record Message(
             return typed.Bind(catalog, app, inherited, writer);
         }
 
+        if (
+            Flags == EventFlags.None
+            && Options.Source is { } sent
+            && new PayloadReceiver(function).FindMismatch(sent, Payload) is not null
+        )
+        {
+            // With this flag, the receiver rejects the object. Earlier releases ignore the flag.
+            var flagged = this with
+            {
+                Flags = EventFlags.JsonRequest,
+            };
+            return flagged.Bind(catalog, app, inherited, writer);
+        }
+
         if (function is not { App.Manifest.IsKeyed: true })
         {
             return this;
