@@ -36,5 +36,14 @@ public sealed class EntityGenerator : IIncrementalGenerator
             read.SelectMany(static (one, _) => one.Findings),
             static (output, finding) => output.ReportDiagnostic(finding.ToDiagnostic())
         );
+        var isNative = context.AnalyzerConfigOptionsProvider.Select(
+            static (options, _) => TrimmingGenerator.IsSet(options, "PublishAot")
+        );
+        context.RegisterSourceOutput(
+            read.SelectMany(static (one, _) => one.NativeFindings)
+                .Combine(isNative)
+                .Where(static one => one.Right),
+            static (output, finding) => output.ReportDiagnostic(finding.Left.ToDiagnostic())
+        );
     }
 }

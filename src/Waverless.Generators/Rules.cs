@@ -134,6 +134,12 @@ internal static class Rules
         "In the entity '{0}', {1}; set Json to a JSON context that contains the type"
     );
 
+    public static readonly DiagnosticDescriptor UnstorableMember = Warning(
+        "WVL064",
+        "A collection of the entity cannot be stored",
+        "In the entity '{0}', {1}, or omit the member with [JsonIgnore]"
+    );
+
     public static readonly DiagnosticDescriptor BadEntityKey = Error(
         "WVL018",
         "The key of the entity is invalid",

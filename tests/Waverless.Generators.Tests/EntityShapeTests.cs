@@ -1,6 +1,8 @@
 using System.Reflection;
 using System.Text;
 using System.Text.Json;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
 using Waverless.Entities;
 using Waverless.Kv;
 
@@ -104,6 +106,23 @@ public sealed class EntityShapeTests
     [InlineData("partial class A : B<int>; class B<T> { public T? Id { get; private set; } }")]
     [InlineData("partial record A(int Id) : B; record B { public int By { get; set; } }")]
     [InlineData("partial record A(int Id) { public Span<int> All => []; }")]
+    [InlineData(
+        "partial record A(int Id, byte[] X, string?[]?[] Y, "
+            + "IReadOnlyDictionary<Guid, B> Z); record B(Guid Id);"
+    )]
+    [InlineData(
+        "partial record A(int Id) : B<int>; record B<T> { public List<T> X { get; } = []; }"
+    )]
+    [InlineData(
+        "partial record A(int Id) { public B<int> X { get; } = new(); } "
+            + "class B<T> { public T? Y { get; private set; } public List<T> Z { get; } = []; }"
+    )]
+    [InlineData(
+        "partial record A(int Id, IEnumerable<int> B, IReadOnlyCollection<int> C, LinkedList<int> D, "
+            + "SortedList<string, int> E, SortedDictionary<DayOfWeek, int> F, "
+            + "System.Collections.Concurrent.ConcurrentQueue<int> G, "
+            + "System.Collections.Concurrent.ConcurrentDictionary<int, int> H);"
+    )]
     public void Unusual_declarations_compile(string declaration) =>
         Load($"{Usings}[Entity(\"a_{{Id}}\")] {declaration}");
 
@@ -112,15 +131,96 @@ public sealed class EntityShapeTests
     [InlineData("WVL017", "partial record A(int Id, int Url, int URL);", "same name in JSON")]
     [InlineData("WVL040", "partial record A(int Id) { public int[] X { get; } = []; }", "'X' has")]
     [InlineData("WVL040", "partial record A(int Id) : B([]);", "is not stored")]
+    [InlineData(
+        "WVL040",
+        "partial record A(int Id) { public List<int> X { get; } = [Id]; }",
+        "'X' has"
+    )]
+    [InlineData(
+        "WVL040",
+        "partial record A(int Id) { public List<A> X { get; } = []; }",
+        "'X' has"
+    )]
+    [InlineData(
+        "WVL040",
+        "partial record A(int Id) { public List<B> X { get; } = []; }",
+        "'X' has"
+    )]
+    [InlineData(
+        "WVL040",
+        "partial record A(int Id) { public Stack<int> X { get; } = []; }",
+        "'X' has"
+    )]
+    [InlineData(
+        "WVL017",
+        "partial record A(int Id, C X); class C { int _own; public int Y { get; set; } }",
+        "'X' has"
+    )]
     public void Unsupported_members_are_reported(string id, string declaration, string reason)
     {
         var compiled = Compiled.Of(
-            $"{Usings}[Entity(\"a_{{Id}}\")] {declaration} record B(int[] X);"
+            $"{Usings}[Entity(\"a_{{Id}}\")] {declaration} record B(object[] X);"
         );
 
         var finding = Assert.Single(compiled.Findings);
         Assert.Equal(id, finding.Id);
         Assert.Contains(reason, finding.GetMessage(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("public List<int> X { get; } = [];", null, null)]
+    [InlineData("public List<int> X { get; } = [Id];", null, null)]
+    [InlineData("public IReadOnlyList<int> X { get; } = [1];", null, null)]
+    [InlineData("public List<Known> X { get; } = [];", null, null)]
+    [InlineData("[JsonIgnore] public List<Open> X { get; } = [];", null, null)]
+    [InlineData(
+        "public List<Open> X { get; } = [];",
+        "abstract type 'Open'",
+        "abstract type 'Open'"
+    )]
+    [InlineData("public Stack<int> X { get; } = [];", "'A.X' is a stack", "'A.X' is a stack")]
+    [InlineData("public List<Watched> X { get; } = [];", null, "'Watched.Items' is get-only")]
+    public void A_collection_that_a_context_cannot_store_is_reported(
+        string member,
+        string? warning,
+        string? ofNative
+    )
+    {
+        var program = Compiled.Compile(
+            $$"""
+            {{Usings}}
+            [Entity("a_{Id}", Json = typeof(Context))] partial record A(int Id) { {{member}} }
+            [JsonSerializable(typeof(A))] abstract class Context() : JsonSerializerContext(null);
+            abstract record Open;
+            [JsonDerivedType(typeof(Own), "own")] abstract record Known;
+            record Own : Known;
+            class Watched
+            {
+                public Watched() => Items.CollectionChanged += (_, _) => { };
+                public System.Collections.ObjectModel.ObservableCollection<int> Items { get; } = [];
+            }
+            """
+        );
+
+        Check(isNative: false, warning);
+        Check(isNative: true, ofNative);
+
+        void Check(bool isNative, string? expected)
+        {
+            var findings = CSharpGeneratorDriver
+                .Create(
+                    [new EntityGenerator().AsSourceGenerator()],
+                    optionsProvider: new BuildProperty("PublishAot", isNative)
+                )
+                .RunGenerators(program)
+                .GetRunResult()
+                .Diagnostics;
+            Assert.Equal(expected is null ? [] : ["WVL064"], findings.Select(one => one.Id));
+            Assert.All(
+                findings,
+                one => Assert.Contains(expected!, one.GetMessage(), StringComparison.Ordinal)
+            );
+        }
     }
 
     private static string Declare(Random random, string name)

@@ -69,7 +69,7 @@ public sealed class EntityTests
         {
             { "WVL017", "record A(int Id);", "it must be partial" },
             { "WVL017", "partial record A<T>(int Id);", "it must not be generic" },
-            { "WVL017", "partial record A(int Id, int[] More);", "'More' has the type 'int[]'" },
+            { "WVL017", "partial record A(int Id, object More);", "'More' has the type 'object'" },
             { "WVL018", "partial record A(int Key);", "names the property 'Id'" },
             { "WVL018", "partial record A(double Id);", "contains 'Id' of type 'double'" },
             { "WVL018", "partial record A(string? Id);", "contains 'Id' of type 'string?'" },
@@ -79,7 +79,7 @@ public sealed class EntityTests
                 "partial record A([property: Index(IgnoreCase = true)] int Id);",
                 "sets IgnoreCase"
             },
-            { "WVL040", "partial record A(int Id) { public int[]? X; }", "is not stored" },
+            { "WVL040", "partial record A(int Id) { public object[]? X; }", "is not stored" },
             { "WVL019", "[Index] partial record A(int Id);", "must name properties" },
             {
                 "WVL019",

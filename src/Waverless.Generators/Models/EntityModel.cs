@@ -32,6 +32,9 @@ internal sealed record EntityModel(
     /// <summary>Name of the property that is the partition key. Null if there is none.</summary>
     public string? PartitionBy { get; init; }
 
+    /// <summary>Code that lists the get-only state of an entity with a context, or null.</summary>
+    public string? GetOnly { get; init; }
+
     /// <summary>Number of declared indexes. The indexes for queries with a partition key follow.</summary>
     public int DeclaredIndexes { get; init; }
 
@@ -70,4 +73,9 @@ internal sealed record EntityShape(EquatableArray<string> Calls);
 /// <summary>The result of reading an entity.</summary>
 /// <param name="Entity">The entity. Null if the declaration is invalid.</param>
 /// <param name="Findings">Errors and warnings.</param>
-internal sealed record EntityReadResult(EntityModel? Entity, EquatableArray<Finding> Findings);
+/// <param name="NativeFindings">Further warnings for a project that is published as a native program.</param>
+internal sealed record EntityReadResult(
+    EntityModel? Entity,
+    EquatableArray<Finding> Findings,
+    EquatableArray<Finding> NativeFindings
+);

@@ -90,14 +90,17 @@ internal static class EntityWriter
 
         var parts = entity.Key.Where(piece => piece.Type is not null).ToList();
         var position = parts.FindIndex(part => part.Text == entity.PartitionBy);
-        code.Indent(-1)
-            .Line(
-                position < 0
-                    ? ");"
-                    : $") {{ Partition = new({Names.Literal(parts[position].Text)}, "
-                        + $"typeof({parts[position].Type}), {position}, "
-                        + $"static entity => {ValueOf(parts[position], $"entity.@{entity.PartitionBy}")}) }};"
-            );
+        string?[] settings =
+        [
+            position < 0
+                ? null
+                : $"Partition = new({Names.Literal(parts[position].Text)}, "
+                    + $"typeof({parts[position].Type}), {position}, "
+                    + $"static entity => {ValueOf(parts[position], $"entity.@{entity.PartitionBy}")})",
+            entity.GetOnly is null ? null : $"GetOnly = {entity.GetOnly}",
+        ];
+        var assigned = string.Join(", ", settings.OfType<string>());
+        code.Indent(-1).Line(assigned.Length == 0 ? ");" : $") {{ {assigned} }};");
     }
 
     private static void WriteKey(CodeText code, EntityModel entity)

@@ -16,7 +16,7 @@ public sealed class EntityAttribute(string key) : Attribute
 
     /// <summary>
     /// The <c>JsonSerializerContext</c> that contains the entity type. Null if all properties have
-    /// simple types, which need no context.
+    /// simple types, or are collections and plain classes of such types, which need no context.
     /// </summary>
     /// <value>Default: null.</value>
     public Type? Json { get; set; }

@@ -53,6 +53,9 @@ public sealed class EntityType<T>
     /// <summary>The partition key. Null if the type is not partitioned.</summary>
     public EntityPartition<T>? Partition { get; init; }
 
+    /// <summary>The get-only state of a type with a JSON context. Null if the type has none.</summary>
+    public GetOnlyMembers? GetOnly { get; init; }
+
     internal KeyPattern Pattern { get; }
 
     /// <summary>
@@ -110,7 +113,7 @@ public sealed class EntityType<T>
 
     internal JsonTypeInfo<T> Contract => _json;
 
-    private EntityCodec<T> Codec => field ??= new EntityCodec<T>(_json);
+    private EntityCodec<T> Codec => field ??= new EntityCodec<T>(_json, GetOnly);
 
     /// <summary>
     /// Returns whether an entry that was read from <see cref="Range"/> is an entity of this type.

@@ -52,7 +52,8 @@ internal static class HiddenState
     public static ContractTraits AddSetter(
         JsonPropertyInfo property,
         JsonTypeInfo created,
-        JsonSerializerOptions options
+        JsonSerializerOptions options,
+        bool canBeStale
     )
     {
         var isIgnored =
@@ -117,7 +118,7 @@ internal static class HiddenState
         void Restore(Action<object, object?> set, FieldInfo? state)
         {
             var name = ((MemberInfo)property.AttributeProvider!).Name;
-            var watched = CanBeDerived(property, created)
+            var watched = canBeStale
                 ? StaleMemberScope.Watch(created.Type, name, property, set)
                 : set;
             property.Set = property.IsExtensionData

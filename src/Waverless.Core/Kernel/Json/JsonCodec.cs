@@ -34,7 +34,8 @@ internal sealed class JsonCodec
         Cache cache,
         bool isStored,
         bool isWhole = false,
-        bool canBeStale = false
+        bool canBeStale = false,
+        IStateMembers? state = null
     )
     {
         (_cache, _canBeStale) = (cache, canBeStale);
@@ -42,7 +43,12 @@ internal sealed class JsonCodec
         _base = new(() => PolymorphicBase.Find(declared), LazyThreadSafetyMode.PublicationOnly);
         if (isWhole || declared.Options.TypeInfoResolver is null)
         {
-            _canLoseState = isWhole && ReadLogic.Exists(declared.Type);
+            _canLoseState =
+                isWhole
+                && (
+                    ReadLogic.Exists(declared.Type)
+                    || NestedClassesOf(declared).Any(ReadLogic.Exists)
+                );
             return;
         }
 
@@ -55,7 +61,7 @@ internal sealed class JsonCodec
             if (!isWriteOnly && IsFromResolver(declared))
             {
                 var whole = isStored
-                    ? new WholeContract(declared.Options, isStored, cache.SkipsReadOnly)
+                    ? new WholeContract(declared.Options, isStored, cache.SkipsReadOnly, state)
                     : cache.Contracts.GetValue(
                         declared.Options,
                         one => new(one, isStored: false, cache.SkipsReadOnly)
@@ -134,8 +140,13 @@ internal sealed class JsonCodec
     /// <param name="type">Contract of the values.</param>
     /// <param name="isWhole">Whether the contract already has all members that it can store.</param>
     /// <param name="canBeStale">Whether such a contract reports to <see cref="StaleMemberScope"/>.</param>
-    public static JsonCodec ForStored(JsonTypeInfo type, bool isWhole, bool canBeStale) =>
-        new(type, Cache.Current, isStored: true, isWhole, canBeStale);
+    /// <param name="state">Get-only members that are known to be state. Null if there are none.</param>
+    public static JsonCodec ForStored(
+        JsonTypeInfo type,
+        bool isWhole,
+        bool canBeStale,
+        IStateMembers? state
+    ) => new(type, Cache.Current, isStored: true, isWhole, canBeStale, state);
 
     /// <summary>Serializes a value.</summary>
     /// <exception cref="NotSupportedException">The policy refuses a loss.</exception>
@@ -300,6 +311,14 @@ internal sealed class JsonCodec
         && own.Properties.Select(one => one.Name)
             .Order(StringComparer.Ordinal)
             .SequenceEqual(type.Properties.Select(one => one.Name).Order(StringComparer.Ordinal));
+
+    private static IEnumerable<Type> NestedClassesOf(JsonTypeInfo type) =>
+        WholeContract
+            .PartsOf(type)
+            .Where(part =>
+                part.Kind == JsonTypeInfoKind.Object && !part.Type.IsAssignableTo(type.Type)
+            )
+            .Select(part => part.Type);
 
     private static string? FindOmittedField(JsonTypeInfo type)
     {

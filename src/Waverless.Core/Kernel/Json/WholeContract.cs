@@ -30,6 +30,7 @@ internal sealed class WholeContract
     private readonly JsonSerializerOptions _declared;
     private readonly bool _isStored;
     private readonly bool _skipsReadOnly;
+    private readonly IStateMembers? _state;
 
     /// <param name="declared">Options with a resolver.</param>
     /// <param name="isStored">
@@ -37,8 +38,15 @@ internal sealed class WholeContract
     /// abstract type is accepted, because the receiver can read it as another type.
     /// </param>
     /// <param name="skipsReadOnly">Whether read-only members keep the values of the constructor.</param>
-    public WholeContract(JsonSerializerOptions declared, bool isStored, bool skipsReadOnly)
+    /// <param name="state">Get-only members that are known to be state. Null if there are none.</param>
+    public WholeContract(
+        JsonSerializerOptions declared,
+        bool isStored,
+        bool skipsReadOnly,
+        IStateMembers? state = null
+    )
     {
+        _state = state;
         (_declared, _isStored, _skipsReadOnly) = (declared, isStored, skipsReadOnly);
         Options = new JsonSerializerOptions(declared)
         {
@@ -199,10 +207,7 @@ internal sealed class WholeContract
                 && !(ReadOnlyMembers.OptionFor(info.Type) ?? _skipsReadOnly)
             )
             {
-                traits |= HiddenState.AddSetter(property, info, Options);
-                traits |= HiddenState.CanBeDerived(property, info)
-                    ? ContractTraits.CanBeStale
-                    : ContractTraits.None;
+                traits |= AddSetter(property, info);
             }
 
             if (IsRestored(property, info) && OmitsOtherValue(property, sample))
@@ -240,6 +245,21 @@ internal sealed class WholeContract
             || ReadLogic.Exists(info.Type)
             ? traits | ContractTraits.CanLoseState
             : traits;
+    }
+
+    private ContractTraits AddSetter(JsonPropertyInfo property, JsonTypeInfo owner)
+    {
+        var name = (property.AttributeProvider as MemberInfo)?.Name;
+        var isState = name is not null && _state?.Contains(owner.Type, name) == true;
+        if (isState && !RuntimeFeature.IsDynamicCodeSupported && !Options.IgnoreReadOnlyProperties)
+        {
+            _state!.AddSetter(owner, property, name!);
+            return ContractTraits.HasAddedMembers | ContractTraits.CanLoseState;
+        }
+
+        var canBeStale = !isState && HiddenState.CanBeDerived(property, owner);
+        return HiddenState.AddSetter(property, owner, Options, canBeStale)
+            | (canBeStale ? ContractTraits.CanBeStale : ContractTraits.None);
     }
 
     [UnconditionalSuppressMessage(
@@ -336,6 +356,15 @@ internal sealed class WholeContract
         ) == JsonObjectCreationHandling.Populate
         && property.PropertyType is { IsValueType: false } type
         && type != typeof(string);
+}
+
+/// <summary>The get-only members that the source generator has identified as state.</summary>
+internal interface IStateMembers
+{
+    bool Contains(Type owner, string name);
+
+    /// <summary>Lets a read restore such a member, also in a native program.</summary>
+    void AddSetter(JsonTypeInfo owner, JsonPropertyInfo member, string name);
 }
 
 /// <summary>Describes how the extended contract of a type differs from the declared contract.</summary>

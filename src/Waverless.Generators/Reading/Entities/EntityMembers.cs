@@ -37,6 +37,13 @@ internal static class EntityMembers
     public static IMethodSymbol? SetterOf(IPropertySymbol? property) =>
         property is null ? null : property.SetMethod ?? SetterOf(property.OverriddenProperty);
 
+    /// <summary>Returns the subtypes that a type declares with <c>[JsonDerivedType]</c>.</summary>
+    public static IEnumerable<INamedTypeSymbol> SubtypesOf(INamedTypeSymbol type) =>
+        type.GetAttributes()
+            .Where(one => one.Is("System.Text.Json.Serialization.JsonDerivedTypeAttribute"))
+            .Select(one => one.ConstructorArguments.FirstOrDefault().Value)
+            .OfType<INamedTypeSymbol>();
+
     /// <summary>Returns a System.Text.Json attribute, such as <c>JsonIgnore</c>, or null.</summary>
     public static AttributeData? Json(this ISymbol symbol, string name) =>
         symbol.Find($"System.Text.Json.Serialization.{name}Attribute");

@@ -14,6 +14,7 @@ internal sealed class EntityReader
     private readonly TypeDeclarationSyntax _syntax;
     private readonly Compilation _compilation;
     private readonly List<Finding> _findings = [];
+    private readonly List<Finding> _nativeFindings = [];
     private readonly List<IPropertySymbol> _properties;
 
     private EntityReader(GeneratorAttributeSyntaxContext found)
@@ -46,7 +47,8 @@ internal sealed class EntityReader
             )
                 ? entity
                 : null,
-            new EquatableArray<Finding>([.. reader._findings])
+            new EquatableArray<Finding>([.. reader._findings]),
+            new EquatableArray<Finding>([.. reader._nativeFindings])
         );
     }
 
@@ -135,8 +137,30 @@ internal sealed class EntityReader
         {
             PartitionBy = partition,
             DeclaredIndexes = declared,
+            GetOnly = ReadGetOnly(),
         };
     }
+
+    private string? ReadGetOnly()
+    {
+        if (ContextType is not { } context)
+        {
+            return null;
+        }
+
+        var reader = new ContextReader(_type, context, _compilation);
+        reader.Read();
+        _findings.AddRange(reader.Warnings.Select(Unstorable));
+        _nativeFindings.AddRange(reader.NativeWarnings.Select(Unstorable));
+        return reader.GetOnly.Count == 0 ? null : SimpleTypes.GetOnlyMembers(reader.GetOnly);
+
+        Finding Unstorable(string reason) =>
+            Finding.At(Rules.UnstorableMember, AttributeLocation, _type.Name, reason);
+    }
+
+    private INamedTypeSymbol? ContextType =>
+        _attribute.NamedArguments.FirstOrDefault(argument => argument.Key == "Json").Value.Value
+        as INamedTypeSymbol;
 
     /// <summary>Returns the partition key of the type or of a base type. Null if there is none.</summary>
     private string? ReadPartition(List<string> parts)
@@ -245,8 +269,7 @@ internal sealed class EntityReader
 
     private string? JsonContext()
     {
-        var value = _attribute.NamedArguments.FirstOrDefault(argument => argument.Key == "Json");
-        if (value.Value.Value is not INamedTypeSymbol context)
+        if (ContextType is not { } context)
         {
             return null;
         }

@@ -17,7 +17,7 @@ internal sealed class ShapeReader(
     private const string Hint = "; set Json to a JSON context that contains the type";
 
     // Instance | Public | NonPublic | DeclaredOnly
-    private const string Flags = "(global::System.Reflection.BindingFlags)54";
+    public const string Flags = "(global::System.Reflection.BindingFlags)54";
 
     private static readonly string[] ContextAttributes =
     [
@@ -29,6 +29,14 @@ internal sealed class ShapeReader(
     private readonly HashSet<INamedTypeSymbol> _classes = new(SymbolEqualityComparer.Default);
     private readonly List<string> _converters = [];
     private readonly List<string> _calls = [];
+    private readonly StateProperties _state = new(entity, compilation);
+    private bool _hasUnstored;
+
+    /// <summary>Calls of <c>GetOnlyMembers</c>, as C# code.</summary>
+    public List<string> GetOnly { get; } = [];
+
+    /// <summary>The enclosing classes. A class that contains itself needs a context.</summary>
+    private List<INamedTypeSymbol> Outer { get; init; } = [entity];
 
     /// <summary>Reason why the type needs a JSON context. Null if it needs none.</summary>
     public string? Error { get; private set; }
@@ -39,7 +47,11 @@ internal sealed class ShapeReader(
     public EntityShape Read()
     {
         ReadClass(entity);
-        return new EntityShape(new EquatableArray<string>([.. _converters.Distinct(), .. _calls]));
+        string[] getOnly =
+            GetOnly.Count == 0 ? [] : [$".Restores({SimpleTypes.GetOnlyMembers(GetOnly)})"];
+        return new EntityShape(
+            new EquatableArray<string>([.. getOnly, .. _converters.Distinct(), .. _calls])
+        );
     }
 
     private void ReadClass(INamedTypeSymbol type)
@@ -82,7 +94,7 @@ internal sealed class ShapeReader(
                 );
             if (isShown && IsAccessible((member as IPropertySymbol)?.GetMethod ?? member))
             {
-                _calls.Add(
+                AddUnstored(
                     $".Unstored<{Names.Of(type)}>({Names.Literal(member.Name)}, "
                         + $"static entity => entity.@{member.Name})"
                 );
@@ -103,16 +115,118 @@ internal sealed class ShapeReader(
             names[name] = member.Name;
         }
 
-        foreach (var attribute in type.GetAttributes())
+        foreach (var derived in EntityMembers.SubtypesOf(type))
         {
-            if (
-                attribute.Is("System.Text.Json.Serialization.JsonDerivedTypeAttribute")
-                && attribute.ConstructorArguments is [{ Value: INamedTypeSymbol derived }, ..]
-            )
+            ReadClass(derived);
+        }
+    }
+
+    /// <summary>Returns the calls that add a collection or a class. Null if it needs a context.</summary>
+    private List<string>? ContractsOf(ITypeSymbol type, List<string> getOnly)
+    {
+        if (
+            type is IArrayTypeSymbol
             {
-                ReadClass(derived);
+                IsSZArray: true,
+                ElementType.SpecialType: SpecialType.System_Byte
+            }
+        )
+        {
+            return [$".Type<byte[]>(static _ => {SimpleTypes.Services}.ByteArrayConverter)"];
+        }
+
+        if (CollectionTypes.Contract(type) is not { } collection)
+        {
+            return type is INamedTypeSymbol named ? ContractsOfClass(named, getOnly) : null;
+        }
+
+        var parts = CollectionTypes.PartsOf(type);
+        if (parts is [var key, _] && !CanBeName(key))
+        {
+            return null;
+        }
+
+        List<string> calls = [collection];
+        foreach (var part in parts)
+        {
+            var isValue = SimpleTypes.IsSimple(part) || SimpleTypes.WithoutNull(part).IsRecord;
+            if (isValue && SimpleTypes.Converters(part, ConverterOf) is { } converters)
+            {
+                calls.Add(converters);
+            }
+            else if (ContractsOf(part, getOnly) is { } contracts)
+            {
+                calls.AddRange(contracts);
+            }
+            else
+            {
+                return null;
             }
         }
+
+        return calls;
+    }
+
+    private static bool CanBeName(ITypeSymbol key) =>
+        SimpleTypes.IsSimple(key)
+        && ParameterShape.Underlying(key) is null
+        && key.Json("JsonConverter") is null;
+
+    /// <summary>Accepts only a class of which the JSON contains every member.</summary>
+    private List<string>? ContractsOfClass(INamedTypeSymbol type, List<string> getOnly)
+    {
+        var classes = new List<INamedTypeSymbol>();
+        for (var at = type; at.BaseType is not null; at = at.BaseType)
+        {
+            classes.Add(at);
+        }
+
+        if (
+            type is not { TypeKind: TypeKind.Class, SpecialType: SpecialType.None }
+            || !classes.TrueForAll(_state.IsInSource)
+            || !compilation.IsSymbolAccessibleWithin(type, entity)
+            || classes.Exists(one =>
+                Outer.Contains(one.OriginalDefinition, SymbolEqualityComparer.Default)
+            )
+            || EntityMembers.SubtypesOf(type).Any()
+            || type.AllInterfaces.Any(one =>
+                one.SpecialType == SpecialType.System_Collections_IEnumerable
+            )
+            || !classes.SelectMany(one => one.GetMembers()).OfType<IFieldSymbol>().All(IsShown)
+        )
+        {
+            return null;
+        }
+
+        var nested = new ShapeReader(entity, compilation, [])
+        {
+            Outer = [.. Outer, type.OriginalDefinition],
+        };
+        nested.ReadClass(type);
+        if (nested.Error is not null || nested.Warnings.Count > 0 || nested._hasUnstored)
+        {
+            return null;
+        }
+
+        getOnly.AddRange(nested.GetOnly);
+        return [.. nested._converters, string.Concat(nested._calls)];
+
+        bool IsShown(IFieldSymbol field) =>
+            field.IsStatic
+            || (field.AssociatedSymbol ?? field) is var member
+                && (
+                    IsIgnored(member)
+                    || (
+                        IsVisible(member)
+                        && EntityMembers.Of(type).Contains(member, SymbolEqualityComparer.Default)
+                    )
+                );
+    }
+
+    private void AddUnstored(string call)
+    {
+        _calls.Add(call);
+        _hasUnstored = true;
     }
 
     private IMethodSymbol? ConstructorOf(INamedTypeSymbol type, List<ISymbol> members) =>
@@ -228,7 +342,7 @@ internal sealed class ShapeReader(
                 );
             if (canGet && isComparable && EntityMembers.UsesField(property!, fields))
             {
-                _calls.Add(unstored);
+                AddUnstored(unstored);
             }
 
             if (
@@ -240,7 +354,22 @@ internal sealed class ShapeReader(
             }
         }
 
-        if (converters is null)
+        // Any other get-only collection or object is a constant, or a result of the constructor.
+        var isGetOnly =
+            !isArgument && setter is null && member is not IFieldSymbol { IsReadOnly: false };
+        var restore = converters is null && isGetOnly ? _state.CallOf(type, member) : null;
+        List<string> getOnly = restore is null ? [] : [restore];
+        if (
+            converters is null
+            && (!isGetOnly || restore is not null)
+            && member.Json("JsonExtensionData") is null
+            && ContractsOf(valueType, getOnly) is { } contracts
+        )
+        {
+            _converters.AddRange(contracts);
+            GetOnly.AddRange(getOnly);
+        }
+        else if (converters is null)
         {
             var reason = $"'{member.Name}' has the type '{Names.Short(valueType)}'";
             if (isRequired)
@@ -255,10 +384,14 @@ internal sealed class ShapeReader(
             )
             {
                 Warnings.Add(reason + " and is not stored");
-                _calls.Add(unstored);
+                AddUnstored(unstored);
             }
 
             return false;
+        }
+        else
+        {
+            _converters.Add(converters);
         }
 
         var canSet =
@@ -275,12 +408,11 @@ internal sealed class ShapeReader(
             : canSet ? $"static (entity, value) => {access} = value"
             : "null";
         var target =
-            canGet && (set != "null" || !hasState) ? "null"
+            canGet && (set != "null" || !hasState || restore is not null) ? "null"
             : property is null ? $"typeof({owner}).GetField({name}, {Flags})"
             : setter is null && hasState && !isArgument
                 ? $"typeof({owner}).GetField(\"<{member.Name}>k__BackingField\", {Flags})"
             : $"typeof({Names.Of((setter ?? member).ContainingType)}).GetProperty({name}, {Flags})";
-        _converters.Add(converters);
         _calls.Add(
             $".Member<{Names.Of(type)}, {Names.OfNullable(valueType)}>({name}, "
                 + $"{(canGet ? $"static entity => {access}" : "null")}, {set}, {target}, "

@@ -10,7 +10,7 @@ internal static class SimpleTypes
 {
     public const string Contract = "global::Waverless.Entities.Json.EntityContract";
 
-    private const string Services =
+    public const string Services =
         "global::System.Text.Json.Serialization.Metadata.JsonMetadataServices";
 
     private static readonly HashSet<string> Structs =
@@ -77,6 +77,10 @@ internal static class SimpleTypes
             : $"{added}.Type<{valueName}?>("
                 + $"static options => {Services}.GetNullableConverter<{valueName}>(options))";
     }
+
+    /// <summary>Returns code that creates a <c>GetOnlyMembers</c> from its calls.</summary>
+    public static string GetOnlyMembers(IEnumerable<string> calls) =>
+        $"new global::Waverless.Entities.Json.GetOnlyMembers(){string.Concat(calls.Distinct())}";
 
     public static ITypeSymbol WithoutNull(ITypeSymbol type) =>
         type

@@ -7,7 +7,8 @@ namespace Waverless.Entities.Json;
 
 /// <summary>Writes and reads the JSON of entities. Reports values that would change.</summary>
 /// <param name="json">Contract from a JSON context, or from the source generator.</param>
-internal sealed class EntityCodec<T>(JsonTypeInfo<T> json)
+/// <param name="getOnly">State that the context does not read. Null if there is none.</param>
+internal sealed class EntityCodec<T>(JsonTypeInfo<T> json, GetOnlyMembers? getOnly)
     where T : class, IEntity<T>
 {
     private JsonCodec Codec =>
@@ -16,7 +17,8 @@ internal sealed class EntityCodec<T>(JsonTypeInfo<T> json)
             : field = JsonCodec.ForStored(
                 json,
                 isWhole: json.Options.TypeInfoResolver is EntityContract or EntityJson<T>,
-                canBeStale: json.Options.TypeInfoResolver is EntityContract { CanBeStale: true }
+                canBeStale: json.Options.TypeInfoResolver is EntityContract { CanBeStale: true },
+                getOnly
             );
 
     /// <exception cref="NotSupportedException">The JSON would be read as another value.</exception>

@@ -21,11 +21,15 @@ public sealed class EntityContract : IJsonTypeInfoResolver
 {
     private readonly Dictionary<Type, Func<JsonSerializerOptions, JsonTypeInfo>> _types = [];
     private readonly List<(Type Owner, string Name, Func<object, object?> Get)> _unstored = [];
-    private List<Func<JsonSerializerOptions, JsonPropertyInfo>> _members = [];
+    private readonly List<(Type Owner, string Name, Func<object, object?> Get)> _state = [];
+    private List<(string Name, Func<JsonSerializerOptions, JsonPropertyInfo> Create)> _members = [];
+    private IStateMembers? _getOnly;
+    private Type? _entity;
     private List<JsonParameterInfoValues> _arguments = [];
 
     /// <summary>Whether a type has members with state that the JSON does not contain.</summary>
-    internal bool HasUnstoredMembers => _unstored.Count > 0;
+    internal bool HasUnstoredMembers =>
+        _unstored.Count > 0 || _state.Exists(one => SkipsState(one.Owner));
 
     /// <summary>Whether a member can be an outdated result of a constructor.</summary>
     internal bool CanBeStale { get; private set; }
@@ -114,19 +118,62 @@ public sealed class EntityContract : IJsonTypeInfoResolver
         var arguments = _arguments = [];
         object CreateEmpty() => create([.. arguments.Select(one => one.DefaultValue)]);
         _types[typeof(TClass)] = options =>
-            JsonMetadataServices.CreateObjectInfo(
+        {
+            var properties = new Lazy<JsonPropertyInfo[]>(() =>
+                [.. members.Select(one => KeepChangedDefault(one.Create(options), CreateEmpty))]
+            );
+            var info = JsonMetadataServices.CreateObjectInfo(
                 options,
                 new JsonObjectInfoValues<TClass>
                 {
                     ObjectCreator = arguments.Count == 0 ? () => create([]) : null,
                     ObjectWithParameterizedConstructorCreator =
                         arguments.Count == 0 ? null : create,
-                    PropertyMetadataInitializer = _ =>
-                        [.. members.Select(one => KeepChangedDefault(one(options), CreateEmpty))],
+                    PropertyMetadataInitializer = _ => properties.Value,
                     NumberHandling = options.NumberHandling,
                     ConstructorParameterMetadataInitializer = () => [.. arguments],
                 }
             );
+            foreach (var (at, (name, _)) in members.Index())
+            {
+                if (_getOnly?.Contains(info.Type, name) == true)
+                {
+                    RestoreState(info, properties.Value[at], name);
+                }
+            }
+
+            if (!info.Type.IsSealed && !info.Type.IsAssignableTo(_entity))
+            {
+                info.OnSerializing += RefuseSubtype<TClass>;
+            }
+
+            return info;
+        };
+        return this;
+    }
+
+    /// <summary>Adds a collection. The types of its keys and items must also be added.</summary>
+    /// <typeparam name="TCollection">Type of the collection.</typeparam>
+    /// <param name="create">Creates the contract.</param>
+    public EntityContract Collection<TCollection>(
+        Func<JsonSerializerOptions, JsonTypeInfo<TCollection>> create
+    )
+    {
+        _types[typeof(TCollection)] = options =>
+        {
+            // The collection then has the handling of its member, or of the options.
+            var info = create(options);
+            info.NumberHandling = null;
+            return info;
+        };
+        return this;
+    }
+
+    /// <summary>Sets the get-only members that reads restore. The classes must follow this call.</summary>
+    /// <param name="members">The members, which must also be added to their classes.</param>
+    public EntityContract Restores(GetOnlyMembers members)
+    {
+        _getOnly = members;
         return this;
     }
 
@@ -194,7 +241,15 @@ public sealed class EntityContract : IJsonTypeInfoResolver
             >(),
             _ => null,
         };
-        _members.Add(options =>
+        if (_getOnly?.Contains(typeof(TClass), name) == true)
+        {
+            _state.Add((typeof(TClass), name, owner => get((TClass)owner)));
+        }
+
+        _members.Add((name, Create));
+        return this;
+
+        JsonPropertyInfo Create(JsonSerializerOptions options)
         {
             var info = JsonMetadataServices.CreatePropertyInfo(
                 options,
@@ -216,8 +271,7 @@ public sealed class EntityContract : IJsonTypeInfoResolver
             }
 
             return info;
-        });
-        return this;
+        }
 
         void Restore(object owner, TValue? value)
         {
@@ -246,6 +300,7 @@ public sealed class EntityContract : IJsonTypeInfoResolver
     /// <typeparam name="T">Type of the entity.</typeparam>
     public JsonTypeInfo<T> Build<T>()
     {
+        _entity = typeof(T);
         var options = new JsonSerializerOptions(JsonSerializerDefaults.Web)
         {
             TypeInfoResolver = this,
@@ -266,7 +321,9 @@ public sealed class EntityContract : IJsonTypeInfoResolver
     internal IEnumerable<Loss> FindLosses(object entity, object copy)
     {
         const string Fix = "set Json in [Entity] to a JSON context, ";
-        foreach (var (owner, name, get) in _unstored)
+        foreach (
+            var (owner, name, get) in _unstored.Concat(_state.Where(one => SkipsState(one.Owner)))
+        )
         {
             if (owner == copy.GetType() && Differs(get, entity, copy, out var shortened))
             {
@@ -275,6 +332,30 @@ public sealed class EntityContract : IJsonTypeInfoResolver
                     shortened is not null && MemberRoles.IsDataList(name, shortened)
                 );
             }
+        }
+    }
+
+    /// <summary>Returns whether the entity omits its get-only state, as with the defaults of 1.0.</summary>
+    private bool SkipsState(Type owner) =>
+        owner.IsAssignableTo(_entity)
+        && (ReadOnlyMembers.OptionFor(owner) ?? ReadOnlyMembers.AreSkipped);
+
+    private void RestoreState(JsonTypeInfo owner, JsonPropertyInfo member, string name)
+    {
+        _getOnly!.AddSetter(owner, member, name);
+        var (set, isWritten) = (member.Set!, member.ShouldSerialize);
+        member.ShouldSerialize = (instance, value) =>
+            !SkipsState(owner.Type) && isWritten?.Invoke(instance, value) != false;
+        member.Set = (instance, value) => set(instance, SkipsState(owner.Type) ? null : value);
+    }
+
+    private static void RefuseSubtype<TClass>(object value)
+    {
+        if (WholeContract.LossOfSubtype(value.GetType(), typeof(TClass)) is { } loss)
+        {
+            throw new NotSupportedException(
+                $"{loss.Message} Set Json in [Entity] to a JSON context."
+            );
         }
     }
 
