@@ -76,6 +76,19 @@ public sealed class GetOnlyMemberTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task With_the_rule_of_the_first_release_a_list_is_omitted_and_its_items_are_refused()
+    {
+        AppContext.SetSwitch($"Waverless.SkipReadOnlyMembers.{typeof(Skipping)}", true);
+
+        await Store.SaveAsync(new Skipping(1));
+
+        Assert.Equal("""{"id":1}""", await Store.GetTextAsync("skipping_1"));
+        await Assert.ThrowsAsync<NotSupportedException>(async () =>
+            await Store.SaveAsync(new Skipping(2) { Items = { "a" } })
+        );
+    }
+
+    [Fact]
     public async Task A_subtype_of_a_nested_class_is_refused()
     {
         var entity = new PlainClass { Boxes = { new LargeBox() } };
@@ -243,6 +256,12 @@ internal sealed partial record PlainRecord(int Id, IReadOnlyList<Part> Parts)
 internal sealed partial record ContextRecord(int Id)
 {
     public List<string> Items { get; } = ["a"];
+}
+
+[Entity("skipping_{Id}")]
+internal sealed partial record Skipping(int Id)
+{
+    public List<string> Items { get; } = [];
 }
 
 [Entity("listed_{Id}")]
