@@ -39,7 +39,7 @@ internal sealed class ManagedApp(ManagedEnvironment environment, ManagedFunction
     private int _abandoned;
 
     /// <inheritdoc/>
-    public AppTraits Traits { get; } = TraitsOf(functions);
+    public AppTraits Traits => field ??= TraitsOf(functions) with { PayloadTypes = this };
 
     /// <inheritdoc/>
     public bool ReturnsNull => environment.Calls.ReturnsNull;

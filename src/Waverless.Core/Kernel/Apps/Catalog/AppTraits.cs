@@ -94,6 +94,9 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     /// <summary>Null if the app is not a script.</summary>
     internal IScriptTypes? Script { get; init; }
 
+    /// <summary>Null if the app is not .NET code of the host.</summary>
+    internal IPayloadTypes? PayloadTypes { get; init; }
+
     /// <summary>Storage quota if neither the manifest nor the host sets one. Null if unlimited.</summary>
     internal AppQuota? DefaultQuota { get; init; }
 
@@ -144,4 +147,11 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     /// Time after which an unused instance is stopped. Null to use the node's setting.
     /// </summary>
     public TimeSpan? IdleTimeout { get; init; }
+}
+
+/// <summary>An app whose functions declare the .NET types of their payloads.</summary>
+internal interface IPayloadTypes
+{
+    /// <summary>Describes an object of which a function would get no member. Otherwise null.</summary>
+    string? FindMismatch(int function, in TypedValue sent, ReadOnlyMemory<byte> json);
 }

@@ -1,12 +1,5 @@
 namespace Waverless.Apps;
 
-/// <summary>An app whose functions declare the .NET types of their payloads.</summary>
-internal interface IPayloadTypes
-{
-    /// <inheritdoc cref="PayloadReceiver.FindMismatch"/>
-    string? FindMismatch(int function, in TypedValue sent, ReadOnlyMemory<byte> json);
-}
-
 /// <summary>A service whose extension methods send values to the functions of a node.</summary>
 internal interface IHasCatalog
 {
@@ -37,7 +30,7 @@ internal readonly struct PayloadReceiver(DeployedFunction? function)
 
     /// <summary>Describes an object of which the function would get no member. Otherwise null.</summary>
     public string? FindMismatch(in TypedValue sent, ReadOnlyMemory<byte> json) =>
-        (function?.App.Loaded as IPayloadTypes)?.FindMismatch(function!.Index, sent, json);
+        function?.App.Traits.PayloadTypes?.FindMismatch(function.Index, sent, json);
 
     /// <exception cref="NotSupportedException">The function would get no member of an object.</exception>
     public void DemandMatch(in TypedValue sent, ReadOnlyMemory<byte> json)
