@@ -11,9 +11,16 @@ namespace Waverless.Jobs;
 /// </summary>
 internal static class JobJson
 {
+    private const int ReusedBytesMax = 16 * 1024;
+
+    // A JSON writer enlarges its buffer by 4 KiB at a time, which would dominate the cost of a small job.
+    [ThreadStatic]
+    private static ArrayBufferWriter<byte>? t_buffer;
+
     public static byte[] Write(Job job)
     {
-        var into = new ArrayBufferWriter<byte>(512);
+        var into = t_buffer ?? new();
+        into.ResetWrittenCount();
         using (var json = new Utf8JsonWriter(into))
         {
             json.WriteStartObject();
@@ -56,11 +63,12 @@ internal static class JobJson
             json.WriteEndObject();
         }
 
+        t_buffer = into.Capacity <= ReusedBytesMax ? into : null;
         return into.WrittenSpan.ToArray();
     }
 
     /// <summary>Reads the status of a job. Null if the bytes are malformed.</summary>
-    public static Job? Read(JobId id, ReadOnlyMemory<byte> stored)
+    public static Job? Read(JobId id, ReadOnlyMemory<byte> stored, bool hasDetails = true)
     {
         try
         {
@@ -83,7 +91,7 @@ internal static class JobJson
                 User = Text(json, "user"),
                 Tenant = Text(json, "tenant"),
                 OwnTags = new(Text(json, "tags")),
-                Details = JobDetailsJson.ReadFrom(json),
+                Details = hasDetails ? JobDetailsJson.ReadFrom(json) : JobDetails.None,
                 Progress = json.TryGetProperty("progress", out var part) ? part.GetDouble() : null,
                 IsCancelling = json.TryGetProperty("cancelling", out _),
                 KeepsOutput = json.TryGetProperty("output", out _),

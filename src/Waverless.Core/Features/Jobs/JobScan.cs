@@ -19,9 +19,9 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
     private long _resultBytes;
 
     /// <summary>Reads the stored status of a job. Null if it is malformed.</summary>
-    public static Job? Read(PartitionId partition, KvEntry entry) =>
+    public static Job? Read(PartitionId partition, KvEntry entry, bool hasDetails = true) =>
         KeyOf(entry) is var key && JobId.IsKey(key)
-            ? JobJson.Read(new JobId(key, partition), entry.Value)
+            ? JobJson.Read(new JobId(key, partition), entry.Value, hasDetails)
             : null;
 
     /// <summary>Returns how many partitions can contain jobs. Ended jobs are not repartitioned.</summary>
@@ -83,7 +83,8 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
         _floor = string.CompareOrdinal(_found[^1].Key, _floor) > 0 ? _found[^1].Key : _floor;
     }
 
-    private static int BytesOf(Job job) =>
+    /// <summary>Returns the size of the result and the payload of a job.</summary>
+    public static int BytesOf(Job job) =>
         (job.Result?.Body.Length ?? 0) + (job.Payload?.Length ?? 0);
 
     private static string KeyOf(KvEntry entry) =>

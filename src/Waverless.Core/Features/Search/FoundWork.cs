@@ -28,14 +28,14 @@ internal sealed record FoundWork(
     public string? Key { get; private init; }
 
     public int ResultBytes =>
-        (Status is Job job ? job.Result : ((Workflow)Status).Result)?.Body.Length ?? 0;
+        Status is Job job ? JobScan.BytesOf(job) : ((Workflow)Status).Result?.Body.Length ?? 0;
 
     /// <summary>Reads a status. Null if it is malformed.</summary>
-    public static FoundWork? Read(PartitionId partition, KvEntry status)
+    public static FoundWork? Read(PartitionId partition, KvEntry status, bool hasDetails = true)
     {
         if (status.Key.Span.StartsWith(JobRecords.Prefix))
         {
-            return JobScan.Read(partition, status) is { } job
+            return JobScan.Read(partition, status, hasDetails) is { } job
                 ? new(
                     job,
                     TimeOf(job.CreatedAt) + Encoding.Latin1.GetString(status.Key.Span),

@@ -66,7 +66,7 @@ internal sealed class SearchIndex : IRecordIndex
 
     public KvEntry[] EntriesOf(KvEntry source)
     {
-        if (FoundWork.Read(new("", 0), source) is not { } work)
+        if (FoundWork.Read(new("", 0), source, hasDetails: false) is not { } work)
         {
             return [];
         }

@@ -19,22 +19,29 @@ internal sealed class JobSends(JobRecords records) : IMessageStage
         var origin = draft.Call is { } call
             ? JobOrigin.Of(call, draft.Writer)
             : job.Details?.Origin;
-        draft.Record = draft.Record with { Origin = origin?.Encode() };
-        if (draft.IsLocal)
+
+        // Another partition receives only the event. A continuation inherits the format of the event, which
+        // must therefore have tagged fields too.
+        if (!draft.IsLocal || (job.Then ?? job.OnFailure) is not null)
         {
-            var (target, record) = (draft.Target, draft.Record);
-            records.Enqueued(
-                commit,
-                target.Partition,
-                target.Function,
-                record,
-                job.OwnedBy(record.Context.Baggage) with
-                {
-                    Details = null,
-                },
-                target.DueMs,
-                draft.BatchBytes
-            );
+            draft.Record = draft.Record with { Origin = origin?.Encode() };
         }
+
+        if (!draft.IsLocal)
+        {
+            return;
+        }
+
+        var (target, record) = (draft.Target, draft.Record);
+        var tag = job.OwnedBy(record.Context.Baggage) with { Details = new() { Origin = origin } };
+        records.Enqueued(
+            commit,
+            target.Partition,
+            target.Function,
+            record,
+            tag,
+            target.DueMs,
+            draft.BatchBytes
+        );
     }
 }

@@ -97,6 +97,7 @@ internal sealed class JobRecorder(AppCatalog catalog, KvLimits limits, uint node
             var ended = open with
             {
                 Outcome = outcome,
+                StartedAt = job.StartedAt ?? open.StartedAt,
                 EndedAt = outcome == AttemptOutcome.Interrupted ? null : now,
                 Error = isFull && outcome == AttemptOutcome.Failed ? job.Error : null,
             };
