@@ -133,9 +133,11 @@ internal sealed class SearchRoutes(IServiceProvider services)
         };
 
     private async Task<object> ListJobsAsync(HttpContext context) =>
-        JobResponses.Describe(
-            await Source.ListJobsAsync(JobsOf(context.Request.Query), context.RequestAborted)
-        );
+        services
+            .GetRequiredService<JobResponses>()
+            .Describe(
+                await Source.ListJobsAsync(JobsOf(context.Request.Query), context.RequestAborted)
+            );
 
     private async Task<object> ListWorkflowsAsync(HttpContext context)
     {

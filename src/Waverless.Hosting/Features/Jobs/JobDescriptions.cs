@@ -9,6 +9,17 @@ internal static class JobDescriptions
     /// <summary>Returns the name of a state, such as <c>waiting</c>.</summary>
 #pragma warning disable CA1308 // The names are part of the API.
     public static string NameOf(JobState state) => state.ToString().ToLowerInvariant();
+
+    public static JobAttemptInfo Describe(JobAttempt attempt) =>
+        new(
+            attempt.Number,
+            attempt.Outcome.ToString().ToLowerInvariant(),
+            attempt.StartedAt,
+            attempt.EndedAt,
+            attempt.Node == 0 ? null : attempt.Node,
+            attempt.Invocation,
+            attempt.Error
+        );
 #pragma warning restore CA1308
 
     /// <summary>Returns a job with its result, its error and its stack trace.</summary>

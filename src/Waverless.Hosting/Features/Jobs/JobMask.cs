@@ -3,9 +3,18 @@ using Waverless.Jobs;
 
 namespace Waverless.Hosting.Views;
 
-/// <summary>Masks the sensitive fields in the result of a job.</summary>
+/// <summary>Masks the sensitive fields in the data of a job.</summary>
 internal static class JobMask
 {
+    /// <summary>Returns the fields that are sensitive now, or were when the job ran. Null if none.</summary>
+    public static SensitiveFields? FieldsOf(CatalogSnapshot catalog, Job job) =>
+        SensitiveFields.Union(SensitiveFields.Of(catalog, job.Function), job.Details.Sensitive);
+
+    /// <summary>Returns whether a deployed function keeps its data out of the history.</summary>
+    public static bool IsPrivate(CatalogSnapshot catalog, Job job) =>
+        catalog.TryFind(job.Function.App, job.Function.Function, out var function)
+        && function.Manifest.History != HistoryMode.Full;
+
     public static Job Apply(CatalogSnapshot catalog, Job job)
     {
         if (job.Result is not { } result)

@@ -3,11 +3,12 @@ using Waverless.Cluster.Views;
 using Waverless.Hosting.Api;
 using Waverless.Jobs;
 using Waverless.Nodes;
+using Waverless.Outputs;
 
 namespace Waverless.Hosting.Views;
 
 /// <summary>Lists, shows and cancels the jobs of all nodes for the management API.</summary>
-internal sealed class JobResponses(IJobs jobs, Node node, NodeViews views)
+internal sealed class JobResponses(IJobs jobs, Node node, NodeViews views, IWorkOutputs outputs)
 {
     private const string Expected =
         "app, function, state (waiting, running, retrying, succeeded, failed or cancelled), after, "
@@ -24,15 +25,22 @@ internal sealed class JobResponses(IJobs jobs, Node node, NodeViews views)
         return ApiJson.ResponseOf(Describe(await jobs.ListAsync(wanted, ct)));
     }
 
-    public static JobList Describe(JobPage page)
+    public JobList Describe(JobPage page)
     {
         var shown = page.Jobs.Select(job =>
-            JobDescriptions.Describe(job, new JobInfo { Tags = TagsOf(job) })
+            JobDescriptions.Describe(
+                job,
+                new JobInfo
+                {
+                    Tags = TagsOf(job),
+                    PayloadPreview = JobPayloads.PreviewOf(node.Catalog.Current, job),
+                }
+            )
         );
         return new([.. shown], page.Next);
     }
 
-    /// <summary>Returns a response with a job's status, errors and result.</summary>
+    /// <summary>Returns a response with a job's status, payload, attempts and result.</summary>
     public async ValueTask<ViewResponse> FindAsync(string id, CancellationToken ct) =>
         await jobs.FindAsync(id, ct) is { } job
         && JobMask.Apply(node.Catalog.Current, job) is var shown
@@ -44,6 +52,17 @@ internal sealed class JobResponses(IJobs jobs, Node node, NodeViews views)
                         shown.Result?.Body ?? default
                     ),
                     WaitsFor = await FindWaitAsync(job, ct),
+                    Payload = JobPayloads.Describe(node.Catalog.Current, job),
+                    Origin = job.Details.Origin is var (kind, name, parent, run)
+                        ? new(kind, name, parent, run)
+                        : null,
+                    Trace = job.Details.Trace,
+                    AttemptList = [.. job.Details.Attempts.Select(JobDescriptions.Describe)],
+                    OmittedAttempts = job.Details.OmittedAttempts is > 0 and var omitted
+                        ? omitted
+                        : null,
+                    DeadLetter = job.Details.Letter,
+                    Output = await JobOutputs.ReadAsync(outputs, node.Catalog.Current, job, ct),
                 }
             )
             : Missing(id);

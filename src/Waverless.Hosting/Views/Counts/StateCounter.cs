@@ -24,6 +24,9 @@ internal sealed class StateCounter(
     /// <summary>Number of statuses for which a result is reused for one second.</summary>
     private const double StatusesPerSecond = 10_000;
 
+    /// <summary>Minimum number of seconds for which the result of a large count is reused.</summary>
+    private const double ReusedSecondsMin = 10;
+
     /// <summary>Time for which a change of state counts as recent.</summary>
     private static readonly TimeSpan RecentInterval = TimeSpan.FromDays(1);
 
@@ -65,7 +68,8 @@ internal sealed class StateCounter(
         {
             var isCurrent =
                 _latest is { Total: > UncachedMax and var total }
-                && time.GetElapsedTime(_countedAt).TotalSeconds < total / StatusesPerSecond;
+                && time.GetElapsedTime(_countedAt).TotalSeconds
+                    < Math.Max(ReusedSecondsMin, total / StatusesPerSecond);
             if (_counting.IsCompleted && !isCurrent)
             {
                 _counting = Task.Run(CountAsync, stopping);

@@ -44,7 +44,7 @@ internal sealed record StatusKind(
             Encoding.UTF8.GetString(JobRecords.Prefix),
             [.. Enum.GetValues<JobState>().Select(JobDescriptions.NameOf)],
             (partition, entry, _) =>
-                JobScan.Read(partition, entry) is { } job
+                JobScan.Read(partition, entry, hasDetails: false) is { } job
                     ? new(
                         job.Function,
                         JobDescriptions.NameOf(job.State),

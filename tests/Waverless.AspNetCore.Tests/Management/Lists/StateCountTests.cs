@@ -109,7 +109,7 @@ public sealed class StateCountTests
         await EnqueueAsync(node, 1);
         Assert.Equal(StateCounter.UncachedMax + 1, await CountAsync());
 
-        time.Advance(TimeSpan.FromSeconds(1));
+        time.Advance(TimeSpan.FromSeconds(10));
         await Eventually.HoldsAsync(async () => await CountAsync() == StateCounter.UncachedMax + 2);
     }
 

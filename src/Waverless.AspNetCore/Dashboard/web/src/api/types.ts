@@ -848,6 +848,8 @@ export interface Job {
   continuedBy?: string;
   /** Only the management API returns the tags. */
   tags?: string[];
+  /** The beginning of the masked arguments, as one line. Absent if there are none. */
+  payloadPreview?: string;
 }
 
 /** A job with its result. */
@@ -876,6 +878,20 @@ export interface JobDetail {
   namedResult?: string;
   /** The reason why the job waits. Only the management API returns it. */
   waitsFor?: Wait;
+  /** Only the management API returns the payload and the members below. */
+  payload?: JobPayload;
+  /** The code that has enqueued the job. Absent if it is unknown. */
+  origin?: JobOrigin;
+  /** Id of the trace in which the job was enqueued. */
+  trace?: string;
+  /** The first attempt and the latest attempts, oldest first. */
+  attemptList?: JobAttempt[];
+  /** Number of attempts that the list omits after the first one. */
+  omittedAttempts?: number;
+  /** Id of the dead letter whose replay retries a failed job. It may be dropped. */
+  deadLetter?: string;
+  /** The text that the job has appended. Absent if there is none. */
+  output?: JobOutput;
 }
 
 /** The reason why work cannot start. */
@@ -889,6 +905,48 @@ export interface Wait {
   forKey: boolean;
   /** Expected end of the wait. */
   until?: string;
+}
+
+/** The payload of a job, with its sensitive values masked. */
+export interface JobPayload {
+  text?: string;
+  base64?: string;
+  /** The members of a JSON object. Absent for other payloads. */
+  arguments?: JobArgument[];
+  /** Why the payload is not shown. Absent if it is shown. */
+  missing?: string;
+}
+
+export interface JobArgument { name: string; /** The value as JSON text, with enums by name. */ json: string }
+
+export interface JobOrigin {
+  kind: 'host' | 'request' | 'timer' | 'function' | 'job' | 'continuation';
+  /** Address of the function, or method and route template of the request. */
+  name?: string;
+  /** Id of the job that has enqueued this job, or that it continues. */
+  job?: string;
+  /** Id of the sender in the history, which need not have stored it. */
+  invocation?: string;
+}
+
+/** One run of a job. */
+export interface JobAttempt {
+  /** Starts at 1, also after a replay. Only a failure raises it. */
+  number: number;
+  outcome: 'running' | 'succeeded' | 'failed' | 'cancelled' | 'deferred' | 'interrupted';
+  startedAt: string;
+  endedAt?: string;
+  node?: number;
+  /** Id in the history, which has the log lines if it has stored the run. */
+  invocation?: string;
+  error?: string;
+}
+
+export interface JobOutput {
+  /** The first items of the latest attempt. */
+  items: string[];
+  /** Why items are not shown. Absent if all are shown. */
+  missing?: string;
 }
 
 export interface CancelResult { /** False if the job or run had already ended. */ cancelled: boolean }

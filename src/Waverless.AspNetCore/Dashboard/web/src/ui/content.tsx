@@ -27,7 +27,7 @@ const asJson = (text: string | null): string | null => {
  * Formats JSON with indentation. Numbers are copied as text, because JavaScript would change
  * numbers with many digits, such as 64-bit ids.
  */
-function indented(text: string): string {
+export function indented(text: string): string {
   JSON.parse(text);
   const tokens = text.match(/"(?:[^"\\]|\\.)*"|[[\]{},:]|[^\s[\]{},:"]+/g) ?? [];
   let [out, depth] = ['', 0];

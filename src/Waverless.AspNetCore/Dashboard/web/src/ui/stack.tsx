@@ -1,8 +1,14 @@
-/** The full text of an exception, collapsed. Shows nothing if there is none. */
-export const StackTrace = ({ text }: { text: string | null | undefined }) =>
+/** The full text of an exception, collapsed by default. Shows nothing if there is none. */
+export const StackTrace = ({
+  text,
+  isOpen,
+}: {
+  text: string | null | undefined;
+  isOpen?: boolean;
+}) =>
   text ? (
-    <details>
+    <details open={isOpen}>
       <summary>Stack trace</summary>
-      <pre>{text}</pre>
+      <pre tabIndex={0}>{text}</pre>
     </details>
   ) : null;

@@ -28,9 +28,10 @@ interface Props<T> {
   /** Current sort order. Undefined to keep the order of `rows`. */
   order?: string;
   onOrder?: (order: string) => void;
+  /** Whether each row has room for two lines. */
+  isTall?: boolean;
 }
 
-const rowPx = 34;
 const spareRows = 12;
 
 /** Number of rows above which only the visible ones are rendered. */
@@ -38,6 +39,7 @@ const plainRowsMax = 60;
 
 export function Table<T>(props: Props<T>) {
   const { columns, order } = props;
+  const rowPx = props.isTall ? 48 : 34;
   const rows = useMemo(
     () => (order === undefined ? props.rows : ordered(props.rows, columns, order)),
     [props.rows, columns, order],
@@ -73,7 +75,7 @@ export function Table<T>(props: Props<T>) {
     : rows.length;
   return (
     <div
-      class={`table-scroll ${isLong ? 'long' : ''}`}
+      class={`table-scroll ${isLong ? 'long' : ''} ${props.isTall ? 'tall' : ''}`}
       ref={scroller}
       onScroll={measure}
       tabIndex={0}
@@ -90,11 +92,11 @@ export function Table<T>(props: Props<T>) {
           </tr>
         </thead>
         <tbody>
-          <Space rows={first} columns={columns.length} />
+          <Space px={first * rowPx} columns={columns.length} />
           {rows.slice(first, last).map((row, index) => (
             <Row key={props.rowKey(row)} row={row} index={first + index + 2} {...props} />
           ))}
-          <Space rows={rows.length - last} columns={columns.length} />
+          <Space px={(rows.length - last) * rowPx} columns={columns.length} />
         </tbody>
       </table>
     </div>
@@ -147,10 +149,10 @@ function Row<T>(props: Props<T> & { row: T; index: number }) {
 const classOf = <T,>(column: Column<T>): string =>
   `${column.numeric ? 'numeric' : ''} ${column.minor ? 'minor' : ''}`;
 
-function Space({ rows, columns }: { rows: number; columns: number }) {
-  return rows > 0 ? (
+function Space({ px, columns }: { px: number; columns: number }) {
+  return px > 0 ? (
     <tr aria-hidden="true" class="space">
-      <td colSpan={columns} style={{ height: `${rows * rowPx}px` }} />
+      <td colSpan={columns} style={{ height: `${px}px` }} />
     </tr>
   ) : null;
 }

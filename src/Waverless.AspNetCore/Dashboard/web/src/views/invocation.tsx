@@ -1,7 +1,7 @@
 import { get, part } from '../api/client';
 import { can } from '../api/session';
 import type { InvocationDetail, Payload } from '../api/types';
-import { bytes, clock, duration, exact, shortHash } from '../format';
+import { bytes, duration, exact, shortHash } from '../format';
 import { useLoad } from '../load';
 import { functionHref, href } from '../router';
 import { Needs } from '../shell/rights';
@@ -9,6 +9,7 @@ import { Badge, Code, Empty, Facts, Missing, Panel } from '../ui/basics';
 import { bytesOf, Content } from '../ui/content';
 import { Outcome } from '../ui/outcome';
 import { StackTrace } from '../ui/stack';
+import { StoredLog } from '../ui/storedlog';
 import { causeText } from './invocationtable';
 import { RunAgain } from './runagain';
 
@@ -66,15 +67,7 @@ export function InvocationPage({ id }: { id: string }) {
       </div>
       <Panel title="Log">
         {data.logs && data.logs.length > 0 ? (
-          <ol class="log">
-            {data.logs.map((line, index) => (
-              <li key={index} class={line.level.toLowerCase()}>
-                <time dateTime={line.time}>{clock(line.time)}</time>
-                <span class="level">{line.level}</span>
-                <span class="text">{line.text}</span>
-              </li>
-            ))}
-          </ol>
+          <StoredLog lines={data.logs} />
         ) : (
           <Empty title="No log entries" />
         )}

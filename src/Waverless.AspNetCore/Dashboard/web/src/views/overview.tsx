@@ -7,6 +7,7 @@ import { functionHref, href } from '../router';
 import { Badge, Code, Missing, Panel, Stat, type Tone } from '../ui/basics';
 import { Icon } from '../ui/icon';
 import { Activity } from './activity';
+import { JobCounts } from './jobcounts';
 import { NodeTable } from './nodes';
 
 export default function OverviewView() {
@@ -19,6 +20,7 @@ export default function OverviewView() {
   return (
     <>
       {now.apps === 0 && <Welcome />}
+      <JobCounts />
       <AttentionList now={now} />
       <Numbers now={now} />
       <Activity />

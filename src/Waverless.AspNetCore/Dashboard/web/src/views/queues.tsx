@@ -114,7 +114,7 @@ const eventColumns: Column<Waiting>[] = [
   {
     head: 'Event',
     cell: (one) =>
-      one.job ? <a href={href(['jobs'], { id: one.job })}>{one.job}</a> : <Code>{one.id}</Code>,
+      one.job ? <a href={href(['jobs', one.job])}>{one.job}</a> : <Code>{one.id}</Code>,
   },
   { head: 'Key', minor: true, cell: (one) => one.key ?? none },
   { head: 'Created', width: '110px', minor: true, cell: (one) => <When time={one.createdAt} /> },

@@ -2,21 +2,24 @@ import { get } from '../api/client';
 import type { Job, JobList, Workflow, WorkflowList } from '../api/types';
 import { none } from '../format';
 import { usePages } from '../load';
-import { filter, functionFilter, query } from '../router';
+import { filter, functionFilter, go, query } from '../router';
 import { Empty, Failure, Panel, When } from '../ui/basics';
 import { Choice, SearchField, Segments } from '../ui/fields';
 import { AppField, FunctionField } from '../ui/names';
 import { Table, type Column } from '../ui/table';
 import { filtersOf, tenant, withTenant } from '../ui/tenant';
 import { BulkActions } from './bulk';
-import { JobPanel, State as JobState, tones } from './jobs';
+import { jobHref, State as JobState, tones } from './jobstate';
 import { State as WorkflowState, states, WorkflowDetail } from './workflow';
 
 type Row = Job | Workflow;
 
 const names = ['app', 'function', 'state', 'from', 'to'];
 
-const pick = (row?: Row) => filter({ of: row?.function, id: row?.id, owner: row?.tenant });
+const pick = (row?: Row) =>
+  row && !('steps' in row)
+    ? go(jobHref(row.id))
+    : filter({ of: row?.function, id: row?.id, owner: row?.tenant });
 
 const statusOf = (row: Row): string | undefined =>
   'steps' in row ? JSON.stringify(row.customStatus) : row.progressText;
@@ -69,7 +72,7 @@ export default function SearchView() {
       .map((tag) => tag.trim())
       .filter(Boolean),
   };
-  const [id, of, owner] = [query('id'), query('of'), query('owner')];
+  const [id, of, owner] = [kind === 'jobs' ? '' : query('id'), query('of'), query('owner')];
   const selected = `${of}/${owner}/${id}`;
   const pages = usePages<Row>(
     async (after, signal) => {
@@ -144,18 +147,15 @@ export default function SearchView() {
           !pages.loading && <Empty title={`No matching ${kind}`}>A tag must match exactly.</Empty>
         )}
       </Panel>
-      {id &&
-        (kind === 'jobs' ? (
-          <JobPanel id={id} key={selected} onDone={pages.reload} />
-        ) : (
-          <WorkflowDetail
-            of={of}
-            id={id}
-            tenant={owner || tenant()}
-            key={selected}
-            onDone={pages.reload}
-          />
-        ))}
+      {id && (
+        <WorkflowDetail
+          of={of}
+          id={id}
+          tenant={owner || tenant()}
+          key={selected}
+          onDone={pages.reload}
+        />
+      )}
     </div>
   );
 }
