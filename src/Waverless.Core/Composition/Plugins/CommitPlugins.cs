@@ -40,6 +40,7 @@ internal static class CommitPlugins
             behaviors.StrictCalls ? new UnsetKeyCheck() : null,
             new IdempotentBatch(commits, former),
             new TimerWrites(),
+            new DialectWarnings(parts.Loggers),
             .. timers,
             // Messages
             behaviors.InheritPriority

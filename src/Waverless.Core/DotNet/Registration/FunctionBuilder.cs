@@ -95,7 +95,16 @@ public sealed class FunctionBuilder
         string zone = CronSyntax.Utc,
         MisfirePolicy misfire = MisfirePolicy.Last,
         bool mayOverlap = false
-    ) => Timer(Editor.ParseTimer(schedule, zone, misfire) with { MayOverlap = mayOverlap });
+    ) => TimerIn(CronDialect.Unspecified, schedule, zone, misfire, mayOverlap);
+
+    internal FunctionBuilder TimerIn(
+        CronDialect dialect,
+        string schedule,
+        string zone,
+        MisfirePolicy misfire,
+        bool mayOverlap
+    ) =>
+        Timer(Editor.ParseTimer(schedule, dialect, zone, misfire) with { MayOverlap = mayOverlap });
 
     /// <summary>Adds a timer.</summary>
     /// <param name="timer">Timer that starts the function.</param>

@@ -305,7 +305,12 @@ internal readonly struct ManifestEditor(FunctionAddress address, FunctionManifes
             : route;
     }
 
-    public FunctionTimer ParseTimer(string schedule, string zone, MisfirePolicy misfire)
+    public FunctionTimer ParseTimer(
+        string schedule,
+        CronDialect dialect,
+        string zone,
+        MisfirePolicy misfire
+    )
     {
         ArgumentNullException.ThrowIfNull(schedule);
         ArgumentNullException.ThrowIfNull(zone);
@@ -315,6 +320,17 @@ internal readonly struct ManifestEditor(FunctionAddress address, FunctionManifes
         }
 
         Defined(misfire, "a misfire policy; expected Last, Skip or All");
+        Defined(dialect, "a cron dialect; expected Waverless, Hangfire or Quartz");
+        if (dialect != CronDialect.Unspecified)
+        {
+            return CronDialects.TryTranslate(schedule, dialect, out var stored, out reason)
+                ? FunctionTimer.ByUncheckedCron(stored, zone, dialect) with
+                {
+                    Misfire = misfire,
+                }
+                : throw Invalid(reason);
+        }
+
         var timer =
             TimerSyntax.Parse(schedule, zone)
             ?? throw Invalid(

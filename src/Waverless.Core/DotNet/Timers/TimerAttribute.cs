@@ -14,6 +14,10 @@ public sealed class TimerAttribute(string schedule) : Attribute, IFunctionMark
     /// <summary>Interval or cron expression.</summary>
     public string Schedule { get; } = schedule;
 
+    /// <summary>Scheduler for which the cron expression was written.</summary>
+    /// <value>Default: <see cref="CronDialect.Unspecified"/>.</value>
+    public CronDialect Dialect { get; set; }
+
     /// <summary>IANA name of the cron expression's time zone.</summary>
     /// <value>Default: <c>UTC</c>.</value>
     public string Zone { get; set; } = "UTC";
@@ -27,5 +31,7 @@ public sealed class TimerAttribute(string schedule) : Attribute, IFunctionMark
     public bool MayOverlap { get; set; }
 
     void IFunctionSetting.ApplyTo(SettingTarget target) =>
-        target.IfUnset(nameof(FunctionBuilder.Timer))?.Timer(Schedule, Zone, Misfire, MayOverlap);
+        target
+            .IfUnset(nameof(FunctionBuilder.Timer))
+            ?.TimerIn(Dialect, Schedule, Zone, Misfire, MayOverlap);
 }

@@ -136,6 +136,18 @@ internal static partial class Log
     public static partial void EventUnchecked(ILogger logger, FunctionAddress function);
 
     [LoggerMessage(
+        1630,
+        LogLevel.Warning,
+        "The cron expression '{Expression}' of {Function} has other occurrences in Quartz. Name its dialect, "
+            + "such as CronDialect.Quartz or CronDialect.Waverless, or set 'dialect' in the manifest."
+    )]
+    public static partial void AmbiguousCron(
+        ILogger logger,
+        string expression,
+        FunctionAddress function
+    );
+
+    [LoggerMessage(
         1514,
         LogLevel.Warning,
         "Timers of '{App}/{Function}', such as '{Name}', get no partition key from their payload. They still "

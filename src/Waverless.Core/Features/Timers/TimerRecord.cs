@@ -22,11 +22,15 @@ namespace Waverless.Timers;
 /// </list>
 /// A timer without the last field is written as version 1. The cron expression is an
 /// <see cref="AnnotatedText"/> with the partition key. Earlier releases ignore it for the other kinds.
+/// A cron timer that never fires is stored as a one-time timer at <see cref="NeverMs"/>, with its expression.
 /// A null character, the priority as one character, and the fairness key can follow the expression.
 /// Version 3 has the whole context instead, as length-prefixed tagged fields before the optional last field.
 /// </remarks>
 internal sealed record TimerRecord
 {
+    /// <summary>The last millisecond of the year 9999.</summary>
+    public const long NeverMs = 253_402_300_799_999;
+
     private const byte Version = 1;
     private const byte VersionWithFiredAhead = 2;
     private const byte VersionWithTags = 3;
@@ -37,6 +41,9 @@ internal sealed record TimerRecord
     public required string Function { get; init; }
 
     public required FunctionTimer When { get; init; }
+
+    /// <summary>Time of a timer that does not repeat, in Unix milliseconds. Otherwise null.</summary>
+    public long? OnlyMs => When.IsNever ? NeverMs : When.At?.ToUnixTimeMilliseconds();
 
     public ReadOnlyMemory<byte> Payload { get; init; }
 
@@ -126,7 +133,7 @@ internal sealed record TimerRecord
         BinaryPrimitives.WriteInt64LittleEndian(encoded.AsSpan(NextOffset), NextMs);
         BinaryPrimitives.WriteInt64LittleEndian(
             encoded.AsSpan(NextOffset + sizeof(long)),
-            (long?)When.Interval?.TotalMilliseconds ?? When.At?.ToUnixTimeMilliseconds() ?? 0
+            (long?)When.Interval?.TotalMilliseconds ?? OnlyMs ?? 0
         );
         var rest = encoded.AsSpan(FixedBytes);
         Append(ref rest, function);
@@ -185,7 +192,10 @@ internal sealed record TimerRecord
         var ms = BinaryPrimitives.ReadInt64LittleEndian(encoded[(NextOffset + sizeof(long))..]);
         var timer = new FunctionTimer
         {
-            Cron = (Kind)encoded[1] is Kind.Cron or Kind.UnscheduledCron ? cron : null,
+            Cron =
+                (Kind)encoded[1] is Kind.Cron or Kind.UnscheduledCron || cron == CronDialects.Never
+                    ? cron
+                    : null,
             Zone = CronSyntax.IanaName(Encoding.UTF8.GetString(zone)),
             Misfire = (MisfirePolicy)encoded[2],
             MayOverlap = encoded[3] is 1 or 3,
@@ -216,15 +226,15 @@ internal sealed record TimerRecord
     private static bool TrySetTime(ref FunctionTimer timer, byte kind, long ms)
     {
         const long IntervalMsMax = 366 * 86_400_000L;
-        const long MomentMsMax = 253_402_300_799_999;
         switch ((Kind)kind)
         {
             case Kind.Cron or Kind.UnscheduledCron:
+            case Kind.Once when timer.IsNever:
                 return true;
             case Kind.Interval when ms is > 0 and <= IntervalMsMax:
                 timer = timer with { Interval = TimeSpan.FromMilliseconds(ms) };
                 return true;
-            case Kind.Once when ms is > 0 and <= MomentMsMax:
+            case Kind.Once when ms is > 0 and <= NeverMs:
                 timer = timer with { At = DateTimeOffset.FromUnixTimeMilliseconds(ms) };
                 return true;
             default:
@@ -233,7 +243,7 @@ internal sealed record TimerRecord
     }
 
     private static Kind KindOf(FunctionTimer timer) =>
-        timer.Cron is not null ? Kind.Cron
+        timer is { Cron: not null, IsNever: false } ? Kind.Cron
         : timer.Interval is not null ? Kind.Interval
         : Kind.Once;
 

@@ -7,7 +7,7 @@ namespace Waverless.Timers;
 /// <param name="Next">
 /// The first occurrence for which the timer has not fired. This time is in the past if the timer is
 /// late or suspended. A timer is suspended while its function is not deployed, or while the node cannot
-/// read its schedule.
+/// read its schedule. For a timer that never fires, this time is the last millisecond of the year 9999.
 /// </param>
 /// <param name="IsDeclared">Whether the manifest declares the timer.</param>
 public sealed record TimerState(NamedTimer Timer, DateTimeOffset Next, bool IsDeclared)

@@ -41,6 +41,20 @@ public sealed class TimerRecordTests
     );
 
     [Fact]
+    public void A_timer_that_never_fires_has_the_header_of_a_one_time_timer_for_earlier_releases()
+    {
+        var never = new TimerRecord
+        {
+            Function = "f",
+            When = FunctionTimer.ByCron("0 0 31 2 *", CronDialect.Hangfire),
+        };
+        var once = never with { When = FunctionTimer.Once(DateTimeOffset.MaxValue) };
+
+        Assert.Equal(once.Encode()[..20], never.Encode()[..20]);
+        Assert.Equal(never.When, TimerRecord.Decode(never.Encode())!.When);
+    }
+
+    [Fact]
     public void A_timer_record_round_trips() =>
         Records
             .Seeded()

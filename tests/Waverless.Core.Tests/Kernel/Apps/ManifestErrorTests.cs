@@ -106,6 +106,8 @@ public sealed class ManifestErrorTests
             { "a: {f: {timer: '0 3 * *'}}", 1, 16, "'0 3 * *'", "5 or 6 fields" },
             { "a: {f: {timer: '99 3 * * *'}}", 1, 16, "'99 3 * * *'", "cron" },
             { "a: {f: {timer: '0 0 30 2 *'}}", 1, 16, "never matches", "cron" },
+            { "a: {f: {timer: {cron: 0 3 * * *, dialect: quartz}}}", 1, 23, "5 fields", "dialect" },
+            { "a: {f: {timer: {every: 1s, dialect: quartz}}}", 1, 28, "no effect", "'cron'" },
             { "a: {f: {timer: {}}}", 1, 16, "either 'every' or 'cron'", "exactly one" },
             { "a: {f: {timer: {every: 1s, cron: '* * * * *'}}}", 1, 16, "either", "exactly one" },
             {

@@ -258,6 +258,16 @@ public sealed class ManifestFormTests
         );
     }
 
+    [Theory]
+    [InlineData("{cron: '0 0 12 ? * 2', dialect: quartz}", "0 0 12 * * MON")]
+    [InlineData("{cron: '0 0 12 ? * 2', dialect: waverless}", "0 0 12 ? * 2")]
+    [InlineData("{cron: '0 0 31 2 *', dialect: hangfire}", "never")]
+    public void A_timer_can_name_its_dialect(string declared, string stored)
+    {
+        var timer = Parse($"a: {{f: {{timer: {declared}}}}}").Functions[0].Timer!;
+        Assert.Equal((stored, true), ($"{timer}", timer.HasDialect));
+    }
+
     [Fact]
     public void A_byte_order_mark_and_CRLF_line_endings_are_accepted()
     {

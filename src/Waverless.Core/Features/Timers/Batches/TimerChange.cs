@@ -128,6 +128,7 @@ internal sealed record TimerChange(string Name, NamedTimer? Timer) : RecordChang
                     ? function.ContextFor(context.Named(FairnessKey), key).For(scope).Lasting
                     : new() { Baggage = context.Baggage },
         };
+        catalog.Plugins.Find<DialectWarnings>()?.Check(function.Address, timer.When);
         Set(commit, stored, record, nowMs);
         return null;
     }
@@ -172,7 +173,7 @@ internal sealed record TimerChange(string Name, NamedTimer? Timer) : RecordChang
         {
             Move(commit, key, timer with { NextMs = nowMs, IsUnscheduled = true });
         }
-        else if ((timer.When.At?.ToUnixTimeMilliseconds() ?? schedule.After(nowMs)) is { } first)
+        else if ((timer.OnlyMs ?? schedule.After(nowMs)) is { } first)
         {
             Move(commit, key, timer with { NextMs = first, IsUnscheduled = false });
         }

@@ -153,6 +153,12 @@ internal sealed class TimerSetup(DeadlineParts parts)
                 function => new TimerRecord { Function = function.Name, When = function.Timer! },
                 StringComparer.Ordinal
             );
+        var warnings = parts.Catalog.Current.Plugins.Find<DialectWarnings>();
+        foreach (var (name, timer) in declared)
+        {
+            warnings?.Check(new(manifest.Name, name), timer.When);
+        }
+
         var commit = new Commit();
         await foreach (var entry in TimerScan.ReadAsync(parts.Engine, home, "timer/d/"))
         {

@@ -47,7 +47,7 @@ internal sealed class TimerSchedule
         CronExpression? cron = null;
         var zone = TimeZoneInfo.Utc;
         if (
-            timer.Cron is { } expression
+            timer is { Cron: { } expression, IsNever: false }
             && !(
                 CronSyntax.TryParse(expression, out cron, out reason)
                 && CronSyntax.TryFindZone(timer.Zone, out zone, out reason)

@@ -120,7 +120,7 @@ internal static class ManifestKeys
     public static ImmutableArray<string> Quota { get; } = ["bytes", "keys", "output"];
 
     public static ImmutableArray<string> Timer { get; } =
-    ["every", "cron", "zone", "misfire", "overlap"];
+    ["every", "cron", "dialect", "zone", "misfire", "overlap"];
 
     public static ImmutableArray<string> RetryRule { get; } =
     ["attempts", "first", "longest", "jitter"];

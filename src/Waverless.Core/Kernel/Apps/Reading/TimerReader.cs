@@ -42,9 +42,22 @@ internal static class TimerReader
             errors.Add(unused.Key, "'zone' has no effect on an interval", "'cron', or no 'zone'");
         }
 
+        var dialect = scalars.Word(fields["dialect"], "waverless", "hangfire", "quartz");
+        if (fields["dialect"] is { } named && fields["cron"] is null)
+        {
+            errors.Add(
+                named.Key,
+                "'dialect' has no effect on an interval",
+                "'cron', or no 'dialect'"
+            );
+        }
+
         var misfire = scalars.Word(fields["misfire"], "last", "skip", "all") ?? 0;
         var overlap = scalars.Word(fields["overlap"], "false", "true") == 1;
-        var timer = Parse(context, fields["cron"] ?? fields["every"], zone);
+        var timer =
+            dialect is { } index && fields["cron"] is { } cron
+                ? Translate(context, cron, CronDialect.Waverless + index, zone)
+                : Parse(context, fields["cron"] ?? fields["every"], zone);
         if (timer is not null && timer.Cron is null == fields["cron"] is not null)
         {
             var expected = fields["cron"] is null ? DurationSyntax.Expected : "a cron expression";
@@ -58,6 +71,28 @@ internal static class TimerReader
                 Misfire = (MisfirePolicy)misfire,
                 MayOverlap = overlap,
             };
+    }
+
+    private static FunctionTimer? Translate(
+        ManifestContext context,
+        YamlEntry entry,
+        CronDialect dialect,
+        string zone
+    )
+    {
+        const string Expected = "a cron expression of the dialect";
+        if (context.Scalars.Text(entry, Expected) is not { } text)
+        {
+            return null;
+        }
+
+        if (CronDialects.TryTranslate(text, dialect, out var stored, out var reason))
+        {
+            return FunctionTimer.ByUncheckedCron(stored, zone, dialect);
+        }
+
+        context.Errors.Add(entry.Value, reason.TrimEnd('.'), Expected);
+        return null;
     }
 
     private static FunctionTimer? Parse(ManifestContext context, YamlEntry? entry, string zone)

@@ -15,7 +15,38 @@ internal static class CronSyntax
     /// <summary>Returns the expression with its fields separated by single spaces.</summary>
     public static string Normalize(string expression) => string.Join(' ', Fields(expression));
 
+    public static string[] Fields(string expression) =>
+        expression.Split(Blanks, StringSplitOptions.RemoveEmptyEntries);
+
+    /// <summary>Parses an expression that must have an occurrence.</summary>
     public static bool TryParse(
+        string expression,
+        [NotNullWhen(true)] out CronExpression? cron,
+        [NotNullWhen(false)] out string? reason
+    )
+    {
+        if (!TryRead(expression, out cron, out reason))
+        {
+            return false;
+        }
+
+        if (IsEmpty(cron))
+        {
+            cron = null;
+            reason =
+                $"The cron expression '{expression}' never matches. Specify a date that exists. For a timer "
+                + "that never fires, name CronDialect.Hangfire, or 'dialect: hangfire' in a manifest.";
+            return false;
+        }
+
+        return true;
+    }
+
+    public static bool IsEmpty(CronExpression cron) =>
+        cron.GetNextOccurrence(DateTime.UnixEpoch) is null;
+
+    /// <summary>Like <see cref="TryParse"/>, but accepts an expression that never matches.</summary>
+    public static bool TryRead(
         string expression,
         [NotNullWhen(true)] out CronExpression? cron,
         [NotNullWhen(false)] out string? reason
@@ -31,12 +62,13 @@ internal static class CronSyntax
             return false;
         }
 
-        bool isEmpty;
         var format = fields.Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard;
         try
         {
             cron = CronExpression.Parse(string.Join(' ', fields), format);
-            isEmpty = cron.GetNextOccurrence(DateTime.UnixEpoch) is null;
+
+            // Some malformed expressions fail only when they are evaluated.
+            cron.GetNextOccurrence(DateTime.UnixEpoch);
         }
         catch (Exception bad) when (bad is not OutOfMemoryException)
         {
@@ -47,14 +79,6 @@ internal static class CronSyntax
                 ? "'H' (a value chosen by hash) is not supported; expected a number instead."
                 : bad.Message;
             reason = $"The cron expression '{expression}' is invalid: {cause}";
-            return false;
-        }
-
-        if (isEmpty)
-        {
-            cron = null;
-            reason =
-                $"The cron expression '{expression}' never matches. Specify a date that exists.";
             return false;
         }
 
@@ -120,7 +144,4 @@ internal static class CronSyntax
 
     private static bool HasHash(string field) =>
         field.StartsWith('H') && (field.Length == 1 || field[1] is '/' or '(');
-
-    private static string[] Fields(string expression) =>
-        expression.Split(Blanks, StringSplitOptions.RemoveEmptyEntries);
 }

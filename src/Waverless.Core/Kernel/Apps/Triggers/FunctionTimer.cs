@@ -16,13 +16,22 @@ public sealed record FunctionTimer
 
     internal FunctionTimer() { }
 
+    /// <summary>Whether the cron expression never matches.</summary>
+    internal bool IsNever => Cron == CronDialects.Never;
+
+    /// <summary>Whether the declaration has named a dialect. False for a timer from the store.</summary>
+    internal bool HasDialect => Origin.HasDialect;
+
+    private Declaration Origin { get; init; }
+
     /// <summary>
     /// Time between two runs, in whole milliseconds. Null if the timer has no interval.
     /// </summary>
     public TimeSpan? Interval { get; internal init; }
 
     /// <summary>
-    /// Cron expression with five or six fields. Null if the timer does not use cron.
+    /// Cron expression with five or six fields, translated to <see cref="CronDialect.Waverless"/>. Null if
+    /// the timer does not use cron.
     /// </summary>
     public string? Cron { get; internal init; }
 
@@ -82,19 +91,46 @@ public sealed record FunctionTimer
     /// The expression is not valid or never fires, or the time zone is unknown. The message
     /// contains the reason.
     /// </exception>
-    public static FunctionTimer ByCron(string expression, string zone = CronSyntax.Utc)
+    public static FunctionTimer ByCron(string expression, string zone = CronSyntax.Utc) =>
+        ByCron(expression, CronDialect.Unspecified, zone);
+
+    /// <summary>Creates a timer from a cron expression that was written for a certain scheduler.</summary>
+    /// <param name="expression">Cron expression in the syntax of the dialect.</param>
+    /// <param name="dialect">Scheduler for which the expression was written.</param>
+    /// <param name="zone">IANA or Windows name of the expression's time zone.</param>
+    /// <exception cref="ArgumentException">
+    /// The expression is not valid in the dialect or has no exact translation, or the time zone is unknown.
+    /// </exception>
+    public static FunctionTimer ByCron(
+        string expression,
+        CronDialect dialect,
+        string zone = CronSyntax.Utc
+    )
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(expression);
         ArgumentException.ThrowIfNullOrWhiteSpace(zone);
+        if (!Enum.IsDefined(dialect))
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(dialect),
+                dialect,
+                "The dialect is not known."
+            );
+        }
+
         return
-            CronSyntax.TryParse(expression, out _, out var reason)
+            CronDialects.TryTranslate(expression, dialect, out var stored, out var reason)
             && CronSyntax.TryFindZone(zone, out _, out reason)
-            ? ByUncheckedCron(expression, zone)
+            ? ByUncheckedCron(stored, zone, dialect)
             : throw new ArgumentException(reason);
     }
 
-    /// <summary>Like <see cref="ByCron"/>, but accepts a schedule that this node cannot read.</summary>
-    internal static FunctionTimer ByUncheckedCron(string expression, string zone)
+    /// <summary>Creates a timer from a translated expression, even if this node cannot read it.</summary>
+    internal static FunctionTimer ByUncheckedCron(
+        string expression,
+        string zone,
+        CronDialect dialect = default
+    )
     {
         var iana = CronSyntax.IanaName(zone);
         return new FunctionTimer
@@ -102,6 +138,7 @@ public sealed record FunctionTimer
             Cron = CronSyntax.Normalize(expression),
             Zone = iana,
             WindowsZone = iana == zone ? null : zone,
+            Origin = new(HasDialect: dialect != CronDialect.Unspecified),
         };
     }
 
@@ -120,9 +157,10 @@ public sealed record FunctionTimer
     }
 
     /// <summary>
-    /// Returns the timer in the syntax of a manifest. Settings with default values are omitted.
+    /// Returns the timer in the syntax of a manifest, or <c>never</c> if it never fires. Settings with
+    /// default values are omitted.
     /// </summary>
-    public override string ToString() => Describe(Zone);
+    public override string ToString() => IsNever ? "never" : Describe(Zone);
 
     /// <summary>
     /// Returns the timer in the syntax of a manifest, with the given name for its time zone.
@@ -136,5 +174,13 @@ public sealed record FunctionTimer
         text += zone == CronSyntax.Utc ? "" : $" {zone}";
         text += Misfire == MisfirePolicy.Last ? "" : $" misfire {Misfire}";
         return text + (MayOverlap ? " overlap" : "");
+    }
+
+    /// <summary>Is not stored, so it must not make a timer differ from its stored copy.</summary>
+    private readonly record struct Declaration(bool HasDialect)
+    {
+        public bool Equals(Declaration other) => true;
+
+        public override int GetHashCode() => 0;
     }
 }

@@ -1,0 +1,215 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
+using Waverless.Apps;
+using Waverless.Functions;
+using Waverless.Hosting;
+using Waverless.Jobs;
+using Waverless.Timers;
+
+namespace Waverless.Testing.Timers;
+
+public sealed class CronDialectTests : IDisposable
+{
+    private const string Monday = "0 0 12 ? * 2";
+
+    private readonly Warnings _warnings = new();
+
+    [Fact]
+    public async Task A_Quartz_Monday_fires_on_Monday_wherever_it_is_declared()
+    {
+        var monday = FunctionTimer.ByCron("0 0 12 ? * 2", CronDialect.Quartz);
+        await using var host = await StartAsync(waverless =>
+            waverless
+                .AddFunction("books/built", () => { }, f => f.Timer(monday))
+                .AddFunction(
+                    "books/marked",
+                    [Timer(Monday, Dialect = CronDialect.Quartz)]
+                    () => { }
+                )
+        );
+        await TimersOf(host).SetAsync(new("weekly", "report", monday));
+
+        await host.AdvanceAsync(TimeSpan.FromDays(7));
+
+        Assert.Equal(3, host.Invocations.Count);
+        Assert.All(host.Invocations, one => Assert.Equal(DayOfWeek.Monday, one.Time.DayOfWeek));
+        Assert.Equal(monday, (await TimersOf(host).GetAsync("weekly"))!.Timer.When);
+        Assert.Empty(_warnings.Texts);
+    }
+
+    [Theory]
+    [InlineData("0 12 * * 2", "5 fields")]
+    [InlineData("0 0 12 ? * 0", "1 to 7")]
+    [InlineData("0 0 12 ? * 2 2099", "FunctionTimer.Once")]
+    [InlineData("0 0 12 13 * 6", "two timers")]
+    [InlineData("0 0 12 31W * ?", "'LW'")]
+    [InlineData("0 0 12 ? * MON/2", "List the values")]
+    [InlineData("0 0 12 1 JAN/3 ?", "List the values")]
+    [InlineData("0 0 12 1,L * ?", "is invalid")]
+    [InlineData("0 0 12 30 2 ?", "never matches")]
+    public void A_Quartz_expression_without_an_exact_translation_is_refused(
+        string text,
+        string advice
+    )
+    {
+        var error = Assert.Throws<ArgumentException>(() =>
+            FunctionTimer.ByCron(text, CronDialect.Quartz)
+        );
+        Assert.Contains(text, error.Message, StringComparison.Ordinal);
+        Assert.Contains(advice, error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory, InlineData(CronDialect.Unspecified), InlineData(CronDialect.Waverless)]
+    public void An_expression_that_never_matches_needs_the_dialect_of_Hangfire(CronDialect dialect)
+    {
+        var error = Assert.Throws<ArgumentException>(() =>
+            FunctionTimer.ByCron("0 0 31 2 *", dialect)
+        );
+        Assert.Contains("CronDialect.Hangfire", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_timer_that_never_fires_is_listed_and_healthy_and_can_be_replaced()
+    {
+        var never = FunctionTimer.ByCron("0 0 30 2 *", CronDialect.Hangfire, "Europe/Berlin");
+        var daily = FunctionTimer.ByCron("@daily", CronDialect.Hangfire);
+        await using var host = await StartAsync(waverless =>
+            waverless.AddFunction("books/off", () => { }, f => f.Timer(never))
+        );
+        var timers = TimersOf(host);
+        await timers.SetAsync(new("scan", "report", daily));
+        await timers.SetAsync(new("scan", "report", never));
+        await timers.SetAsync(new("scan", "report", never));
+
+        await host.AdvanceAsync(TimeSpan.FromDays(1_500));
+
+        Assert.Empty(host.Invocations);
+        var listed = await timers.ListAsync();
+        Assert.Equal([never, never], listed.Select(one => one.Timer.When));
+        Assert.All(
+            listed,
+            one => Assert.Equal(("never", 9999), ($"{one.Timer.When}", one.Next.Year))
+        );
+        var health = await host
+            .Services.GetRequiredService<HealthCheckService>()
+            .CheckHealthAsync();
+        Assert.Equal(HealthStatus.Healthy, health.Status);
+
+        await timers.SetAsync(new("scan", "report", daily));
+        await host.AdvanceAsync(TimeSpan.FromDays(1));
+        Assert.Single(host.Invocations);
+    }
+
+    [Theory, ExpectsLog(LogId.AmbiguousCron)]
+    [InlineData(Monday, CronDialect.Unspecified, true)]
+    [InlineData("0 30 9 * * 1-5", CronDialect.Unspecified, true)]
+    [InlineData("0 0 12 ? * 6L", CronDialect.Unspecified, true)]
+    [InlineData("0 0 12 13 * FRI", CronDialect.Unspecified, true)]
+    [InlineData("0 0 12 1 JAN/3 ?", CronDialect.Unspecified, true)]
+    [InlineData("0 12 * * 2", CronDialect.Unspecified, false)]
+    [InlineData("0 0 12 * * 0", CronDialect.Unspecified, false)]
+    [InlineData("0 0 12 ? * 1-7", CronDialect.Unspecified, false)]
+    [InlineData("0 0 12 ? * */2", CronDialect.Unspecified, false)]
+    [InlineData("0 0 12 ? * MON-FRI", CronDialect.Unspecified, false)]
+    [InlineData("0 0 12 ? * sat,sun", CronDialect.Unspecified, false)]
+    [InlineData("0 0 12 ? * SUN#2", CronDialect.Unspecified, false)]
+    [InlineData("0 0/5 * * * ?", CronDialect.Unspecified, false)]
+    [InlineData(Monday, CronDialect.Waverless, false)]
+    [InlineData(Monday, CronDialect.Hangfire, false)]
+    public async Task An_expression_that_Quartz_reads_differently_gets_one_warning(
+        string text,
+        CronDialect dialect,
+        bool warns
+    )
+    {
+        var when = FunctionTimer.ByCron(text, dialect);
+        await using var host = await StartAsync(waverless =>
+            waverless.AddFunction("books/declared", () => { }, f => f.Timer(when))
+        );
+        await host.RunUntilIdleAsync();
+        Assert.Equal(warns ? 1 : 0, _warnings.Texts.Count);
+
+        await TimersOf(host).SetAsync(new("first", "report", when));
+        await TimersOf(host).SetAsync(new("second", "report", when));
+
+        Assert.Equal(warns ? 2 : 0, _warnings.Texts.Count);
+        Assert.All(_warnings.Texts, one => Assert.Contains(text, one, StringComparison.Ordinal));
+        Assert.Equal(when, (await TimersOf(host).GetAsync("first"))!.Timer.When);
+    }
+
+    [Fact]
+    public async Task A_limit_keeps_a_job_from_overlapping_the_scheduled_run_for_minutes()
+    {
+        var started = 0;
+        await using var host = await StartAsync(waverless =>
+            waverless
+                .AddLimit("scan", limit => limit.Concurrency(1))
+                .AddFunction(
+                    "books/scan",
+                    [Limit("scan"), Timer("1h"), QueueTrigger, Function(TimeoutMs = 3_600_000)]
+                    async (TimeProvider time) =>
+                    {
+                        Interlocked.Increment(ref started);
+                        await Task.Delay(TimeSpan.FromMinutes(20), time);
+                    }
+                )
+        );
+        await host.AdvanceAsync(TimeSpan.FromMinutes(61));
+        await host.Services.GetRequiredService<IJobs>().EnqueueAsync("books/scan");
+
+        await host.AdvanceAsync(TimeSpan.FromMinutes(18));
+        Assert.Equal(1, started);
+        await host.AdvanceAsync(TimeSpan.FromMinutes(25));
+        Assert.Equal(2, host.Invocations.Count);
+    }
+
+    [Fact, ExpectsLog(Faults.Functions)]
+    public async Task A_job_that_waits_for_its_retry_does_not_hold_its_limit()
+    {
+        await using var host = await StartAsync(waverless =>
+            waverless
+                .AddLimit("cover", limit => limit.Concurrency(1))
+                .AddFunction(
+                    "books/cover",
+                    (int book) => book == 1 ? throw new IOException() : "done",
+                    f => f.OnMessage().Limit("cover")
+                )
+        );
+        var jobs = host.Services.GetRequiredService<IJobs>();
+        var first = await jobs.EnqueueJsonAsync("books/cover", 1);
+        var second = await jobs.EnqueueJsonAsync("books/cover", 2);
+
+        await host.RunUntilIdleAsync();
+
+        Assert.False((await jobs.FindAsync(first))!.HasEnded);
+        Assert.Equal(JobState.Succeeded, (await jobs.FindAsync(second))!.State);
+    }
+
+    public void Dispose() => _warnings.Dispose();
+
+    private static ITimers TimersOf(WaverlessTestHost host) =>
+        host.Services.GetRequiredKeyedService<ITimers>("books");
+
+    private Task<WaverlessTestHost> StartAsync(Action<IWaverlessBuilder> configure) =>
+        WaverlessTestHost.StartAsync(waverless =>
+        {
+            waverless.Services.AddSingleton<ILoggerProvider>(_warnings);
+            waverless.UseDefaults("1.3").AddFunction("books/report", () => { }, f => f.OnMessage());
+            configure(waverless);
+        });
+
+    private sealed class Warnings : TextLog
+    {
+        public ConcurrentQueue<string> Texts { get; } = [];
+
+        protected override void Hear(LogLevel level, int id, string text, Exception? exception)
+        {
+            if (id == LogId.AmbiguousCron)
+            {
+                Texts.Enqueue(text);
+            }
+        }
+    }
+}
