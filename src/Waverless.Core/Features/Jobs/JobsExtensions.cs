@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Compatibility;
@@ -71,6 +72,7 @@ public static class JobsExtensions
     /// <param name="ct">Cancels the call if the commit has not started yet.</param>
     /// <exception cref="ArgumentException">An address, a key or the delay is invalid.</exception>
     /// <exception cref="KvWriteException">The job was rejected.</exception>
+    [OverloadResolutionPriority(-1)]
     public static ValueTask<string> EnqueueJsonAsync<T>(
         this IJobs jobs,
         string function,

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
 using Waverless.Compatibility;
@@ -22,6 +23,7 @@ public static class WorkflowsExtensions
     /// <param name="ct">Cancels the operation, unless the commit has already started.</param>
     /// <exception cref="ArgumentException">The address, the id or the delay is invalid.</exception>
     /// <exception cref="KvWriteException">The store rejected the workflow.</exception>
+    [OverloadResolutionPriority(-1)]
     public static ValueTask<string> StartAsync<T>(
         this IWorkflows workflows,
         string function,

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Compatibility;
@@ -70,6 +71,7 @@ public static class KvStoreMessageExtensions
     /// </param>
     /// <param name="ct">Cancels the operation, unless the commit has already started.</param>
     /// <exception cref="ArgumentException">The address, a key or the delay is invalid.</exception>
+    [OverloadResolutionPriority(-1)]
     public static ValueTask<CommitResult> EnqueueJsonAsync<T>(
         this IKvStore store,
         string function,
