@@ -1,8 +1,12 @@
+using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
+using Npgsql;
 using Waverless.Concurrency;
+using Waverless.EntityFrameworkCore.Sharing;
 using Waverless.Runtime;
 using Waverless.Sql;
 
@@ -23,6 +27,10 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
 
     // Number of saves whose interceptors are running. An interceptor can save again.
     private int _depth;
+
+    // Identifies the outermost of these saves. Only its own code may add work to it.
+    private object? _save;
+    private readonly AsyncLocal<object?> _saveOfCaller = new();
 
     // The context's own setting, while a save must have a transaction for the buffered work.
     private AutoTransactionBehavior? _replaced;
@@ -46,6 +54,13 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
     /// <summary>The moment at which the code began its last transaction. 0 if it has begun none.</summary>
     public long BeganAt { get; private set; }
 
+    public ContextUse Use =>
+        field
+        ?? LazyInitializer.EnsureInitialized(
+            ref field,
+            () => connection.Context.GetService<IConcurrencyDetector>() as ContextUse ?? new(null)
+        );
+
     public bool HasTransaction => !_isSavingAlone && Transaction is not null;
 
     public bool IsIntercepting => _depth + SavedDepth > 0;
@@ -56,6 +71,12 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
     {
         get
         {
+            // Change detection would disturb another task's save.
+            if (_isSavingAlone && Use.IsBusy)
+            {
+                return true;
+            }
+
             // Sends can be concurrent, but change detection is not thread-safe.
             lock (_buffered)
             {
@@ -90,25 +111,44 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
         CancellationToken ct
     )
     {
-        if (_depth == 0)
-        {
-            return UseAsync(() => outbox.AddAsync(Host, entries, ct), ct);
-        }
-
         lock (_buffered)
         {
-            _outbox = outbox;
-            _buffered.AddRange(entries);
-            return Task.CompletedTask;
+            if (_depth > 0)
+            {
+                if (_saveOfCaller.Value != _save)
+                {
+                    throw InUse();
+                }
+
+                _outbox = outbox;
+                _buffered.AddRange(entries);
+                return Task.CompletedTask;
+            }
         }
+
+        var host = Host;
+        return host.Transaction is null
+            ? throw JoinedService.Ended()
+            : ShareAsync(host.Transaction, () => outbox.AddAsync(host, entries, ct), ct);
     }
 
     public async Task<List<OutboxEntry>> ReadAsync(IWorkOutbox outbox, string subject)
     {
-        List<OutboxEntry> found = _depth > 0 ? [.. _buffered] : [];
-        await UseAsync(async () => found.AddRange(await outbox.ReadAsync(Host, subject)), default);
+        List<OutboxEntry> found;
+        lock (_buffered)
+        {
+            found = _depth > 0 ? [.. _buffered] : [];
+        }
+
+        await ShareAsync(
+            null,
+            async () => found.AddRange(await outbox.ReadAsync(Host, subject)),
+            default
+        );
         return found;
     }
+
+    public Task OnEndingAsync() => Use.OnEndingAsync(connection.CurrentTransaction);
 
     public void RequireSave()
     {
@@ -170,12 +210,25 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
     public void BeginInterceptors()
     {
         DiscardFailed();
-        _depth++;
+        lock (_buffered)
+        {
+            _save ??= new();
+            _saveOfCaller.Value = _save;
+            _depth++;
+        }
     }
 
     public void EndInterceptors()
     {
-        _depth--;
+        lock (_buffered)
+        {
+            if (--_depth == 0)
+            {
+                _save = null;
+                _saveOfCaller.Value = null;
+            }
+        }
+
         if (_buffered.Count > 0)
         {
             _announced = FindPending();
@@ -285,6 +338,44 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
 
         (_replaced, _isStored) = (null, false);
         _buffered.Clear();
+    }
+
+    private InvalidOperationException InUse(Exception? cause = null) =>
+        new(
+            $"'{Name}' is in use by a query, save or commit that this call is no part of. "
+                + JoinedService.ConcurrentAdvice,
+            cause
+        );
+
+    /// <summary>Uses the connection for code that may run beside the context's own task.</summary>
+    private async Task ShareAsync(object? expected, Func<Task> use, CancellationToken ct)
+    {
+        CallerContext.Leave();
+        if (connection.CurrentTransaction is not { } transaction)
+        {
+            await (expected is DbTransaction ? throw JoinedService.Ended() : UseAsync(use, ct));
+            return;
+        }
+
+        if (!Use.TryBeginSend(transaction))
+        {
+            throw InUse();
+        }
+
+        try
+        {
+            await (
+                connection.CurrentTransaction == transaction ? use() : throw JoinedService.Ended()
+            );
+        }
+        catch (NpgsqlOperationInProgressException busy)
+        {
+            throw InUse(busy);
+        }
+        finally
+        {
+            Use.EndSend();
+        }
     }
 
     private async Task UseAsync(Func<Task> use, CancellationToken ct)

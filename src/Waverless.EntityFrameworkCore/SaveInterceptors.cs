@@ -2,6 +2,7 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.EntityFrameworkCore.Relational;
+using Waverless.EntityFrameworkCore.Sharing;
 using Waverless.Runtime;
 
 namespace Waverless.EntityFrameworkCore;
@@ -138,7 +139,11 @@ internal sealed class ContextInterceptors(
         where TInterceptor : class, IInterceptor
     {
         var aggregator = _aggregators[typeof(TInterceptor)];
-        var combined = aggregator.AggregateInterceptors(All);
+        var combined = aggregator.AggregateInterceptors(
+            typeof(TInterceptor) == typeof(IDbTransactionInterceptor)
+                ? TransactionEnds.Surround(All)
+                : All
+        );
         if (
             typeof(TInterceptor) == typeof(ISaveChangesInterceptor)
             && combined is ISaveChangesInterceptor saves and not FirstUseInterceptor

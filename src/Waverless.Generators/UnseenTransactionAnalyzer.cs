@@ -35,21 +35,26 @@ internal sealed class UnseenTransactionAnalyzer : DiagnosticAnalyzer
 
     private static bool Begins(IInvocationOperation call) => IsNamed(call, "BeginTransaction");
 
-    private static bool IsSend(IInvocationOperation call) =>
-        ReceiverOf(call)
+    private static bool IsService(ITypeSymbol? type) =>
+        type
             is {
-                Type:
-                {
-                    Name: "IJobs" or "IWorkflows" or "IKvStore",
-                    ContainingAssembly.Name: "Waverless.Core"
-                }
-            } service
+                Name: "IJobs" or "IWorkflows" or "IKvStore",
+                ContainingAssembly.Name: "Waverless.Core"
+            };
+
+    private static bool IsSend(IInvocationOperation call) =>
+        ReceiverOf(call) is { } service
+        && IsService(service.Type)
         && Sends.Any(prefix => IsNamed(call, prefix))
         && !Selects(service.Syntax)
         && !(
             service is ILocalReferenceOperation local
             && local.Local.DeclaringSyntaxReferences.Any(one => Selects(one.GetSyntax()))
         );
+
+    /// <summary>Returns the field or property that an operation names, or null.</summary>
+    private static ISymbol? MemberOf(IOperation? code) =>
+        (code as IMemberReferenceOperation)?.Member.OriginalDefinition;
 
     private static bool Selects(SyntaxNode code) =>
         code.DescendantTokens()
@@ -107,10 +112,16 @@ internal sealed class UnseenTransactionAnalyzer : DiagnosticAnalyzer
             List<IInvocationOperation> Calls
         )> _methods = [];
 
+        // Whether all values of a field or property name their transaction.
+        private readonly ConcurrentDictionary<ISymbol, bool> _members = new(
+            SymbolEqualityComparer.Default
+        );
+
         private IEnumerable<IInvocationOperation> Calls => _methods.SelectMany(one => one.Calls);
 
         public void Read(OperationBlockAnalysisContext code)
         {
+            ReadValues(code);
             foreach (
                 var calls in code
                     .OperationBlocks.SelectMany(one => one.Descendants())
@@ -142,10 +153,10 @@ internal sealed class UnseenTransactionAnalyzer : DiagnosticAnalyzer
                         During(begin).TakeWhile(one => !IsNamed(one, "UseTransaction"))
                     )
                     .Where(call =>
-                        IsSend(call)
+                        IsOpenSend(call)
                         || (
                             senders.Contains(call.TargetMethod.OriginalDefinition)
-                            && !Selects(call.Syntax)
+                            && !IsSelected(call)
                         )
                     )
                     .Distinct()
@@ -160,6 +171,50 @@ internal sealed class UnseenTransactionAnalyzer : DiagnosticAnalyzer
                 );
             }
         }
+
+        private void ReadValues(OperationBlockAnalysisContext code)
+        {
+            foreach (var block in code.OperationBlocks)
+            {
+                if (block is ISymbolInitializerOperation initializer)
+                {
+                    AddValue(code.OwningSymbol, initializer.Value);
+                }
+
+                foreach (var assignment in block.Descendants().OfType<IAssignmentOperation>())
+                {
+                    AddValue(MemberOf(assignment.Target), assignment.Value);
+                }
+
+                if (
+                    code.OwningSymbol is IMethodSymbol { MethodKind: MethodKind.PropertyGet } getter
+                )
+                {
+                    AddValue(getter.AssociatedSymbol, block);
+                }
+            }
+        }
+
+        private void AddValue(ISymbol? member, IOperation value)
+        {
+            var type = (member as IFieldSymbol)?.Type ?? (member as IPropertySymbol)?.Type;
+            if (IsService(type) && value.ConstantValue is not { HasValue: true })
+            {
+                var selects = Selects(value.Syntax);
+                _members.AddOrUpdate(member!, selects, (_, others) => others && selects);
+            }
+        }
+
+        private bool IsSelectedMember(IOperation? code) =>
+            MemberOf(code) is { } member
+            && _members.TryGetValue(member, out var selects)
+            && selects;
+
+        private bool IsSelected(IInvocationOperation call) =>
+            Selects(call.Syntax) || call.Arguments.Any(one => IsSelectedMember(one.Value));
+
+        private bool IsOpenSend(IInvocationOperation call) =>
+            IsSend(call) && !IsSelectedMember(ReceiverOf(call));
 
         private static bool BeginsIn(IInvocationOperation call, HashSet<ISymbol> contexts) =>
             Begins(call)
@@ -209,7 +264,7 @@ internal sealed class UnseenTransactionAnalyzer : DiagnosticAnalyzer
                     one =>
                         one.Calls.Where(call =>
                             !call.TargetMethod.DeclaringSyntaxReferences.IsEmpty
-                            && !Selects(call.Syntax)
+                            && !IsSelected(call)
                         ),
                     (one, call) =>
                         (one.Method, Callee: (ISymbol)call.TargetMethod.OriginalDefinition)
@@ -217,7 +272,7 @@ internal sealed class UnseenTransactionAnalyzer : DiagnosticAnalyzer
                 .ToLookup(one => one.Callee, one => one.Method, SymbolEqualityComparer.Default);
             var senders = new HashSet<ISymbol>(SymbolEqualityComparer.Default);
             var found = _methods
-                .Where(one => one.Calls.Any(IsSend))
+                .Where(one => one.Calls.Any(IsOpenSend))
                 .Select(one => one.Method)
                 .ToList();
             for (var index = 0; index < found.Count; index++)

@@ -19,6 +19,15 @@ public sealed class UnseenTransactionTests
     [InlineData("using (c.BeginTransaction()) { }" + Send, false)]
     [InlineData(Begin + "await jobs.InTransaction(t).EnqueueAsync(\"a/b\");", false)]
     [InlineData(Begin + "var j = jobs.OutsideTransaction(); await j.EnqueueAsync(\"a/b\");", false)]
+    [InlineData(Begin + "await _left.EnqueueAsync(\"a/b\");", false)]
+    [InlineData(Begin + "await _assigned!.EnqueueAsync(\"a/b\");", false)]
+    [InlineData(Begin + "await Left.EnqueueAsync(\"a/b\");", false)]
+    [InlineData(Begin + "await MailAsync(_left);", false)]
+    [InlineData(
+        "async Task Local() => await _left.EnqueueAsync(\"a/b\");" + Begin + "await Local();",
+        false
+    )]
+    [InlineData("_left = jobs;" + Begin + "await _left.EnqueueAsync(\"a/b\");", true)]
     [InlineData("AddDbContext<Db>();" + InContext, true)]
     [InlineData("AddDbContext<Db>(); AddWaverlessDbContext<Db>();" + InContext, false)]
     [InlineData("using var t = await OpenAsync();" + Send, true)]
@@ -38,8 +47,12 @@ public sealed class UnseenTransactionTests
                 interface Facade { IDisposable BeginTransaction(); }
                 interface Db { Facade Database { get; } }
                 interface IMail { Task MailAsync(IJobs jobs); }
-                abstract class C : IMail
+                abstract class C(IJobs injected) : IMail
                 {
+                    IJobs _left = injected.OutsideTransaction();
+                    readonly IJobs? _assigned;
+                    C(IJobs jobs, int _) : this(jobs) => _assigned = jobs.OutsideTransaction();
+                    IJobs Left => _assigned?.OutsideTransaction() ?? _left;
                     public async Task MailAsync(IJobs jobs) { {{Send}} }
                     public abstract void AddDbContext<T>();
                     public abstract void AddWaverlessDbContext<T>();

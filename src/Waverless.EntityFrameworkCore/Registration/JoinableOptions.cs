@@ -3,6 +3,7 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using Waverless.EntityFrameworkCore.Relational;
+using Waverless.EntityFrameworkCore.Sharing;
 using Waverless.Storage.Postgres.Connections;
 
 namespace Waverless.EntityFrameworkCore.Registration;
@@ -39,6 +40,9 @@ internal static class JoinableOptions
         options.ReplaceService<IDatabaseFacadeDependencies, FirstUseFacade>();
         options.ReplaceService<IInterceptors, ContextInterceptors>();
         options.ReplaceService<IExecutionStrategy, RetrySwitch>();
+        ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(
+            new ContextUseExtension()
+        );
         options.AddInterceptors(
             FirstUseInterceptor.Instance,
             TransactionGuard.Instance,

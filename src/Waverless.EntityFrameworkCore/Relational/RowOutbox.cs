@@ -59,7 +59,7 @@ internal sealed class RowOutbox(
             {
                 throw new InvalidOperationException(
                     "The database has ended the transaction, for example at a deadlock or a DDL statement. "
-                        + "Begin a new transaction."
+                        + $"Begin a new transaction. {JoinedService.Advice}"
                 );
             }
 

@@ -47,6 +47,32 @@ public sealed class ServicesGuide
         await Assert.ThrowsAnyAsync<Exception>(() => host.Invoke("billing/pay"));
         Assert.Equal("declined", await host.Store("billing").GetTextAsync("last_attempt"));
     }
+
+    [Fact, ExpectsLog(Faults.Functions)]
+    public async Task A_service_or_client_that_has_left_the_transaction_sends_despite_a_failure()
+    {
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+        {
+            waverless.UseDefaults("1.3").AddReceiptFunctions();
+            waverless.AddFunctionClient(caller => new ReceiptClient(caller));
+            waverless.Services.AddScoped<Publisher>();
+            waverless
+                .AddFunction("billing/mail", (Bill bill) => { }, f => f.OnMessage())
+                .AddFunction(
+                    "billing/pay",
+                    async (Publisher publisher, ReceiptClient client) =>
+                    {
+                        await publisher.PublishAsync(new(7));
+                        await client.OutsideTransaction().EnqueuePrintAsync("7");
+                        throw new IOException();
+                    }
+                );
+        });
+        await Assert.ThrowsAnyAsync<Exception>(() => host.Invoke("billing/pay"));
+        await host.RunUntilIdleAsync();
+        Assert.Single(host.Invocations.Of("billing/mail"));
+        Assert.Single(host.Invocations.Of("receipts/print"));
+    }
 }
 
 [Entity("bill_{Id}")]
@@ -67,6 +93,23 @@ public sealed class BillFunctions(Billing billing)
     [HttpTrigger(HttpVerb.Post), Writes<Bill>, Sends("mail")]
     public Task IssueAsync(Bill bill) => billing.IssueAsync(bill);
 }
+
+public sealed class Publisher(IJobs jobs)
+{
+    private readonly IJobs _jobs = jobs.OutsideTransaction();
+
+    public async Task PublishAsync(Bill bill) => await _jobs.EnqueueJsonAsync("billing/mail", bill);
+}
+
+[Functions("receipts")]
+public static class ReceiptFunctions
+{
+    [QueueTrigger]
+    public static void Print(string text) { }
+}
+
+[FunctionClient(typeof(ReceiptFunctions))]
+public sealed partial class ReceiptClient;
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(Bill))]

@@ -39,6 +39,9 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
         init;
     }
 
+    /// <summary>Null unless the caller has left the transaction.</summary>
+    private IndependentServices? Independent { get; init; }
+
     internal LossPolicy Losses => Context?.Behaviors.Losses ?? LossPolicy.Of(invoker);
 
     internal CatalogSnapshot? Catalog =>
@@ -70,6 +73,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
                 PartitionKey = PartitionKey,
                 Scope = Scope,
                 Services = Services,
+                Independent = Independent,
             }
             : throw new InvalidOperationException(
                 $"'{Context.Address}' cannot call functions for a user; only host code can do so. Pass the "
@@ -89,8 +93,23 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
             Scope = Scope,
             Services = Services,
             PartitionKey = partitionKey,
+            Independent = Independent,
         };
     }
+
+    /// <summary>
+    /// Returns a caller that acts as host code without a transaction. Its messages, jobs and workflows commit
+    /// at once, and it uses no <c>DbContext</c>. It can outlive its service scope.
+    /// </summary>
+    public FunctionCaller OutsideTransaction() =>
+        new(invoker)
+        {
+            User = User,
+            Scope = Scope,
+            Services = Services,
+            PartitionKey = PartitionKey,
+            Independent = Independent ?? (Services is { } services ? new(services, Scope) : null),
+        };
 
     /// <summary>Calls a function. Used by generated code.</summary>
     /// <param name="function">Address of the function, as <c>app/function</c>.</param>
@@ -179,19 +198,29 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
 
     /// <summary>Adds the carried values in the caller's scope.</summary>
     internal Baggage AddCarried(Baggage named) =>
-        named.With(BaggageTag.Scoped, Scope?.GetService<CarriedServices>()?.Read(Scope));
+        named.With(
+            BaggageTag.Scoped,
+            Independent is null
+                ? Scope?.GetService<CarriedServices>()?.Read(Scope)
+                : Independent.ReadCarried()
+        );
 
     /// <summary>Returns a service of the host.</summary>
     /// <param name="key">Key of the service. Null if it has none.</param>
     internal T Resolve<T>(string? key = null)
-        where T : notnull =>
-        Services is not { } services
-            ? throw new InvalidOperationException(
+        where T : notnull
+    {
+        var services =
+            Services
+            ?? throw new InvalidOperationException(
                 "This client can only call functions. For messages, jobs and workflows, inject the client, "
                     + "or create it with FunctionCaller.Create(services)."
-            )
-        : key is null ? services.GetRequiredService<T>()
-        : services.GetRequiredKeyedService<T>(key);
+            );
+        return Independent is null ? Find(services) : Independent.Resolve(Find);
+
+        T Find(IServiceProvider scope) =>
+            key is null ? scope.GetRequiredService<T>() : scope.GetRequiredKeyedService<T>(key);
+    }
 
     /// <summary>Throws if the caller has a user or a partition key, which apply only to calls.</summary>
     internal void EnsureAnonymous(string function)

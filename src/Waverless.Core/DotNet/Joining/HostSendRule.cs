@@ -68,10 +68,22 @@ internal sealed class HostSendRule : IHostSendRule
                 + $"AddWaverlessDbContext<{name}>(), or name a transaction with InTransaction(transaction)."
             : null;
 
+    private static bool HasUnsavedChanges(IHostContext context)
+    {
+        try
+        {
+            return context.HasUnsavedChanges;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // Change detection throws various exceptions if another task changes the context.
+            throw HostTransactions.Unreadable($"'{context.Name}'", failure);
+        }
+    }
+
     private static string? FindUnsaved(HostTransactions? scope, IWorkOutbox? outbox) =>
         (scope is not null || HostTransactions.IsEntered)
-        && Array.Find(HostTransactions.ContextsOf(scope), one => one.HasUnsavedChanges)
-            is { } changed
+        && Array.Find(HostTransactions.ContextsOf(scope), HasUnsavedChanges) is { } changed
             ? $"'{changed.Name}' has unsaved changes but no transaction, so this work could run without "
                 + (
                     outbox is null

@@ -163,6 +163,14 @@ internal sealed class HostTransactions
                 .Distinct(),
         ];
 
+    /// <summary>Returns the error for a context that a send could not inspect.</summary>
+    public static InvalidOperationException Unreadable(string context, Exception cause) =>
+        new(
+            $"The work was not enqueued, because {context} could not be inspected: {cause.Message} "
+                + $"Another task may be using the context. {JoinedService.ConcurrentAdvice}",
+            cause
+        );
+
     /// <summary>Makes this scope that of the calling asynchronous method.</summary>
     public void Enter()
     {
@@ -184,7 +192,19 @@ internal sealed class HostTransactions
         scope ?? Current?.Scope ?? OfRequest;
 
     private static IHostContext[] Find(Source[]? first, Source[]? second) =>
-        [.. Alive(first).Concat(Alive(second)).Select(one => one.Find()).OfType<IHostContext>()];
+        [.. Alive(first).Concat(Alive(second)).Select(Find).OfType<IHostContext>()];
+
+    private static IHostContext? Find(Source source)
+    {
+        try
+        {
+            return source.Find();
+        }
+        catch (InvalidOperationException failure)
+        {
+            throw Unreadable("a DbContext", failure);
+        }
+    }
 
     private static Source[] Alive(Source[]? sources) =>
         [.. (sources ?? []).Where(one => one.IsAlive())];

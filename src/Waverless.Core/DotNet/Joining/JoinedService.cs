@@ -23,6 +23,10 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
 {
     public const string Advice = "To do this separately, call OutsideTransaction() on the service.";
 
+    public const string ConcurrentAdvice =
+        "Await the call, or, if the work does not depend on that context, call OutsideTransaction() on the "
+        + "service or client, and keep the result.";
+
     private HostTransactions? _ofScope;
     private IHostTransaction? _chosen;
     private bool _isExplicit;
@@ -71,6 +75,13 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
         copy._ofScope?.Enter();
         return copy;
     }
+
+    public static InvalidOperationException Ended() =>
+        new($"The transaction ended before the work was enqueued. {ConcurrentAdvice}");
+
+    /// <summary>Returns a copy without a transaction for a scope, which can be disposed.</summary>
+    public JoinedService OutsideIn(IServiceProvider? scope) =>
+        ((JoinedService)base.In(scope ?? Scope)).With(null);
 
     /// <summary>Returns a copy that uses a transaction of host code, or with null no transaction.</summary>
     protected JoinedService With(IHostTransaction? transaction)
@@ -229,20 +240,15 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
             throw new KvWriteException(refused);
         }
 
-        var open =
-            HostTransaction
-            ?? throw new InvalidOperationException(
-                "The transaction ended before the work was enqueued. Await the call before the commit."
-            );
-        foreach (var one in HostTransactions.ContextsOf(_ofScope))
-        {
-            if (one.Identity?.Equals(open.Identity) == true)
-            {
-                one.RequireSave();
-            }
-        }
-
+        var open = HostTransaction ?? throw Ended();
+        var contexts = Array.FindAll(
+            HostTransactions.ContextsOf(_ofScope),
+            one => one.Identity?.Equals(open.Identity) == true
+        );
         await open.AddAsync(outbox!, entries, ct);
+
+        // A refused send must not affect the commit.
+        Array.ForEach(contexts, one => one.RequireSave());
     }
 
     private static bool IsTurn(FunctionContext context) =>

@@ -48,6 +48,13 @@ internal sealed class ContextRule(Behaviors behaviors)
     /// <summary>Whether work belongs to the user whose request has led to the work.</summary>
     public bool HasOwners => Array.Exists(Sources, static one => one.Tag == BaggageTag.Owner);
 
+    public static InvalidOperationException DisposedScope(ObjectDisposedException failure) =>
+        new(
+            "The work was not started, because the service scope of its sender is disposed. "
+                + "Await the call before the scope ends, or resolve the service from a new scope.",
+            failure
+        );
+
     /// <summary>Sets the cultures of the calling asynchronous method.</summary>
     public static void ApplyCulture(Baggage baggage)
     {
@@ -148,11 +155,7 @@ internal sealed class ContextRule(Behaviors behaviors)
         }
         catch (ObjectDisposedException failure)
         {
-            throw new InvalidOperationException(
-                "The work was not started, because the service scope of its sender is disposed. "
-                    + "Await the call before the scope ends, or resolve the service from a new scope.",
-                failure
-            );
+            throw DisposedScope(failure);
         }
     }
 
