@@ -42,10 +42,17 @@ internal sealed class IndependentServices(IServiceProvider services, IServicePro
 
     private T Leave<T>(T service)
         where T : notnull =>
-        service is JoinedService joined
-            ? (T)(object)joined.OutsideIn(scope)
+        service is IJoiningService joined
+            ? (T)joined.OutsideIn(scope)
             : throw new InvalidOperationException(
                 $"A client cannot leave the transaction through the decorator '{service.GetType().Name}'. "
                     + $"Inject {typeof(T).Name}, and call OutsideTransaction() on it."
             );
+}
+
+/// <summary>An injected service that can leave the transaction.</summary>
+internal interface IJoiningService
+{
+    /// <summary>Returns a copy without a transaction for a scope, which can be disposed.</summary>
+    object OutsideIn(IServiceProvider? scope);
 }

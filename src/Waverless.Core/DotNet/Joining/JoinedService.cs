@@ -19,7 +19,8 @@ namespace Waverless.Runtime;
 internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
     : WorkSender,
         IHasLossPolicy,
-        IHasCatalog
+        IHasCatalog,
+        IJoiningService
 {
     public const string Advice = "To do this separately, call OutsideTransaction() on the service.";
 
@@ -79,8 +80,7 @@ internal abstract class JoinedService(INodeSource node, IWorkOutbox? outbox)
     public static InvalidOperationException Ended() =>
         new($"The transaction ended before the work was enqueued. {ConcurrentAdvice}");
 
-    /// <summary>Returns a copy without a transaction for a scope, which can be disposed.</summary>
-    public JoinedService OutsideIn(IServiceProvider? scope) =>
+    public object OutsideIn(IServiceProvider? scope) =>
         ((JoinedService)base.In(scope ?? Scope)).With(null);
 
     /// <summary>Returns a copy that uses a transaction of host code, or with null no transaction.</summary>
