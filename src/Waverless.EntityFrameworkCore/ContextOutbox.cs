@@ -28,10 +28,6 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
     // Number of saves whose interceptors are running. An interceptor can save again.
     private int _depth;
 
-    // Identifies the outermost of these saves. Only its own code may add work to it.
-    private object? _save;
-    private readonly AsyncLocal<object?> _saveOfCaller = new();
-
     // The context's own setting, while a save must have a transaction for the buffered work.
     private AutoTransactionBehavior? _replaced;
     private bool _isStored;
@@ -115,11 +111,6 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
         {
             if (_depth > 0)
             {
-                if (_saveOfCaller.Value != _save)
-                {
-                    throw InUse();
-                }
-
                 _outbox = outbox;
                 _buffered.AddRange(entries);
                 return Task.CompletedTask;
@@ -212,8 +203,6 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
         DiscardFailed();
         lock (_buffered)
         {
-            _save ??= new();
-            _saveOfCaller.Value = _save;
             _depth++;
         }
     }
@@ -222,11 +211,7 @@ internal sealed class ContextOutbox(IRelationalConnection connection)
     {
         lock (_buffered)
         {
-            if (--_depth == 0)
-            {
-                _save = null;
-                _saveOfCaller.Value = null;
-            }
+            _depth--;
         }
 
         if (_buffered.Count > 0)

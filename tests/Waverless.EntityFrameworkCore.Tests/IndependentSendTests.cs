@@ -108,7 +108,10 @@ public sealed class IndependentSendTests(Databases databases)
     }
 
     [Theory]
-    [MemberData(nameof(Moments))]
+    [InlineData("sqlite", "command", false)]
+    [InlineData("sqlite", "command", true)]
+    [InlineData("postgres", "command", false)]
+    [InlineData("postgres", "command", true)]
     public async Task An_undeclared_send_during_another_task_is_refused_and_leaves_the_save_intact(
         string provider,
         string moment,
@@ -138,9 +141,6 @@ public sealed class IndependentSendTests(Databases databases)
         await shop.Database.ExpectAsync("row");
     }
 
-    public static MatrixTheoryData<string, string, bool> Moments =>
-        new(["sqlite", "postgres"], ["saving", "command"], [false, true]);
-
     [Theory, MemberData(nameof(Providers))]
     public async Task An_undeclared_send_during_the_commit_of_another_task_is_refused(
         string provider
@@ -150,6 +150,22 @@ public sealed class IndependentSendTests(Databases databases)
             "committed",
             hasTransaction: true
         );
+
+    [Theory, InlineData("sqlite"), InlineData("postgres")]
+    public async Task A_task_that_an_interceptor_awaits_joins_the_save(string provider)
+    {
+        await using var shop = await StartAsync(provider);
+        var db = shop.Db;
+        _pause.Moment = "saving";
+        var saving = Task.Run(() => db.WriteAsync("row"), Ct);
+        await _pause.Reached.Task.WaitAsync(Ct);
+
+        await shop.NoteAsync("joined");
+
+        _pause.Release.SetResult();
+        await saving;
+        await shop.Database.ExpectAsync("row", "joined");
+    }
 
     [Fact]
     public async Task The_interceptors_of_a_commit_can_send()

@@ -25,6 +25,19 @@ public sealed class SendOptionsTests
         public sealed partial class ShopClient;
         """;
 
+    [Fact]
+    public void A_client_keeps_its_own_method_with_the_name_OutsideTransaction()
+    {
+        var compiled = Compiled.Of(
+            """
+            [Functions("a")] public static class A { [Function] public static void F() { } }
+            [FunctionClient(typeof(A))] public partial class B { public int OutsideTransaction() => 1; }
+            """
+        );
+
+        Assert.Empty(compiled.Complaints);
+    }
+
     [Theory]
     [InlineData("new() { }")]
     [InlineData("null!")]

@@ -15,6 +15,9 @@ internal sealed record ClientModel(
     /// <summary>Methods for messages, jobs and workflows.</summary>
     public EquatableArray<DeferredMethod> Deferred { get; init; } = new([]);
 
+    /// <summary>Whether the client gets <c>OutsideTransaction</c>. False if that name is taken.</summary>
+    public bool CanLeave { get; init; }
+
     /// <summary>Full name of the class, as C# code.</summary>
     public string Type => Namespace.Length == 0 ? $"global::{Name}" : $"global::{Namespace}.{Name}";
 }

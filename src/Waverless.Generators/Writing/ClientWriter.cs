@@ -37,14 +37,20 @@ internal static class ClientWriter
             .Line()
             .Line("/// <summary>Returns a client whose calls have a partition key.</summary>")
             .Line("/// <param name=\"key\">Partition key of the functions.</param>")
-            .Line($"public {client.Name} InPartition(string key) => new(_caller.InPartition(key));")
-            .Line()
             .Line(
-                "/// <summary>Returns a client whose work is independent of any transaction.</summary>"
-            )
-            .Line(
-                $"public {client.Name} OutsideTransaction() => new(_caller.OutsideTransaction());"
+                $"public {client.Name} InPartition(string key) => new(_caller.InPartition(key));"
             );
+        if (client.CanLeave)
+        {
+            code.Line()
+                .Line(
+                    "/// <summary>Returns a client whose work is independent of any transaction.</summary>"
+                )
+                .Line(
+                    $"public {client.Name} OutsideTransaction() => new(_caller.OutsideTransaction());"
+                );
+        }
+
         foreach (var method in client.Methods)
         {
             Write(code.Line(), method);

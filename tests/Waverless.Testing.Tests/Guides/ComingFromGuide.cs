@@ -4,6 +4,7 @@ using Waverless.Functions;
 using Waverless.Hosting;
 using Waverless.Kv;
 using Waverless.Runtime;
+using Waverless.Schedules;
 using Waverless.Search;
 using Waverless.Workflows;
 

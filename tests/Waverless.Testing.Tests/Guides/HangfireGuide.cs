@@ -6,6 +6,7 @@ using Waverless.Functions;
 using Waverless.Jobs;
 using Waverless.Jobs.Methods;
 using Waverless.Runtime;
+using Waverless.Schedules;
 using Waverless.Timers;
 
 namespace Waverless.Testing.Guides;

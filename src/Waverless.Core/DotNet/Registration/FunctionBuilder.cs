@@ -8,6 +8,7 @@ using Waverless.Entities;
 using Waverless.Entities.Maintenance;
 using Waverless.Events;
 using Waverless.Functions;
+using Waverless.Schedules;
 
 namespace Waverless.Runtime.Managed;
 

@@ -3,6 +3,7 @@ using Waverless.Apps;
 using Waverless.Apps.Reading;
 using Waverless.Events;
 using Waverless.Flow;
+using Waverless.Schedules;
 using Waverless.Workflows;
 
 namespace Waverless.Runtime.Managed;

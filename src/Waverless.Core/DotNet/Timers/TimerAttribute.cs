@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Runtime.Managed;
+using Waverless.Schedules;
 
 namespace Waverless.Functions;
 

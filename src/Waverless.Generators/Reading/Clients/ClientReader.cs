@@ -56,6 +56,7 @@ internal static class ClientReader
                 )
                 {
                     Deferred = new EquatableArray<DeferredMethod>([.. deferred.Except(blocked)]),
+                    CanLeave = !taken.Contains("OutsideTransaction"),
                 },
                 null
             )

@@ -1,5 +1,6 @@
 using CsCheck;
 using Waverless.Apps;
+using Waverless.Schedules;
 
 namespace Waverless.Timers;
 

@@ -6,6 +6,7 @@ using Waverless.Apps;
 using Waverless.Functions;
 using Waverless.Hosting;
 using Waverless.Jobs;
+using Waverless.Schedules;
 using Waverless.Timers;
 
 namespace Waverless.Testing.Timers;

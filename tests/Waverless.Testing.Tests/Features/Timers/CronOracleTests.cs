@@ -1,6 +1,7 @@
 using System.Reflection;
 using CsCheck;
 using Waverless.Apps;
+using Waverless.Schedules;
 
 namespace Waverless.Testing.Timers;
 

@@ -1,3 +1,5 @@
+using Waverless.Schedules;
+
 namespace Waverless.Apps.Reading;
 
 /// <summary>

@@ -1,4 +1,4 @@
-namespace Waverless.Apps;
+namespace Waverless.Schedules;
 
 /// <summary>The scheduler for which a cron expression was written.</summary>
 public enum CronDialect

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Cronos;
+using Waverless.Schedules;
 
 namespace Waverless.Apps;
 

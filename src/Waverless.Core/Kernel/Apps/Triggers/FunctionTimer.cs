@@ -1,4 +1,5 @@
 using System.Globalization;
+using Waverless.Schedules;
 
 namespace Waverless.Apps;
 
