@@ -72,7 +72,7 @@ internal static class JobMessage
                 Home = id.Home,
                 Tag = JobTag.Of(id.Key, id.Home.App, options) with
                 {
-                    Details = new() { Origin = JobOrigin.OfCaller() },
+                    Details = new() { StartedBy = JobOrigin.OfCaller() },
                 },
             }
             : throw new ArgumentException(

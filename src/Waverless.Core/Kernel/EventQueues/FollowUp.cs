@@ -56,7 +56,7 @@ internal static class FollowUp
     /// <param name="cause">The event that the commit ends.</param>
     /// <param name="nowMs">Current time in Unix milliseconds.</param>
     /// <param name="depthMax">Cascade depth above which the message is a dead letter.</param>
-    /// <param name="origin">The value of <see cref="EventRecord.Origin"/>.</param>
+    /// <param name="origin">The value of <see cref="EventRecord.StartedBy"/>.</param>
     public static EventRecord Add(
         Commit commit,
         PartitionId from,
@@ -81,7 +81,7 @@ internal static class FollowUp
             Cascade = cause.Cascade with { Depth = depth },
             Context = cause.Inherited.For(place.Key),
             CreatedMs = nowMs,
-            Origin = origin,
+            StartedBy = origin,
             LastError = isTooDeep ? CascadeLimits.DepthExceeded : null,
         };
         commit.AddEvent(

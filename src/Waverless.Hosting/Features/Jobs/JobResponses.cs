@@ -53,7 +53,7 @@ internal sealed class JobResponses(IJobs jobs, Node node, NodeViews views, IWork
                     ),
                     WaitsFor = await FindWaitAsync(job, ct),
                     Payload = JobPayloads.Describe(node.Catalog.Current, job),
-                    Origin = job.Details.Origin is var (kind, name, parent, run)
+                    Origin = job.Details.StartedBy is var (kind, name, parent, run)
                         ? new(kind, name, parent, run)
                         : null,
                     Trace = job.Details.Trace,

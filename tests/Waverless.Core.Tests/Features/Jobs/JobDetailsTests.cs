@@ -56,7 +56,7 @@ public sealed class JobDetailsTests
             var attempt = Assert.Single(ended!.Details.Attempts);
             Assert.Equal((AttemptOutcome.Succeeded, 1u), (attempt.Outcome, attempt.Node));
             Assert.Equal((running.StartedAt, ended.EndedAt), (attempt.StartedAt, attempt.EndedAt));
-            Assert.Equal(JobOrigin.Host, ended.Details.Origin!.Kind);
+            Assert.Equal(JobOrigin.Host, ended.Details.StartedBy!.Kind);
         });
 
     [Fact]
@@ -189,8 +189,8 @@ public sealed class JobDetailsTests
             var id = await jobs.EnqueueAsync("app/send", default, new() { Then = "other/work" });
 
             var parent = await jobs.WaitAsync(id);
-            var child = (await jobs.WaitAsync(parent!.Result!.Value.Text))!.Details.Origin;
-            var next = (await jobs.WaitAsync(parent.ContinuedBy!))!.Details.Origin;
+            var child = (await jobs.WaitAsync(parent!.Result!.Value.Text))!.Details.StartedBy;
+            var next = (await jobs.WaitAsync(parent.ContinuedBy!))!.Details.StartedBy;
 
             Assert.Equal((JobOrigin.Parent, "app/send", id), (child!.Kind, child.Name, child.Job));
             Assert.Equal(new(JobOrigin.Continuation, "app/send", id), next);

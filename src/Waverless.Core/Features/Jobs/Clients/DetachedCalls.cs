@@ -149,7 +149,7 @@ internal sealed class DetachedCalls(
             {
                 Details = new()
                 {
-                    Origin =
+                    StartedBy =
                         request.Trigger == TriggerKind.Http
                             ? new(JobOrigin.Request, $"{request.Function}")
                             : JobOrigin.OfCaller(),

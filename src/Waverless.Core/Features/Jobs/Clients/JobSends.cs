@@ -18,13 +18,13 @@ internal sealed class JobSends(JobRecords records) : IMessageStage
 
         var origin = draft.Call is { } call
             ? JobOrigin.Of(call, draft.Writer)
-            : job.Details?.Origin;
+            : job.Details?.StartedBy;
 
         // Another partition receives only the event. A continuation inherits the format of the event, which
         // must therefore have tagged fields too.
         if (!draft.IsLocal || (job.Then ?? job.OnFailure) is not null)
         {
-            draft.Record = draft.Record with { Origin = origin?.Encode() };
+            draft.Record = draft.Record with { StartedBy = origin?.Encode() };
         }
 
         if (!draft.IsLocal)
@@ -33,7 +33,10 @@ internal sealed class JobSends(JobRecords records) : IMessageStage
         }
 
         var (target, record) = (draft.Target, draft.Record);
-        var tag = job.OwnedBy(record.Context.Baggage) with { Details = new() { Origin = origin } };
+        var tag = job.OwnedBy(record.Context.Baggage) with
+        {
+            Details = new() { StartedBy = origin },
+        };
         records.Enqueued(
             commit,
             target.Partition,

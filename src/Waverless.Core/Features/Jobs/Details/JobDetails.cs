@@ -21,7 +21,7 @@ internal sealed record JobDetails
     public ImmutableArray<string> Sensitive { get; init; } = [];
 
     /// <summary>The code that has enqueued the job. Null if it is unknown.</summary>
-    public JobOrigin? Origin { get; init; }
+    public JobOrigin? StartedBy { get; init; }
 
     /// <summary>Id of the trace in which the job was enqueued. Null if there is none.</summary>
     public string? Trace { get; init; }

@@ -18,7 +18,7 @@ internal static class JobDetailsJson
             WriteNumber(json, "loss", (int)details.Loss);
         }
 
-        Write(json, "origin", details.Origin?.Encode());
+        Write(json, "origin", details.StartedBy?.Encode());
         Write(json, "trace", details.Trace);
         Write(json, "letter", details.Letter);
         WriteNumber(json, "omitted", details.OmittedAttempts);
@@ -51,7 +51,7 @@ internal static class JobDetailsJson
         {
             PayloadBytes = Number(json, "size") is > 0 and var size ? (int)size : null,
             Loss = (PayloadLoss)Number(json, "loss"),
-            Origin = JobOrigin.Decode(Text(json, "origin")),
+            StartedBy = JobOrigin.Decode(Text(json, "origin")),
             Trace = Text(json, "trace"),
             Letter = Text(json, "letter"),
             OmittedAttempts = (int)Number(json, "omitted"),

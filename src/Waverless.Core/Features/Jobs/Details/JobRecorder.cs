@@ -28,7 +28,7 @@ internal sealed class JobRecorder(AppCatalog catalog, KvLimits limits, uint node
             Sensitive = SensitiveInput.FieldsOf(known, record, apps) is { } fields
                 ? [.. fields.Names.Order(StringComparer.Ordinal)]
                 : [],
-            Origin = earlier.Origin ?? JobOrigin.Decode(record.Origin),
+            StartedBy = earlier.StartedBy ?? JobOrigin.Decode(record.StartedBy),
             Letter = null,
             Trace = trace.IsPresent ? $"{trace.TraceHigh:x16}{trace.TraceLow:x16}" : null,
         };

@@ -56,10 +56,10 @@ public sealed record EventRecord
     /// <summary>
     /// Describes the sender to the event's owner. Null if unknown. Stored only with tagged fields.
     /// </summary>
-    internal string? Origin
+    internal string? StartedBy
     {
-        get => _rare.Origin;
-        init => _rare = value == Origin ? _rare : _rare with { Origin = value };
+        get => _rare.StartedBy;
+        init => _rare = value == StartedBy ? _rare : _rare with { StartedBy = value };
     }
 
     /// <summary>Creation time in Unix milliseconds, according to the store's clock.</summary>
@@ -201,7 +201,7 @@ public sealed record EventRecord
         ImmutableArray<EventError> Errors,
         string? StackTrace,
         uint Node,
-        string? Origin
+        string? StartedBy
     )
     {
         public static readonly Rare None = new(null, 0, null, null, [], null, 0, null);

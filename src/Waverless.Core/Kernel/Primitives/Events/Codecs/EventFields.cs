@@ -22,7 +22,7 @@ internal static class EventFields
     /// <summary>The id of the only node that may run the event (4 bytes).</summary>
     private const int Node = 21;
 
-    private const int Origin = 22;
+    private const int StartedBy = 22;
 
     private const int Required = (1 << PartitionKey) | (1 << Debounce) | (1 << Node);
 
@@ -56,7 +56,7 @@ internal static class EventFields
             fields.Write(Node, value[..sizeof(uint)]);
         }
 
-        fields.Write(Origin, record.Origin);
+        fields.Write(StartedBy, record.StartedBy);
         ContextCodec.Write(ref fields, record.Context);
         return fields.Length;
     }
@@ -99,8 +99,8 @@ internal static class EventFields
                 case Node when value.Length == sizeof(uint):
                     frame.Node = BinaryPrimitives.ReadUInt32LittleEndian(value);
                     break;
-                case Origin:
-                    frame.Origin = fields.Text;
+                case StartedBy:
+                    frame.StartedBy = fields.Text;
                     break;
                 case Debounce or Node:
                     return false;
@@ -122,5 +122,5 @@ internal struct EventFrame
     public string? PartitionKey;
     public EventTiming? Timing;
     public uint Node;
-    public string? Origin;
+    public string? StartedBy;
 }

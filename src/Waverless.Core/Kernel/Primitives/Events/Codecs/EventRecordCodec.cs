@@ -152,7 +152,7 @@ internal static class EventRecordCodec
                 PartitionKey = frame.PartitionKey,
                 Timing = frame.Timing,
                 Node = frame.Node,
-                Origin = frame.Origin,
+                StartedBy = frame.StartedBy,
                 Errors = errors,
                 StackTrace = stackTrace,
             };
@@ -165,7 +165,7 @@ internal static class EventRecordCodec
         var hasTags = context.PrefersTags
             ? hasState
                 || record.Timing is not null
-                || record.Origin is not null
+                || record.StartedBy is not null
                 || !context.Baggage.IsEmpty
             : context.Baggage.NeedsTags || record.Timing is ExpiryTiming;
         if (hasTags || record.Node != 0)
