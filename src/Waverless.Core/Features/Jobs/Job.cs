@@ -105,20 +105,18 @@ public sealed record Job
         init => _details = new(value);
     }
 
-    /// <summary>The unmasked payload. Null if it was not kept.</summary>
-    internal ReadOnlyMemory<byte>? Payload => Details.Payload;
-
     /// <summary>Returns the payload of the job, with the real values of sensitive fields.</summary>
     /// <remarks>
     /// A job keeps a payload of up to 16 KiB. After its end, it keeps the payload only if its function
-    /// has <see cref="HistoryMode.Full"/>, which is the default.
+    /// has <see cref="HistoryMode.Full"/>, which is the default, and the payload has no sensitive values.
     /// </remarks>
     /// <exception cref="InvalidOperationException">The payload was not kept.</exception>
     public ReadOnlyMemory<byte> GetPayload() =>
-        Payload
-        ?? throw new InvalidOperationException(
-            $"The payload of the job '{Id}' was not kept. {Details.ExplainLoss()}"
-        );
+        Details is { Payload: { } payload, Loss: not PayloadLoss.Masked }
+            ? payload
+            : throw new InvalidOperationException(
+                $"The payload of the job '{Id}' was not kept. {Details.ExplainLoss()}"
+            );
 
     /// <summary>Returns whether code in a host with tenants may read and cancel the job.</summary>
     internal bool IsVisibleTo(AmbientTenant caller, CatalogSnapshot catalog) =>

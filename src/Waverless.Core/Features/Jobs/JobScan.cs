@@ -85,7 +85,7 @@ internal sealed class JobScan(IStorageEngine engine, JobQuery query)
 
     /// <summary>Returns the size of the result and the payload of a job.</summary>
     public static int BytesOf(Job job) =>
-        (job.Result?.Body.Length ?? 0) + (job.Payload?.Length ?? 0);
+        (job.Result?.Body.Length ?? 0) + (job.Details.Payload?.Length ?? 0);
 
     private static string KeyOf(KvEntry entry) =>
         Encoding.UTF8.GetString(entry.Key.Span[JobRecords.Prefix.Length..]);

@@ -21,7 +21,7 @@ internal static class JobPayloads
             return new(null, null, null, "The function keeps its payloads out of the history.");
         }
 
-        if (job.Payload is not { } payload)
+        if (job.Details.Payload is not { } payload)
         {
             return new(null, null, null, job.Details.ExplainLoss());
         }

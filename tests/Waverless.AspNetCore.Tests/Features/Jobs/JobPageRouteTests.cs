@@ -60,6 +60,10 @@ public sealed class JobPageRouteTests
 
         var job = await node.Services.GetRequiredService<IJobs>().FindAsync(id);
         Assert.Contains("password", job!.Details.Sensitive, StringComparer.OrdinalIgnoreCase);
+        Assert.Contains(
+            "***",
+            System.Text.Encoding.UTF8.GetString(job.Details.Payload!.Value.Span)
+        );
     }
 
     [Fact]

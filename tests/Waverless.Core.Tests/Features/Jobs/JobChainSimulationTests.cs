@@ -101,11 +101,13 @@ public sealed class JobChainSimulationTests
         foreach (var (job, predecessor) in chained.Zip(predecessors))
         {
             Assert.Equal("x", job.Result?.Text);
+            Assert.Equal(predecessor < 0 ? null : ids[predecessor], job.Details.StartedBy?.Job);
             Assert.True(predecessor < 0 || chained[predecessor].EndedAt <= job.StartedAt);
         }
 
         var ticks = all.Except(chained).Reverse().ToList();
         Assert.True(ticks.Count > 1);
+        Assert.All(ticks, job => Assert.Equal(new(JobOrigin.Timer, "tick"), job.Details.StartedBy));
         Assert.Equal(
             Enumerable.Range(1, ticks.Count),
             ticks.Select(job => job.Result!.Value.Body.Length)

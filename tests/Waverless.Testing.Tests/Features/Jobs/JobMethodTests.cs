@@ -131,6 +131,23 @@ public sealed class JobMethodTests : JobHost
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed)]
+    public async Task A_job_keeps_a_sensitive_argument_only_until_its_end()
+    {
+        var call = ScannerJobs.SignIn("annabel", "hunter22");
+        var retrying = await RunAsync(await Jobs.EnqueueAsync(call));
+        Assert.True(call.Matches(retrying));
+
+        await Jobs.CancelAsync(retrying.Id);
+
+        var ended = await RunAsync(retrying.Id);
+        Assert.Contains(
+            "sensitive",
+            Assert.Throws<InvalidOperationException>(() => ended.GetPayload()).Message
+        );
+    }
+
+    [Fact]
     public async Task A_host_does_not_start_without_the_service_of_an_interface()
     {
         var refused = await Assert.ThrowsAnyAsync<Exception>(() =>

@@ -23,6 +23,7 @@ public sealed class TimerJobTests : JobHost
         var jobs = (await Jobs.ListAsync()).Jobs;
         Assert.Equal(["scan 7 True", "scan 7 True"], Runs);
         Assert.Equal([JobState.Succeeded, JobState.Succeeded], jobs.Select(one => one.State));
+
         Assert.Equal(new(jobs[0].Id, jobs[0].CreatedAt), await Timers.GetLastJobAsync("scan"));
     }
 

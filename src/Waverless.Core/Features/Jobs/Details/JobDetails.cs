@@ -8,13 +8,15 @@ internal sealed record JobDetails
     /// <summary>The details of a status that an earlier release has written.</summary>
     public static JobDetails None { get; } = new();
 
-    /// <summary>The unmasked payload. Null if it was not kept.</summary>
+    /// <summary>
+    /// The payload, which is masked if <see cref="Loss"/> says so. Null if it was not kept.
+    /// </summary>
     public ReadOnlyMemory<byte>? Payload { get; init; }
 
     /// <summary>Size of the payload. Null if it is unknown.</summary>
     public int? PayloadBytes { get; init; }
 
-    /// <summary>Why <see cref="Payload"/> is null.</summary>
+    /// <summary>Why <see cref="Payload"/> is null or masked.</summary>
     public PayloadLoss Loss { get; init; }
 
     /// <summary>The fields that were sensitive when the status was written.</summary>
@@ -71,6 +73,7 @@ internal sealed record JobDetails
                     + $"{JobLimits.KeptPayloadBytesMax}.",
             PayloadLoss.Private =>
                 "The job has ended, and its function is not deployed with the full history.",
+            PayloadLoss.Masked => "The job has ended, and has kept no sensitive values.",
             PayloadLoss.LargeCommit =>
                 "The commit that wrote the status had no room for the payload.",
             _ => "An earlier release of Waverless has written the status.",
@@ -84,4 +87,5 @@ internal enum PayloadLoss
     TooLarge = 1,
     Private = 2,
     LargeCommit = 3,
+    Masked = 4,
 }

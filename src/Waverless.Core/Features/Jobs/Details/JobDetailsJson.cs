@@ -12,7 +12,8 @@ internal static class JobDetailsJson
         {
             json.WriteBase64String("payload", payload.Span);
         }
-        else
+
+        if (details.Payload is null || details.Loss == PayloadLoss.Masked)
         {
             WriteNumber(json, "size", details.PayloadBytes ?? 0);
             WriteNumber(json, "loss", (int)details.Loss);
@@ -62,9 +63,17 @@ internal static class JobDetailsJson
                 ? [.. runs.EnumerateArray().Select(ReadAttempt)]
                 : [],
         };
-        return json.TryGetProperty("payload", out var payload)
-            ? JobRecorder.WithPayload(details, payload.GetBytesFromBase64())
-            : details;
+        if (!json.TryGetProperty("payload", out var payload))
+        {
+            return details;
+        }
+
+        var bytes = payload.GetBytesFromBase64();
+        return details with
+        {
+            Payload = bytes,
+            PayloadBytes = details.PayloadBytes ?? bytes.Length,
+        };
     }
 
     private static void WriteAttempt(Utf8JsonWriter json, JobAttempt attempt)

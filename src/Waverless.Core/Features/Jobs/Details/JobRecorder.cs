@@ -28,7 +28,7 @@ internal sealed class JobRecorder(AppCatalog catalog, KvLimits limits, uint node
             Sensitive = SensitiveInput.FieldsOf(known, record, apps) is { } fields
                 ? [.. fields.Names.Order(StringComparer.Ordinal)]
                 : [],
-            StartedBy = earlier.StartedBy ?? JobOrigin.Decode(record.StartedBy),
+            StartedBy = OriginOf(record, earlier),
             Letter = null,
             Trace = trace.IsPresent ? $"{trace.TraceHigh:x16}{trace.TraceLow:x16}" : null,
         };
@@ -40,6 +40,7 @@ internal sealed class JobRecorder(AppCatalog catalog, KvLimits limits, uint node
             {
                 Payload = payload,
                 PayloadBytes = payload.Length,
+                Loss = default,
             }
             : details with
             {
@@ -109,6 +110,10 @@ internal sealed class JobRecorder(AppCatalog catalog, KvLimits limits, uint node
         {
             details = details.WithoutPayload(PayloadLoss.Private);
         }
+        else if (job.HasEnded)
+        {
+            details = Mask(details);
+        }
 
         // The copy must not make the store refuse a commit.
         if (commitBytes > limits.BatchBytesMax / 2)
@@ -117,6 +122,34 @@ internal sealed class JobRecorder(AppCatalog catalog, KvLimits limits, uint node
         }
 
         return ReferenceEquals(details, job.Details) ? job : job with { Details = details };
+    }
+
+    private static JobOrigin? OriginOf(EventRecord record, JobDetails earlier) =>
+        record.Context.Baggage[BaggageTag.After] is not null
+        && JobTag.Of(record) is { } tag
+        && JobPredecessors.Of(record, tag) is { } predecessor
+            ? new(JobOrigin.Continuation, predecessor, predecessor)
+            : earlier.StartedBy ?? JobOrigin.Decode(record.StartedBy);
+
+    /// <summary>Removes the sensitive values, which must not outlast the job's event.</summary>
+    private static JobDetails Mask(JobDetails details)
+    {
+        if (
+            details.Payload is not { } payload
+            || SensitiveFields.Of(details.Sensitive) is not { } fields
+        )
+        {
+            return details;
+        }
+
+        var masked = fields.Apply(new(payload), null, [], int.MaxValue).Shown;
+        return masked.Span.SequenceEqual(payload.Span)
+            ? details
+            : details with
+            {
+                Payload = masked,
+                Loss = PayloadLoss.Masked,
+            };
     }
 
     private static AttemptOutcome OutcomeOf(Job job, JobAttempt open) =>

@@ -44,7 +44,12 @@ internal static class TimerJobs
         var baggage = occurrence.Context.Baggage;
         var tag = new JobTag(JobId.KeyFor(baggage.Tenant, records.NewKey())).OwnedBy(baggage);
         var name = TimerFiring.Of(occurrence)!.Name.ReplaceLineEndings(" ");
-        var job = occurrence with { Kind = EventKind.Message, Key = tag.Encode(), Origin = new JobOrigin(JobOrigin.Timer, name).Encode() };
+        var job = occurrence with
+        {
+            Kind = EventKind.Message,
+            Key = tag.Encode(),
+            StartedBy = new JobOrigin(JobOrigin.Timer, name).Encode(),
+        };
 
         // A job in another partition gets its status when it arrives.
         if (home == timer.Partition)
