@@ -26,7 +26,8 @@ public sealed class JobTests
         "abstract class Mail { [Job] public abstract Task Send(DayOfWeek day = DayOfWeek.Friday); }"
     )]
     [InlineData(
-        "class A { public class Mail { [Job] public void Send(Guid id = default, string context = \"\\\"\") { } } }"
+        "class A { public class Mail { [Job] public void Send(Guid id = default, "
+            + "string context = \"\\\"\") { } } }"
     )]
     [InlineData(
         "partial class Mail { [Job] public partial void Send(); public partial void Send() { } }"
@@ -45,6 +46,10 @@ public sealed class JobTests
     )]
     [InlineData(
         "[Functions(\"a\", Json = typeof(ShopJson))] interface IMail { [Job] Receipt Send(Order o); }"
+    )]
+    [InlineData(
+        "interface I { static abstract int F(); } interface J : I; class Mail : J { public "
+            + "static int F() => 0; [Job] public void Send() { } }"
     )]
     public void The_code_of_a_job_compiles_without_warnings(string source)
     {

@@ -25,7 +25,7 @@ internal sealed record FunctionMethod(
     /// <summary>Input and result of a workflow. Null if the function is not a workflow.</summary>
     public WorkflowModel? Workflow { get; init; }
 
-    /// <summary>The call of a job, and its instance. Null if the method has no <c>[Job]</c>.</summary>
+    /// <summary>The call of a job. Null if the method has no <c>[Job]</c>.</summary>
     public JobModel? Job { get; init; }
 
     /// <summary>Whether the generated handler must be asynchronous.</summary>

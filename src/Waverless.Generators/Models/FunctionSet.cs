@@ -30,8 +30,10 @@ internal sealed record FunctionSet(
     /// <summary>Name of the generated class that creates the calls of jobs.</summary>
     public string JobsName { get; init; } = "";
 
-    /// <summary>Whether jobs create the class if it is not registered.</summary>
-    public bool IsCreatedForJobs { get; init; }
+    /// <summary>
+    /// The sequences in which jobs search their class. Null if jobs never create the class.
+    /// </summary>
+    public EquatableArray<string>? JobSequences { get; init; }
 
     /// <summary>Calls that configure the app.</summary>
     public EquatableArray<string> AppSettings { get; init; }

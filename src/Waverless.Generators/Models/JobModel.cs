@@ -1,14 +1,10 @@
 namespace Waverless.Generators.Models;
 
 /// <summary>The parts of a function that only a method with <c>[Job]</c> has.</summary>
-/// <param name="Instance">
-/// Expression for the instance that runs the method. Null if the method is static.
-/// </param>
 /// <param name="IsPublic">Whether other assemblies can call the method.</param>
 /// <param name="Limit">Name of the limit that makes the job exclusive. Null if it is not exclusive.</param>
 /// <param name="Parameters">The parameters whose arguments are stored.</param>
 internal sealed record JobModel(
-    string? Instance,
     bool IsPublic,
     string? Limit,
     EquatableArray<JobParameter> Parameters
@@ -17,5 +13,5 @@ internal sealed record JobModel(
 /// <summary>A parameter of a job whose argument is stored.</summary>
 /// <param name="Name">Name of the parameter.</param>
 /// <param name="Declaration">Declaration of the parameter, as C# code.</param>
-/// <param name="Json">Name of the generated property with the JSON metadata of the parameter's type.</param>
+/// <param name="Json">Expression for the JSON metadata of the parameter's type.</param>
 internal sealed record JobParameter(string Name, string Declaration, string Json);

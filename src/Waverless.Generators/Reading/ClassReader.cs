@@ -23,6 +23,9 @@ internal sealed class ClassReader
         _jobs = [.. JobReader.MethodsOf(type)];
     }
 
+    private bool IsCreatedForJobs =>
+        _attribute is null && !_type.IsAbstract && _jobs.Exists(one => !one.IsStatic);
+
     private string JobsName => $"{JobReader.ServiceNameOf(_type)}Jobs";
 
     public static ClassReadResult Read(GeneratorAttributeSyntaxContext found) =>
@@ -100,7 +103,10 @@ internal sealed class ClassReader
             }
         }
 
-        if (json.Context is null && json.Used.Count > 0)
+        if (
+            json.Context is null
+            && (json.Used.Count > 0 || functions.Exists(one => one.Job?.Parameters.Any() == true))
+        )
         {
             Report(Rules.JobsNeedJson, _type.Name);
         }
@@ -121,8 +127,7 @@ internal sealed class ClassReader
                 _attribute is null ? [] : [.. AppSettingsReader.Read(_type, _attribute, app)]
             ),
             JobsName = JobsName,
-            IsCreatedForJobs =
-                _attribute is null && !_type.IsAbstract && _jobs.Exists(one => !one.IsStatic),
+            JobSequences = IsCreatedForJobs ? new([.. JobReader.SequencesOf(_type)]) : null,
         };
         return CreateResult(set, declared);
 
@@ -157,7 +162,9 @@ internal sealed class ClassReader
 
         if (NestingChain(_type).Any(type => type.IsGenericType))
         {
-            return "it must not be generic";
+            return _jobs.Count == 0
+                ? "it must not be generic"
+                : "it must not be generic; put [Job] on the method of a type that derives from it";
         }
 
         if (_jobs.Count == 0)

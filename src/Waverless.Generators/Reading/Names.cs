@@ -43,6 +43,7 @@ internal static class Names
     public const string Client = "Waverless.Functions.FunctionClientAttribute";
 
     public const string JobCall = "global::Waverless.Jobs.Methods.JobCall";
+    public const string JobArguments = "global::Waverless.Jobs.Methods.JobArguments";
     public const string JobBinding = "global::Waverless.Jobs.Methods.JobBinding";
     public const string Context = "global::Waverless.Runtime.FunctionContext";
     public const string WorkflowContext = "global::Waverless.Workflows.WorkflowContext";

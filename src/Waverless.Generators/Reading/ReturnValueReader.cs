@@ -19,6 +19,9 @@ internal sealed class ReturnValueReader(IMethodSymbol method, JsonTypes json)
 
     private string JsonContext => json.Context is { } context ? $"{context}.Default" : "null";
 
+    private string JsonWriter =>
+        method.Find(Names.Job) is null ? ResponseExtensions : Names.JobBinding;
+
     public ResponseModel? Read(List<Finding> findings)
     {
         var returned = method.ReturnType;
@@ -114,7 +117,7 @@ internal sealed class ReturnValueReader(IMethodSymbol method, JsonTypes json)
             Names.Result => $"{ResponseExtensions}.Answer(context, answer)",
             Names.Response => $"{ResponseExtensions}.Answer(context, answer, {JsonContext})",
             _ when json.Contains(type) && (json.Context is not null || !IsUnserializable(type)) =>
-                $"{ResponseExtensions}.AnswerJson(context, answer, {json.Metadata(type)})",
+                $"{JsonWriter}.AnswerJson(context, answer, {json.Metadata(type)})",
             _ => null,
         };
 

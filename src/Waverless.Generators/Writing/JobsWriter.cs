@@ -24,7 +24,7 @@ internal static class JobsWriter
             .Open($"{access}static partial class {set.JobsName}");
         foreach (var function in jobs)
         {
-            WriteCall(code, set, function, function.Job!);
+            WriteCall(code, function, function.Job!);
         }
 
         code.Close();
@@ -33,9 +33,10 @@ internal static class JobsWriter
     /// <summary>Writes the statements that add the class and the limits of a type's jobs.</summary>
     public static void WriteServices(CodeText code, FunctionSet set)
     {
-        if (set.IsCreatedForJobs)
+        if (set.JobSequences is { } sequences)
         {
-            code.Line($"{Names.JobBinding}.AddClass<{set.Type}>(waverless.Services);");
+            var arguments = string.Join(", ", sequences.Prepend("waverless.Services"));
+            code.Line($"{Names.JobBinding}.AddClass<{set.Type}>({arguments});");
         }
 
         foreach (var limit in set.Functions.Select(one => one.Job?.Limit).OfType<string>())
@@ -47,18 +48,13 @@ internal static class JobsWriter
         }
     }
 
-    private static void WriteCall(
-        CodeText code,
-        FunctionSet set,
-        FunctionMethod function,
-        JobModel job
-    )
+    private static void WriteCall(CodeText code, FunctionMethod function, JobModel job)
     {
         var access = job.IsPublic ? "public" : "internal";
         var parameters = string.Join(", ", job.Parameters.Select(one => one.Declaration));
         var arguments = job.Parameters.Select(one =>
             $", ({Names.Literal(one.Name)}, "
-            + $"{Names.JobBinding}.Write(@{one.Name}!, {set.GeneratedType}.{one.Json}))"
+            + $"{Names.JobBinding}.Write(@{one.Name}!, {one.Json}))"
         );
         code.Line(
                 $"/// <summary>Returns a call of <c>{function.Address}</c>, which you can enqueue.</summary>"

@@ -8,7 +8,6 @@ internal static class MethodWriter
 {
     public const string Middleware = "global::Waverless.Runtime.Middleware.MiddlewareBinding";
 
-    private const string Arguments = "global::Waverless.Jobs.Methods.JobArguments";
     private const string Result = "global::Waverless.Invocations.InvocationResult";
     private const string Context = "global::Waverless.Runtime.FunctionContext context";
     private const string Task = $"global::System.Threading.Tasks.ValueTask<{Result}>";
@@ -36,7 +35,7 @@ internal static class MethodWriter
             var stored = string.Concat(
                 job.Parameters.Select(one => $", {Names.Literal(one.Name)}")
             );
-            code.Line($"var stored = await {Arguments}.ReadAsync(context{stored});");
+            code.Line($"var stored = await {Names.JobArguments}.ReadAsync(context{stored});");
         }
 
         var arguments = function
@@ -125,9 +124,9 @@ internal static class MethodWriter
             return set.Type;
         }
 
-        if (function.Job is { } job)
+        if (function.Job is not null)
         {
-            return job.Instance!;
+            return $"{Names.JobBinding}.Resolve<{set.Type}>(context.Services)";
         }
 
         code.Line(

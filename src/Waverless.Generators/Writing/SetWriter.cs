@@ -64,13 +64,11 @@ internal static class SetWriter
             ? "global::System.Text.Json.JsonSerializerOptions.Web"
             : $"{set.JsonContext}.Default";
 
-        // The calls of jobs use the metadata too.
-        var access = set.Functions.Any(one => one.Job is not null) ? "internal" : "private";
         foreach (var type in set.JsonTypes)
         {
             var name = JsonTypes.PropertyOf(type);
             code.Line($"private static {Metadata}<{type}>? _{name};")
-                .Line($"{access} static {Metadata}<{type}> {name} => _{name} ??=")
+                .Line($"private static {Metadata}<{type}> {name} => _{name} ??=")
                 .Line($"    ({Metadata}<{type}>?){source}.GetTypeInfo(typeof({type}))")
                 .Line(
                     "    ?? throw new global::System.InvalidOperationException(\"The JSON context "

@@ -1,5 +1,6 @@
 using Microsoft.CodeAnalysis;
 using Waverless.Generators.Models;
+using Waverless.Generators.Reading.Clients;
 
 namespace Waverless.Generators.Reading.Jobs;
 
@@ -96,10 +97,15 @@ internal sealed class JobParameters(IMethodSymbol method, JsonTypes json, List<F
             : null;
     }
 
+    private string MetadataOf(ITypeSymbol type) =>
+        json.Context is null
+            ? $"{Names.JobArguments}.TypeOf<{Names.Of(type)}>()"
+            : ClientMethods.MetadataOf(type, json);
+
     private Argument Store(Parameter parameter, bool isParams)
     {
         var name = Names.Literal(parameter.Name);
-        var metadata = json.Metadata(parameter.Type);
+        var metadata = MetadataOf(parameter.Type);
         var omitted = ParameterShape.DefaultValueOf(parameter);
         var declaration =
             $"{(isParams ? "params " : "")}{Names.OfNullable(parameter.Type)} @{parameter.Name}";

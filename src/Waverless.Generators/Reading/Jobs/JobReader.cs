@@ -1,6 +1,7 @@
 using Microsoft.CodeAnalysis;
 using Waverless.Apps;
 using Waverless.Generators.Models;
+using Waverless.Generators.Reading.Entities;
 
 namespace Waverless.Generators.Reading.Jobs;
 
@@ -29,6 +30,16 @@ internal sealed class JobReader(
         var outer = type.ContainingType is null ? "" : ServiceNameOf(type.ContainingType);
         return outer + type.Name.Substring(hasPrefix ? 1 : 0);
     }
+
+    /// <summary>Returns the sequences of the service types under which a class can be registered.</summary>
+    public static IEnumerable<string> SequencesOf(INamedTypeSymbol type) =>
+        from service in type.AllInterfaces.Concat(
+            IndexReader.BasesOf(type).OfType<INamedTypeSymbol>()
+        )
+        where service.SpecialType != SpecialType.System_Object
+        where !HasStaticAbstractMembers(service)
+        where SettingsReader.IsVisible(service, type.ContainingAssembly)
+        select $"typeof(global::System.Collections.Generic.IEnumerable<{Names.Of(service)}>)";
 
     /// <summary>Reads the method and reports errors. Returns null if the method is invalid.</summary>
     /// <param name="needs">Services that the constructor of the class requires.</param>
@@ -77,7 +88,7 @@ internal sealed class JobReader(
         {
             Lookup = MethodReader.LookupOf(method),
             ValueType = ReturnValueReader.ValueOf(method) is { } value ? Names.Of(value) : null,
-            Job = new(InstanceOf(), IsPublic(method), limit, new([.. parameters.Stored])),
+            Job = new(IsPublic(method), limit, new([.. parameters.Stored])),
         };
     }
 
@@ -85,6 +96,13 @@ internal sealed class JobReader(
         method
             .Find(Names.Job)!
             .NamedArguments.Any(one => one is { Key: "IsExclusive", Value.Value: true });
+
+    // Such an interface cannot be a type argument.
+    private static bool HasStaticAbstractMembers(INamedTypeSymbol type) =>
+        type.TypeKind == TypeKind.Interface
+        && type.AllInterfaces.Add(type)
+            .SelectMany(one => one.GetMembers())
+            .Any(member => member.IsStatic && member.IsAbstract);
 
     private static bool IsPublic(ISymbol? symbol) =>
         symbol is null
@@ -122,18 +140,5 @@ internal sealed class JobReader(
 
         var type = method.ContainingType;
         return type.IsAbstract ? [$".Needs<{Names.Of(type)}>()"] : needs;
-    }
-
-    private string? InstanceOf()
-    {
-        var type = method.ContainingType;
-        var interfaces = type
-            .AllInterfaces.Where(one =>
-                !type.IsAbstract && SettingsReader.IsVisible(one, method.ContainingAssembly)
-            )
-            .Select(one => $", typeof({Names.Of(one)})");
-        return method.IsStatic
-            ? null
-            : $"{Names.JobBinding}.Resolve<{Names.Of(type)}>(context.Services{string.Concat(interfaces)})";
     }
 }

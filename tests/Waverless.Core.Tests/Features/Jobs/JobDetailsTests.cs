@@ -86,7 +86,7 @@ public sealed class JobDetailsTests
 
             Assert.Equal("", TextOf(empty));
             Assert.Equal(most, kept!.GetPayload().ToArray());
-            Assert.Null(lost!.Payload);
+            Assert.Null(lost!.Details.Payload);
             Assert.Contains("has 16385 bytes", LossOf(lost), StringComparison.Ordinal);
         });
 

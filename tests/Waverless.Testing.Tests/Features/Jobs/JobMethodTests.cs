@@ -1,5 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
-using Waverless.Apps;
+using Microsoft.Extensions.Hosting;
 using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Jobs;
@@ -98,6 +98,80 @@ public sealed class JobMethodTests : JobHost
         Assert.Equal(registered.Identify(), job.Result?.Text);
     }
 
+    [Theory]
+    [InlineData("hosted")]
+    [InlineData("not the last")]
+    [InlineData("base class")]
+    public async Task A_job_finds_the_registered_instance_of_its_class(string registration)
+    {
+        var watcher = new Watcher { Name = "registered" };
+        await using var host = await WaverlessTestHost.StartAsync(waverless =>
+        {
+            var services = waverless.AddWatcher().Services.AddSingleton(Runs);
+            switch (registration)
+            {
+                case "hosted":
+                    services.AddHostedService(_ => watcher);
+                    break;
+                case "base class":
+                    services.AddSingleton<BackgroundService>(watcher);
+                    break;
+                default:
+                    services.AddSingleton<ICloneable>(watcher).AddSingleton<ICloneable>("other");
+                    break;
+            }
+        });
+        var jobs = host.Services.GetRequiredService<IJobs>();
+
+        var job = await jobs.WaitAsync(await jobs.EnqueueAsync(WatcherJobs.Identify()));
+
+        Assert.Equal("registered", job!.Result?.Text);
+    }
+
+    [Fact]
+    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed)]
+    public async Task A_job_does_not_replace_a_keyed_instance_with_a_new_one()
+    {
+        var job = await RunAsync(await Jobs.EnqueueAsync(WatcherJobs.Identify()));
+
+        Assert.Contains("registered only with a key", job.Error);
+    }
+
+    [Fact]
+    public async Task An_enum_is_stored_by_name_and_a_job_can_read_its_own_id()
+    {
+        var job = await RunAsync(await Jobs.EnqueueAsync(WatcherJobs.Paint(Cover.Front, null)));
+
+        Assert.Equal("""{"cover":"Front","book":null}"""u8, job.GetPayload().Span);
+        Assert.Equal($"Front {job.Id}", job.Result?.Text);
+    }
+
+    [Theory]
+    [InlineData("""{"cover":"Back"}""", "argument 'cover'")]
+    [InlineData("""{"cover":"None","book":{"name":"a"}}""", "Book has none of them")]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
+    public async Task A_waiting_job_fails_after_the_members_of_an_argument_were_renamed(
+        string stored,
+        string error
+    ) =>
+        Assert.Contains(
+            error,
+            await FailAsync(await Jobs.EnqueueTextAsync("jobs/watcher.paint", stored))
+        );
+
+    [Fact]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
+    public async Task A_job_whose_result_cannot_be_stored_does_not_run_again()
+    {
+        var error = await FailAsync(
+            await Jobs.EnqueueAsync(WatcherJobs.Loop()),
+            TimeSpan.FromMinutes(30)
+        );
+
+        Assert.Contains("its result cannot be stored", error);
+        Assert.Equal(["loop"], Runs);
+    }
+
     [Fact]
     public async Task An_unregistered_class_is_created_and_disposed_for_each_job()
     {
@@ -157,8 +231,12 @@ public sealed class JobMethodTests : JobHost
         Assert.Contains("IShelf", refused.Message);
     }
 
-    protected override void Configure(IWaverlessBuilder waverless) =>
+    protected override void Configure(IWaverlessBuilder waverless)
+    {
+        waverless.Services.AddKeyedSingleton("key", new Watcher());
         waverless
             .AddCleaner()
+            .AddWatcher()
             .AddFunction("web/scan", (IJobs jobs) => jobs.EnqueueAsync(ScannerJobs.ScanAsync(1)));
+    }
 }

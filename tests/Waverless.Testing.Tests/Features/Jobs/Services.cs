@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Microsoft.Extensions.Hosting;
 using Waverless.Functions;
 using Waverless.Jobs;
 using Waverless.Jobs.Methods;
@@ -122,6 +123,37 @@ public sealed class Cleaner(Runs runs) : IDisposable
     public void Sweep(int days = 30) => runs.Add($"sweep {days}");
 
     public void Dispose() => runs.Add("disposed");
+}
+
+/// <summary>A class that hosts register in various ways.</summary>
+public sealed class Watcher : BackgroundService, ICloneable
+{
+    public string Name { get; init; } = "created";
+
+    [Job]
+    public string Identify() => Name;
+
+    [Job]
+    public static string Paint(Cover cover, Book? book, FunctionContext context) =>
+        $"{cover} {context.GetJobId()}";
+
+    [Job]
+    public static Link Loop([Inject] Runs runs)
+    {
+        runs.Add("loop");
+        var link = new Link();
+        link.Next = link;
+        return link;
+    }
+
+    public object Clone() => this;
+
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
+}
+
+public sealed class Link
+{
+    public Link? Next { get; set; }
 }
 
 [Functions("library", Json = typeof(ShelfJson))]

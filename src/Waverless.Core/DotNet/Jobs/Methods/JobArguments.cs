@@ -1,6 +1,8 @@
 using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Invocations;
 using Waverless.Runtime;
@@ -16,10 +18,30 @@ public sealed class JobArguments
     // The contract of each argument limits its own depth.
     private static readonly JsonDocumentOptions AnyDepth = new() { MaxDepth = int.MaxValue };
 
+    private static JsonSerializerOptions? _reflected;
+
     private readonly FunctionContext _context;
     private readonly Dictionary<string, JsonElement> _values = [];
 
     private JobArguments(FunctionContext context) => _context = context;
+
+    /// <summary>Returns the JSON metadata of a parameter whose job has no JSON context.</summary>
+    /// <remarks>Enums are stored by name, so that a new member does not change a waiting job.</remarks>
+    /// <typeparam name="T">Type of the parameter.</typeparam>
+    [RequiresUnreferencedCode(WebJson.ReflectionWarning)]
+    [RequiresDynamicCode(WebJson.ReflectionWarning)]
+    public static JsonTypeInfo<T> TypeOf<T>()
+    {
+        if (_reflected is null)
+        {
+            var options = new JsonSerializerOptions(WebJson.Options);
+            options.Converters.Add(new JsonStringEnumConverter());
+            options.MakeReadOnly();
+            _reflected = options;
+        }
+
+        return (JsonTypeInfo<T>)_reflected.GetTypeInfo(typeof(T));
+    }
 
     /// <summary>Reads the payload of a job.</summary>
     /// <param name="context">Context of the invocation.</param>
@@ -63,6 +85,7 @@ public sealed class JobArguments
             throw Invalid($"it has no argument '{name}'. Give a new parameter a default value.");
         }
 
+        DemandMatch(name, value, type);
         try
         {
             return JsonCodec.Read(JsonMarshal.GetRawUtf8Value(value), type)!;
@@ -79,6 +102,23 @@ public sealed class JobArguments
     /// <summary>Returns whether the job has an argument.</summary>
     /// <param name="name">Name of the parameter.</param>
     public bool Contains(string name) => _values.ContainsKey(name);
+
+    /// <summary>Refuses an object whose members have all been renamed, which would arrive as zeros.</summary>
+    private void DemandMatch(string name, JsonElement value, JsonTypeInfo type)
+    {
+        if (
+            value.ValueKind is JsonValueKind.Object or JsonValueKind.Array
+            && UnmatchedObject.Find(value, null, JsonCodec.Of(type).Contract) is { } found
+            && !found.Type.Properties.Any(member => found.Sent.Contains(member.Name))
+        )
+        {
+            throw Invalid(
+                $"its argument '{name}' contains an object with the members {string.Join(", ", found.Sent)}, "
+                    + $"but {TypeText.Of(found.Type.Type)} has none of them. Keep the names of members while "
+                    + "jobs are waiting."
+            );
+        }
+    }
 
     private void Add(JsonElement all, string[] names)
     {

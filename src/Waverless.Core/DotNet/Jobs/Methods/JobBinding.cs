@@ -7,6 +7,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Waverless.Apps;
 using Waverless.Compatibility;
+using Waverless.Invocations;
+using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 using Waverless.Serialization;
 
@@ -16,11 +18,6 @@ namespace Waverless.Jobs.Methods;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class JobBinding
 {
-    /// <summary>
-    /// Service key of the instances that are created for jobs, which the host's own code cannot see.
-    /// </summary>
-    private static readonly object CreatedKey = new();
-
     /// <summary>Makes a function the method of a job.</summary>
     /// <param name="function">Builder of the function.</param>
     public static FunctionBuilder Declare(FunctionBuilder function)
@@ -35,39 +32,56 @@ public static class JobBinding
         return function.OnMessage();
     }
 
-    /// <summary>Lets the scope of a job create and dispose a class.</summary>
+    /// <summary>Lets jobs find the instance of a class, or create one in their scope.</summary>
     /// <typeparam name="T">The class.</typeparam>
     /// <param name="services">Services of the host.</param>
+    /// <param name="sequences">The <see cref="IEnumerable{T}"/> of each interface and base class.</param>
     public static void AddClass<
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T
-    >(IServiceCollection services)
-        where T : class =>
-        services.TryAddKeyedScoped(
-            CreatedKey,
-            static (scope, _) => ActivatorUtilities.CreateInstance<T>(scope)
-        );
-
-    /// <summary>Returns the registered instance of a class, or else a new one.</summary>
-    /// <typeparam name="T">The class.</typeparam>
-    /// <param name="scope">Services of the job.</param>
-    /// <param name="interfaces">The interfaces under which the class can be registered.</param>
-    public static T Resolve<T>(IServiceProvider scope, params ReadOnlySpan<Type> interfaces)
+    >(IServiceCollection services, params Type[] sequences)
         where T : class
     {
-        if (scope.GetService<T>() is { } registered)
-        {
-            return registered;
-        }
+        services.TryAddSingleton(_ => new JobClass<T>(services, sequences));
+        services.TryAddKeyedScoped(
+            JobClass<T>.CreatedKey,
+            static (scope, _) => ActivatorUtilities.CreateInstance<T>(scope)
+        );
+    }
 
-        foreach (var type in interfaces)
-        {
-            if (scope.GetService(type) is T implementation)
-            {
-                return implementation;
-            }
-        }
+    /// <summary>Returns the instance on which a job runs.</summary>
+    /// <typeparam name="T">The class or interface that declares the job.</typeparam>
+    /// <param name="scope">Services of the job.</param>
+    public static T Resolve<T>(IServiceProvider scope)
+        where T : class =>
+        scope.GetService<T>()
+        ?? scope.GetService<JobClass<T>>()?.Resolve(scope)
+        ?? scope.GetRequiredService<T>();
 
-        return scope.GetRequiredKeyedService<T>(CreatedKey);
+    /// <summary>Creates the response of a job.</summary>
+    /// <typeparam name="T">Type of the result.</typeparam>
+    /// <param name="context">Context of the invocation.</param>
+    /// <param name="value">The result.</param>
+    /// <param name="type">JSON metadata of the type.</param>
+    public static InvocationResult AnswerJson<T>(
+        FunctionContext context,
+        T value,
+        JsonTypeInfo<T> type
+    )
+    {
+        try
+        {
+            return context.AnswerJson(value, type);
+        }
+        catch (Exception failure)
+            when (failure is JsonException || JsonCodec.IsUnsupported(failure))
+        {
+            // This status is not retried. Another attempt would repeat the work, and fail again.
+            throw new InvocationRefusedException(
+                InvocationStatus.BadPayload,
+                $"'{context.Address}' has returned, but its result cannot be stored as JSON. Return an id "
+                    + $"or nothing. {failure.Message}"
+            );
+        }
     }
 
     /// <summary>Serializes an argument.</summary>
