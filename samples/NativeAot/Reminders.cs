@@ -3,7 +3,7 @@ using Waverless.Jobs.Methods;
 
 namespace NativeAot;
 
-/// <summary>A service whose method is a job. A native program names the JSON context of the arguments.</summary>
+/// <summary>A service with a job. A native program names the JSON context of the arguments.</summary>
 [Functions("shop", Json = typeof(PayloadJson))]
 internal interface IReminders
 {

@@ -26,7 +26,7 @@ public interface IMailService
     Task SendAsync(string to, string subject, int copies = 1, CancellationToken ct = default);
 }
 
-/// <summary>Runs the code and the rows of docs/start/hangfire.md, and the jobs of services in the guides.</summary>
+/// <summary>Runs docs/start/hangfire.md, and the jobs of services in the guides.</summary>
 public sealed class HangfireGuide : IAsyncLifetime
 {
     private readonly Work _work = new();
@@ -103,7 +103,9 @@ public sealed class HangfireGuide : IAsyncLifetime
         await jobs.EnqueueAsync(LibraryServiceJobs.ClearCache(), new() { After = id });
 
         var daily = FunctionTimer.ByCron("0 3 * * *", CronDialect.Hangfire, "Europe/Berlin");
-        await timers.SetAsync(LibraryServiceJobs.Scan(7).ToTimer("nightly", daily));
+        await timers.SetAsync(
+            LibraryServiceJobs.Scan(7).ToTimer("nightly", daily with { MayOverlap = true })
+        );
 
         await _host.AdvanceAsync(TimeSpan.FromSeconds(1));
         Assert.Equal(["scan 7 True", "clear"], _work.Runs);

@@ -35,7 +35,12 @@ internal static class TimersCommand
         {
             table.AddFor(
                 timer.Tenant,
-                timer.Paused == true ? "paused" : Units.Time(timer.Next),
+                timer switch
+                {
+                    { Paused: true } => "paused",
+                    { Schedule: "never" } => "never",
+                    _ => Units.Time(timer.Next),
+                },
                 new(timer.Function, Tone.Strong),
                 timer.Kind,
                 timer.Schedule,

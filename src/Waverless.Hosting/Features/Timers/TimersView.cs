@@ -1,5 +1,7 @@
 using Waverless.Cluster.Views;
 using Waverless.Hosting.Api;
+using Waverless.Invocations;
+using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Nodes;
 using Waverless.Timers;
@@ -30,7 +32,14 @@ internal sealed class TimersView(Node node)
         var found = await new UpcomingSearch(node, query, page).RunAsync(ct);
         await (node.History is { } history ? node.Firings.UpdateAsync(history) : default);
         var (timers, next) = page.Take(found, one => one.Id);
-        return new TimerList([.. timers.Select(Describe)], next);
+        List<TimerInfo> rows = [];
+        foreach (var one in timers)
+        {
+            var last = one.Timer is null ? null : await LastFiringOfAsync(one.Partition, one.Timer);
+            rows.Add(Describe(one, last));
+        }
+
+        return new TimerList([.. rows], next);
     }
 
     protected override TimerList Merge(Reports<TimerList> reports, ViewQuery query)
@@ -40,7 +49,7 @@ internal sealed class TimersView(Node node)
         return new(page, next);
     }
 
-    private TimerInfo Describe(UpcomingRun one) =>
+    private TimerInfo Describe(UpcomingRun one, FiringInfo? last) =>
         new(
             Node: 0,
             one.Id,
@@ -51,7 +60,7 @@ internal sealed class TimersView(Node node)
             one.Schedule,
             one.Next,
             one.Kind,
-            one.Timer is null ? null : LastFiringOf(one.Partition, one.Timer),
+            last,
             one.Timer?.PartitionKey,
             one.Timer is { } state
             && node.RuleStore.Rules.Holds(
@@ -65,7 +74,45 @@ internal sealed class TimersView(Node node)
             TenantRows.IdOf(one.Tenant)
         );
 
-    private FiringInfo? LastFiringOf(PartitionId partition, TimerState state)
+    private static InvocationStatus StatusOf(JobAttempt attempt) =>
+        attempt.Outcome switch
+        {
+            AttemptOutcome.Succeeded => InvocationStatus.Completed,
+            AttemptOutcome.Cancelled => InvocationStatus.Cancelled,
+            AttemptOutcome.Deferred => InvocationStatus.Throttled,
+            _ => InvocationStatus.Failed,
+        };
+
+    /// <summary>Returns the last ended attempt of a timer's last job. Null if none is known.</summary>
+    private async ValueTask<FiringInfo?> LastAttemptAsync(
+        PartitionId partition,
+        PartitionId home,
+        TimerState state
+    )
+    {
+        var key = state.IsDeclared
+            ? TimerKeys.TimerOf(state.Timer.Name, isDeclared: true)
+            : TimerKeys.TimerOf(TimerNames.Stored(state.Timer.Name, state.Tenant), state.Scope);
+        try
+        {
+            var job = await TimerJobs.ReadLastAsync(
+                new(node.Engine, partition),
+                new(node.Engine, home),
+                key
+            );
+            return
+                job?.Details.Attempts.LastOrDefault(one => one.Invocation is not null) is { } last
+                ? new(last.Invocation!, last.StartedAt, HistoryNames.Of(StatusOf(last)))
+                : null;
+        }
+        catch (StorageException)
+        {
+            // The list must not depend on the node that has the job.
+            return null;
+        }
+    }
+
+    private async ValueTask<FiringInfo?> LastFiringOfAsync(PartitionId partition, TimerState state)
     {
         var (catalog, timer) = (
             node.Catalog.Current,
@@ -78,6 +125,14 @@ internal sealed class TimersView(Node node)
             }
         );
         var (home, key) = TimerChange.PlaceOf(catalog, partition, timer);
+        if (
+            catalog.TryFind(partition.App, timer.Function, out var function)
+            && function.Manifest.Traits.IsJob
+        )
+        {
+            return await LastAttemptAsync(partition, home, state);
+        }
+
         return
             (
                 node.Firings.Find(

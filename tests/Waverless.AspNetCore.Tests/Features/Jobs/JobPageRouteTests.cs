@@ -7,8 +7,10 @@ using Waverless.Functions;
 using Waverless.Hosting;
 using Waverless.Hosting.Views;
 using Waverless.Jobs;
+using Waverless.Jobs.Methods;
 using Waverless.Outputs;
 using Waverless.Runtime;
+using Waverless.Timers;
 
 namespace Waverless.AspNetCore.Functions;
 
@@ -134,6 +136,25 @@ public sealed class JobPageRouteTests
             """{"kind":"request","name":"GET /scan/{name}"}""",
             job.GetProperty("origin").GetRawText()
         );
+    }
+
+    [Fact]
+    public async Task The_list_of_timers_shows_the_last_run_of_a_timer_that_enqueues_jobs()
+    {
+        await using var node = await WebNode.StartAsync(waverless =>
+            waverless
+                .UseDefaults("1.3")
+                .AddFunction("app/tick", () => { }, f => JobBinding.Declare(f).Timer("300d"))
+        );
+        var timers = node.Services.GetRequiredService<ITimers>();
+        await Eventually.HoldsAsync(async () => (await timers.ListAsync()).Count == 1);
+
+        await timers.FireNowAsync("tick");
+
+        var last = await timers.GetLastJobAsync("tick");
+        await node.Services.GetRequiredService<IJobs>().WaitAsync(last!.Id);
+        var timer = (await ReadAsync(node, "timers")).GetProperty("timers")[0];
+        Assert.Equal("completed", timer.GetProperty("last").GetProperty("outcome").GetString());
     }
 
     private static void Add(IWaverlessBuilder waverless) =>

@@ -34,11 +34,12 @@ internal sealed class BusyTimers(DeadlineParts parts) : IDisposable
         catalog.TryFind(partition.App, timer.Function, out var function);
         if (
             TimerJobs.AppliesTo(function, key)
-            && await TimerJobs.IsBusyAsync(
+            && await TimerJobs.ReadLastAsync(
                 new(parts.Engine, partition),
                 new(parts.Engine, home),
                 key
             )
+                is { HasEnded: false }
         )
         {
             return new KvKey(key);

@@ -76,16 +76,19 @@ internal static class TimerJobs
             ? id
             : null;
 
-    /// <summary>Returns whether the last job of a timer has not ended.</summary>
+    /// <summary>
+    /// Returns the status of a timer's last job. Null if there is none, or if it has expired.
+    /// </summary>
     /// <param name="timers">Reads the partition of the timer.</param>
     /// <param name="jobs">Reads the partition of the timer's jobs.</param>
     /// <param name="timer">Key of the timer.</param>
-    public static async ValueTask<bool> IsBusyAsync(
+    public static async ValueTask<Job?> ReadLastAsync(
         RecordReader timers,
         RecordReader jobs,
         byte[] timer
     ) =>
         await FindLastAsync(timers, timer) is { } id
         && await jobs.ReadRecordAsync(JobRecords.StoreKeyOf(id.Key), default) is { } status
-        && JobJson.Read(id, status) is { HasEnded: false };
+            ? JobJson.Read(id, status)
+            : null;
 }

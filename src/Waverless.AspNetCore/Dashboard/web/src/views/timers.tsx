@@ -75,6 +75,11 @@ const actions = (onDone: () => void): Column<Timer> => ({
     ),
 });
 
+const isNever = (timer: Timer): boolean => timer.schedule === 'never';
+
+const Next = ({ timer }: { timer: Timer }) =>
+  isNever(timer) ? <>never</> : <When time={timer.next} />;
+
 const columns: Column<Timer>[] = [
   {
     head: 'Function',
@@ -89,14 +94,13 @@ const columns: Column<Timer>[] = [
   {
     head: 'Next run',
     width: '120px',
-    cell: (timer) =>
-      timer.paused ? <Badge tone="warning">paused</Badge> : <When time={timer.next} />,
+    cell: (timer) => (timer.paused ? <Badge tone="warning">paused</Badge> : <Next timer={timer} />),
   },
   {
     head: 'Time',
     width: '200px',
     minor: true,
-    cell: (timer) => (timer.next ? exact(timer.next) : none),
+    cell: (timer) => (timer.next && !isNever(timer) ? exact(timer.next) : none),
   },
   {
     head: 'Last run',
