@@ -105,7 +105,7 @@ internal sealed class ClassReader
 
         if (
             json.Context is null
-            && (json.Used.Count > 0 || functions.Exists(one => one.Job?.Parameters.Any() == true))
+            && (json.Used.Count > 0 || functions.Exists(one => one.Job?.Parameters.Count > 0))
         )
         {
             Report(Rules.JobsNeedJson, _type.Name);
