@@ -93,6 +93,27 @@ public sealed class ContinuedJobTests : JobHost
     }
 
     [Fact]
+    [ExpectsLog(LogId.FunctionThrew, LogId.EventFailed, LogId.DeadLetter)]
+    public async Task A_job_that_has_run_can_be_retried_after_the_status_of_its_predecessor_has_expired()
+    {
+        var first = await RunAsync(await Jobs.EnqueueAsync(ScannerJobs.Flaky("first")));
+        await Host.AdvanceAsync(TimeSpan.FromDays(5));
+        Runs.Failures = 3;
+        var second = await Jobs.EnqueueAsync(
+            ScannerJobs.Flaky("second"),
+            new() { After = first.Id }
+        );
+        var failed = await Assert.ThrowsAsync<FailedEventsException>(() =>
+            Host.AdvanceAsync(TimeSpan.FromDays(3))
+        );
+
+        await Host.DeadLetters.ReplayAsync(failed.DeadLetters[0].Id);
+
+        Assert.Null(await Jobs.FindAsync(first.Id));
+        Assert.Equal(JobState.Succeeded, (await RunAsync(second)).State);
+    }
+
+    [Fact]
     public async Task A_waiting_job_can_be_cancelled()
     {
         var first = await Jobs.EnqueueAsync(ScannerJobs.Flaky("first"), InOneHour);

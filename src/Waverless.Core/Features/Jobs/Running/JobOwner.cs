@@ -61,11 +61,7 @@ internal sealed class JobOwner(JobRuns runs, JobRecords records, Plugins plugins
     )
     {
         pending.JobRun?.Dispose();
-        if (
-            JobPredecessors.Of(pending.Record, pending.Job!) is { } predecessor
-            && await plugins.Find<JobPredecessors>()!.CheckAsync(pending.Record, predecessor)
-                is { } refusal
-        )
+        if (await CheckPredecessorAsync(lane, pending) is { } refusal)
         {
             pending.Run = null;
             return refusal;
@@ -110,4 +106,25 @@ internal sealed class JobOwner(JobRuns runs, JobRecords records, Plugins plugins
         FunctionAddress function,
         in InvocationResult result
     ) => records.Complete(change, function, result);
+
+    /// <summary>Returns the result that delays or fails a job before its first run. Otherwise null.</summary>
+    private async ValueTask<InvocationResult?> CheckPredecessorAsync(
+        FunctionLane lane,
+        PendingEvent pending
+    )
+    {
+        if (JobPredecessors.Of(pending.Record, pending.Job!) is not { } predecessor)
+        {
+            return null;
+        }
+
+        // A retry or a replay can come after the status of the predecessor has expired.
+        var (job, _) = await runs.ReadAsync(
+            new(pending.Job!.Key, lane.Partition.Id),
+            CancellationToken.None
+        );
+        return job is { Details.Attempts.IsEmpty: false }
+            ? null
+            : await plugins.Find<JobPredecessors>()!.CheckAsync(pending.Record, predecessor);
+    }
 }
