@@ -21,6 +21,13 @@ internal sealed class CallStarter(
 
     private readonly ThreadWaiter _waiter = new(threads);
 
+    /// <summary>Returns whether a guest may run on a thread of the thread pool.</summary>
+    /// <remarks>Streams and outgoing requests wait for the network, which needs that pool.</remarks>
+    public static bool IsShort(DeployedFunction function, Invocation invocation) =>
+        invocation.Payload.Reader is null
+        && function.Manifest.HttpOut.IsEmpty
+        && function.Statistics.IsShort;
+
     public ValueTask<InvocationResult> RunAsync(
         DeployedFunction function,
         Invocation invocation,
@@ -108,11 +115,7 @@ internal sealed class CallStarter(
             return ResultOf(runner.RunAsync(function, call, now));
         }
 
-        // A guest that reads a stream or sends requests waits for the network, which needs the thread pool.
-        var isShort =
-            invocation.Payload.Reader is null
-            && function.Manifest.HttpOut.IsEmpty
-            && function.Statistics.IsShort;
+        var isShort = IsShort(function, invocation);
 
         // Otherwise the calling guest would block this thread, and need a guest thread for its later runs.
         if (

@@ -63,6 +63,15 @@ internal interface INodeHost : IInvocationHost
         CancellationToken ct
     );
 
+    /// <summary>Runs the first step of an asynchronous guest on this thread, if it may block it.</summary>
+    bool TryRunInline(IThreadWork step);
+
+    /// <summary>Queues a step of an asynchronous guest for a guest thread. False if none is free.</summary>
+    bool TryQueue(IThreadWork step);
+
+    /// <summary>Records that a guest has stopped computing, and waits for an operation.</summary>
+    void BeginWait();
+
     /// <summary>Takes locks and key holds before the function can lock rows.</summary>
     ValueTask TakeAsync(FirstClaims claims, CancellationToken ct);
 

@@ -291,12 +291,26 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
         if (!call.IsCompleted)
         {
             _hasWaited = true;
-            EndComputing();
-            run.Call.Request?.QuickCaller?.StartMonitoring();
+            BeginWait();
         }
 
         return run.Waiter.Wait(call);
     }
+
+    public void BeginWait()
+    {
+        EndComputing();
+        run.Call.Request?.QuickCaller?.StartMonitoring();
+    }
+
+    public bool TryRunInline(IThreadWork step) =>
+        run.Waiter.TryRunInline(
+            step,
+            CallStarter.IsShort(run.Function, run.Call),
+            isAwaitedHere: run.Call.Parent?.App?.Traits.RunsSynchronously == true
+        );
+
+    public bool TryQueue(IThreadWork step) => run.Waiter.TryQueue(step);
 
     public void Yield()
     {
