@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Wasm.Binary;
 using Waverless.Wasm.Components.Api;
+using Waverless.Wasm.Components.Async;
 using Waverless.Wasm.Components.Canonical;
 using Waverless.Wasm.Components.Fusing;
 using Waverless.Wasm.Components.Interfaces.Http;
@@ -22,7 +23,7 @@ internal sealed partial class ComponentLoader(
 {
     /// <exception cref="AppRejectedException">The component cannot run the app.</exception>
     /// <exception cref="InvalidDataException">The component is malformed.</exception>
-    /// <exception cref="NotSupportedException">The component exceeds a limit, or WASI 0.2.</exception>
+    /// <exception cref="NotSupportedException">The component exceeds a limit, or WASI 0.3.</exception>
     internal CheckedGuest Check(ReadOnlyMemory<byte> bytes)
     {
         var plan = ComponentPlan.Create(
@@ -31,6 +32,11 @@ internal sealed partial class ComponentLoader(
             options.ComponentWorld ?? HostWorld.Interfaces
         );
         var isForSpin = SpinHeaders.AreExpectedBy(bytes.Span);
+        if (plan.Graph.IsAsync)
+        {
+            return CheckAsynchronous(plan, bytes, isForSpin);
+        }
+
         try
         {
             FusedPart.Require(!options.ForcesComponentApi, "the host requires it");
@@ -115,6 +121,39 @@ internal sealed partial class ComponentLoader(
         }
     }
 
+    /// <summary>Wasmtime's component API cannot run such a component, so it must become one module.</summary>
+    private CheckedGuest CheckAsynchronous(
+        ComponentPlan plan,
+        ReadOnlyMemory<byte> bytes,
+        bool isForSpin
+    )
+    {
+        if (manifest.Snapshot is not null)
+        {
+            throw new SnapshotException(
+                "it uses WASI 0.3, whose tasks and streams cannot be saved. Build it for WASI 0.2"
+            );
+        }
+
+        try
+        {
+            var component = new AsyncComponent(plan, isOutline: true, out var outline)
+            {
+                IsForSpin = isForSpin,
+            };
+            var module = WasmModule.Read(outline);
+            return new CheckedGuest(module, Bind(component, module.Shape))
+            {
+                Source = bytes,
+                Complete = () => Fuse(plan),
+            };
+        }
+        catch (NotFusableException e)
+        {
+            throw new NotSupportedException($"it uses WASI 0.3, and {e.Message}.", e);
+        }
+    }
+
     private WasmModule Fuse(ComponentPlan plan)
     {
         // Errors then have the offsets of the original modules, and the linker sees only valid code.
@@ -125,7 +164,16 @@ internal sealed partial class ComponentLoader(
 
         try
         {
-            _ = new PooledComponent(plan, isOutline: false, out var fused);
+            ReadOnlyMemory<byte> fused;
+            if (plan.Graph.IsAsync)
+            {
+                _ = new AsyncComponent(plan, isOutline: false, out fused);
+            }
+            else
+            {
+                _ = new PooledComponent(plan, isOutline: false, out fused);
+            }
+
             return WasmModule.Read(fused);
         }
         catch (NotFusableException e)

@@ -44,11 +44,6 @@ internal sealed class ComponentPlan
     /// <exception cref="AppRejectedException">The component cannot run the app.</exception>
     internal static ComponentPlan Create(AppManifest manifest, ComponentGraph graph, WitWorld world)
     {
-        if (graph.Imports.Keys.Concat(graph.Exports.Keys).Any(IsOfNextWasi))
-        {
-            throw ComponentParser.Async();
-        }
-
         var plan = new ComponentPlan(graph, world);
         plan.BindImports();
         plan.BindExports();
@@ -98,17 +93,13 @@ internal sealed class ComponentPlan
 
     private static bool IsOfSpin(string name) => name.Split(':')[0] is "fermyon" or "spin";
 
-    internal static bool IsOfNextWasi(string name) =>
-        name.StartsWith("wasi:", StringComparison.Ordinal)
-        && name.Contains("@0.3.", StringComparison.Ordinal);
-
     private static string HintFor(string name) =>
         name.Split(':', '/') switch
         {
             ["fermyon" or "spin", ..] =>
                 " It was built for Spin with a trigger other than HTTP. Move the code to an HTTP "
                     + "handler, which also receives messages and timers: "
-                    + "'spin new -t http-rust-p2' (before Spin 4: http-rust).",
+                    + "'spin new -t http-rust'.",
             ["wasmcloud" or "wrpc", ..] or ["wasi", "blobstore", ..] =>
                 " It seems to be built for wasmCloud.",
             ["fastly", ..] => " It was built for Fastly Compute.",
@@ -155,7 +146,7 @@ internal sealed class ComponentPlan
             Reject(
                 AppRejectionCode.ImportMissing,
                 $"It imports {Abbreviate(_mistyped.ConvertAll(function => function.Name))} with other types "
-                    + "than the host provides. Build it with released WIT files, or spin-sdk 2 to 5."
+                    + "than the host provides. Build it with released WIT files, or spin-sdk 2 to 6."
             );
         }
     }
@@ -218,7 +209,7 @@ internal sealed class ComponentPlan
                 {
                     Reject(
                         AppRejectionCode.ExportMissing,
-                        $"Its export {name} does not implement '{entry.Function}: func{entry.Signature}'."
+                        $"Its export {name} does not implement '{entry}'."
                     );
                 }
             }

@@ -26,6 +26,9 @@ internal sealed class HandleTable : IGuestState
 
     internal int Count { get; private set; }
 
+    /// <summary>The table's share of <see cref="HandlesMax"/>.</summary>
+    internal int CountMax { get; init; } = HandlesMax;
+
     /// <summary>The object of a handle that has outlived its resource in a snapshot.</summary>
     internal static object Expired { get; } = new();
 
@@ -46,12 +49,12 @@ internal sealed class HandleTable : IGuestState
     internal uint Add(WitResource type, object value)
     {
         ArgumentNullException.ThrowIfNull(value);
-        if (Count == HandlesMax)
+        if (Count == CountMax)
         {
             (value as IDisposable)?.Dispose();
             throw new GuestFaultException(
                 InvocationStatus.Failed,
-                $"The component holds {HandlesMax} handles and cannot get another '{type.Name}'. Drop "
+                $"The component holds {CountMax} handles and cannot get another '{type.Name}'. Drop "
                     + "resources after use."
             );
         }
@@ -87,13 +90,21 @@ internal sealed class HandleTable : IGuestState
             return WitValue.Own(slot.Value);
         }
 
-        var value = Remove(type.Resource!, handle);
+        return WitValue.Own(Move(type.Resource!, handle));
+    }
+
+    internal object Get(WitResource type, uint handle) => Find(type, handle).Value;
+
+    /// <summary>Removes a handle. The object is disposed unless <see cref="EndLift"/> follows.</summary>
+    internal object Move(WitResource type, uint handle)
+    {
+        var value = Remove(type, handle);
         if (value is IDisposable disposable)
         {
             _moving.Add(disposable);
         }
 
-        return WitValue.Own(value);
+        return value;
     }
 
     /// <summary>Records that all arguments of a call were valid.</summary>
@@ -131,7 +142,7 @@ internal sealed class HandleTable : IGuestState
         (_free, Count) = (0, 0);
     }
 
-    private object Remove(WitResource type, uint handle)
+    internal object Remove(WitResource type, uint handle)
     {
         ref var slot = ref Find(type, handle);
         if (slot.LentTo == _call)

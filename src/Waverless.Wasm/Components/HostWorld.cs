@@ -20,6 +20,7 @@ internal static class HostWorld
         world.Add("wasi:io/poll@0.2", Pollable.Declare);
         world.Add("wasi:io/streams@0.2", StreamsInterface.Declare);
         world.Add("wasi:clocks/monotonic-clock@0.2", MonotonicClockInterface.Declare);
+        world.Add("wasi:clocks/monotonic-clock@0.3", MonotonicClockInterface.DeclareAsync);
         world.Add("wasi:clocks/wall-clock@0.2", WallClockInterface.Declare);
         world.Add("wasi:http/types@0.2", HttpTypesInterface.Declare);
         world.Add("wasi:http/incoming-handler@0.2", IncomingHandler.Declare);

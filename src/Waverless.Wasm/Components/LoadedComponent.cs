@@ -2,6 +2,7 @@ using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Wasm.Components.Interfaces.Spin;
+using Waverless.Wasm.Host;
 using Waverless.Wasm.Http;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Native;
@@ -46,14 +47,24 @@ internal abstract class LoadedComponent(ComponentPlan plan)
             .Entries.ElementAtOrDefault(_entries[(int)TriggerKind.Http])
             ?.Interface.Split('@')[0] switch
         {
-            "wasi:http/incoming-handler" or SpinNames.Inbound => traits.WithHttp(
-                manifest,
-                HttpTraits.Handler
-            ),
+            "wasi:http/incoming-handler" or "wasi:http/handler" or SpinNames.Inbound =>
+                traits.WithHttp(manifest, HttpTraits.Handler),
             "wasi:cli/run" => traits.WithHttp(manifest, GuestHttp.Command),
             _ => traits,
         };
     }
+
+    /// <summary>Creates a linker that has the component's imports. Null for the component API.</summary>
+    internal virtual HostLinker? CreateLinker(nint engine) => null;
+
+    /// <summary>Returns the index of the entry for an invocation. -1 if there is none.</summary>
+    internal int EntryFor(GuestContext guest) => _entries[(int)TriggerOf(guest)];
+
+    internal static InvocationResult NoEntry(GuestContext guest) =>
+        InvocationResult.Fail(
+            InvocationStatus.Failed,
+            $"{guest.Call.Address} is a component without an export for the trigger {guest.Call.Trigger}."
+        );
 
     /// <summary>Runs the invocation. Returns null if the guest has trapped, exited or been stopped.</summary>
     internal InvocationResult? Run(
@@ -63,13 +74,10 @@ internal abstract class LoadedComponent(ComponentPlan plan)
     )
     {
         failure = default;
-        var entry = _entries[(int)TriggerOf(guest)];
+        var entry = EntryFor(guest);
         if (entry < 0)
         {
-            return InvocationResult.Fail(
-                InvocationStatus.Failed,
-                $"{guest.Call.Address} is a component without an export for the trigger {guest.Call.Trigger}."
-            );
+            return NoEntry(guest);
         }
 
         try

@@ -8,7 +8,8 @@ namespace Waverless.Wasm.Components;
 
 /// <summary>Holds and bounds the values that a component passes in one call.</summary>
 /// <remarks>Lists can overlap in the guest's memory, so the size of that memory is no bound.</remarks>
-internal sealed class ValueArena
+/// <param name="isLasting">Whether values are copies that stay valid after the call.</param>
+internal sealed class ValueArena(bool isLasting = false)
 {
     /// <summary>Maximum number of list elements and fields in one call, not counting bytes.</summary>
     internal const int ValuesMax = 1 << 20;
@@ -18,7 +19,7 @@ internal sealed class ValueArena
 
     private const int BlockLength = 256;
 
-    private WitValue[] _block = new WitValue[BlockLength];
+    private WitValue[] _block = isLasting ? [] : new WitValue[BlockLength];
     private int _used;
     private long _values;
     private long _bytes;
@@ -40,7 +41,7 @@ internal sealed class ValueArena
         }
 
         Account?.HoldScratch(_values * Unsafe.SizeOf<WitValue>());
-        if (count > BlockLength / 4)
+        if (isLasting || count > BlockLength / 4)
         {
             var array = new WitValue[count];
             items = array;
@@ -56,6 +57,12 @@ internal sealed class ValueArena
         _used += items.Length;
         return WitValue.Slice(_block, _used - items.Length, items.Length);
     }
+
+    /// <summary>Returns a string or byte list that <see cref="CountBytes"/> has accepted.</summary>
+    internal WitValue Bytes(IByteSource source, uint offset, int length) =>
+        isLasting
+            ? WitValue.Bytes(source.Slice(offset, length).ToArray().AsMemory())
+            : WitValue.Bytes(source, offset, length);
 
     internal void CountBytes(long count)
     {

@@ -21,7 +21,7 @@ internal sealed class EpochTicker : IDisposable
     private readonly Thread _thread;
     private readonly AutoResetEvent _wake = new(initialState: false);
     private readonly Lock _gate = new();
-    private readonly List<GuestActivity> _activities = [];
+    private readonly HashSet<GuestActivity> _activities = [];
     private long _lastSum;
     private volatile bool _parked;
     private volatile bool _stopping;

@@ -48,9 +48,7 @@ internal static unsafe class HostEntry
         {
             guest = GuestContext.From(state);
             *ticksUntilNext = 1;
-            guest.Host.Yield();
-            GuestResponse.WhileBusy(guest);
-            guest.ThrowIfInterrupted();
+            EndSlice(guest);
             return 0;
         }
         catch (Exception e)
@@ -58,6 +56,14 @@ internal static unsafe class HostEntry
             RecordFailure(guest, e);
             return NewError();
         }
+    }
+
+    /// <summary>Lets other guests use the processor. Throws at the deadline and on cancellation.</summary>
+    internal static void EndSlice(GuestContext guest)
+    {
+        guest.Host.Yield();
+        GuestResponse.WhileBusy(guest);
+        guest.ThrowIfInterrupted();
     }
 
     /// <summary>

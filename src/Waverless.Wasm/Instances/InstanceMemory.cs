@@ -19,7 +19,8 @@ internal sealed class InstanceMemory
     /// <param name="guest">The invocation.</param>
     /// <param name="shape">Memories and tables of a new instance.</param>
     /// <param name="hiddenBytes">Growth that Wasmtime does not report.</param>
-    internal void Enter(GuestContext guest, ModuleShape shape, long hiddenBytes)
+    /// <returns>A task that completes when there is room.</returns>
+    internal ValueTask<bool> EnterAsync(GuestContext guest, ModuleShape shape, long hiddenBytes)
     {
         var isConfined = guest.Call.App?.Manifest.Confinement is not null;
         if (
@@ -27,7 +28,7 @@ internal sealed class InstanceMemory
             || !(isConfined || run.Behaviors.CountGuestMemory)
         )
         {
-            return;
+            return default;
         }
 
         _reservedBytes = SandboxBudget.OverheadBytes + (isConfined ? hiddenBytes : 0);
@@ -45,15 +46,13 @@ internal sealed class InstanceMemory
         Release();
         (_budget, _app) = (run.Contention.Memory, guest.Call.Address.App);
         _lease = _budget.RequestMemory(_app, canWait ? bytes : 0);
-        if (_lease.Admission is { } admission && !guest.Host.Wait(WaitAsync(guest, admission)))
+        if (_lease.Admission is { } admission)
         {
-            throw guest.IsInterrupted(out var status, out var message)
-            && status == InvocationStatus.Cancelled
-                ? new GuestFaultException(status, message)
-                : HeldMemory.Refusal(_app);
+            return WaitAsync(guest, admission, bytes);
         }
 
         Raise(bytes - _reservedBytes);
+        return default;
     }
 
     /// <summary>Counts the new size of all memories, before the guest can write to them.</summary>
@@ -90,9 +89,10 @@ internal sealed class InstanceMemory
         (_budget, _lease, _idleBytes) = (null, null, 0);
     }
 
-    private static async ValueTask<bool> WaitAsync(
+    private async ValueTask<bool> WaitAsync(
         GuestContext guest,
-        TaskCompletionSource admission
+        TaskCompletionSource admission,
+        long bytes
     )
     {
         // Other calls cannot free the spare instance of a context that is in use.
@@ -101,6 +101,15 @@ internal sealed class InstanceMemory
         await admission
             .Task.WaitAsync(guest.Call.Deadline.Remaining(time), time, guest.Cancellation)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return admission.Task.IsCompleted;
+        if (!admission.Task.IsCompleted)
+        {
+            throw guest.IsInterrupted(out var status, out var message)
+            && status == InvocationStatus.Cancelled
+                ? new GuestFaultException(status, message)
+                : HeldMemory.Refusal(_app);
+        }
+
+        Raise(bytes - _reservedBytes);
+        return true;
     }
 }

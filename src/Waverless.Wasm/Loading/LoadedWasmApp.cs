@@ -7,7 +7,7 @@ using Waverless.Permissions;
 using Waverless.Runtime;
 using Waverless.Wasm.Components;
 using Waverless.Wasm.Components.Api;
-using Waverless.Wasm.Components.Canonical;
+using Waverless.Wasm.Components.Async;
 using Waverless.Wasm.Engine;
 using Waverless.Wasm.Http;
 using Waverless.Wasm.Imports;
@@ -73,7 +73,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
         _binding = binding;
         _linked = Component is ApiComponent api
             ? api.Link(engine, module)
-            : PrelinkedModule.Link(engine, module, Component as PooledComponent);
+            : PrelinkedModule.Link(engine, module, Component);
         _reused =
         [
             .. version.Package.Manifest.Functions.Select(function =>
@@ -87,6 +87,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
         _memoryBytesMax = binding.Functions.Max(function => function.MemoryBytesMax);
         Traits = OwnedTraits with
         {
+            RunsSynchronously = Component is not AsyncComponent,
             Warnings = binding.Warnings,
             HasStackRoom = () => NativeStack.HasRoomFor(StackBytesMax + NativeStack.ReserveBytes),
             ReadsRequests = module.Shape.Imports.Any(import =>
@@ -193,6 +194,11 @@ internal sealed class LoadedWasmApp : ILoadedApp
             );
         }
 
+        if (Component is AsyncComponent)
+        {
+            return RunAsync(call, host, ct);
+        }
+
         try
         {
             // A dry run must have no effects. It gets a fresh instance, because later calls would see
@@ -232,6 +238,29 @@ internal sealed class LoadedWasmApp : ILoadedApp
         _linked.Dispose();
         _module.Dispose();
         _engine.Release();
+    }
+
+    private async ValueTask<InvocationResult> RunAsync(
+        Invocation call,
+        IInvocationHost host,
+        CancellationToken ct
+    )
+    {
+        var guest = _engine.Contexts.Rent();
+        try
+        {
+            guest.Begin(this, call, host, ct);
+            return await new SteppedInvocation(
+                guest,
+                _binding.Functions[call.FunctionIndex],
+                _engine.Ticker
+            ).RunAsync();
+        }
+        finally
+        {
+            _engine.Contexts.Return(guest);
+            _inFlight.Exit();
+        }
     }
 
     private InvocationResult Run(Invocation call, IInvocationHost host, CancellationToken ct)
@@ -316,7 +345,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
         NativeFailure failure = default;
         try
         {
-            Admit(guest, function.MemoryBytesMax);
+            HostWait.For(guest, AdmitAsync(guest, function.MemoryBytesMax));
             var isReady = Prepare(guest, ref instance, function, isNew, out failure);
             if (isReady && Component?.Run(guest, instance, out failure) is { } result)
             {
@@ -346,7 +375,8 @@ internal sealed class LoadedWasmApp : ILoadedApp
         return InvocationOutcome.Of(guest, instance, function, failure);
     }
 
-    private void Admit(GuestContext guest, long limit)
+    /// <summary>Counts an invocation. The task completes when the app has memory for its instance.</summary>
+    internal ValueTask<bool> AdmitAsync(GuestContext guest, long limit)
     {
         if (
             guest.Call.App?.Manifest.Confinement is { HasLoops: false }
@@ -365,13 +395,15 @@ internal sealed class LoadedWasmApp : ILoadedApp
         }
 
         var shape = _module.Shape;
-        guest.InstanceMemory.Enter(
-            guest,
-            shape,
-            shape.IsComponent
-                ? limit - shape.MemoryBytes
-                : GuestMemoryBudget.Of(shape.Heap, limit).HeapBytes
-        );
+        var hiddenBytes = shape.IsComponent
+            ? limit - shape.MemoryBytes
+            : GuestMemoryBudget.Of(shape.Heap, limit).HeapBytes;
+        if (Component is AsyncComponent component)
+        {
+            hiddenBytes += limit - component.ShareOf(shape, limit);
+        }
+
+        return guest.InstanceMemory.EnterAsync(guest, shape, hiddenBytes);
     }
 
     private bool Prepare(

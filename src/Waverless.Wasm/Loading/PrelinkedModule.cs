@@ -1,5 +1,5 @@
 using Microsoft.Win32.SafeHandles;
-using Waverless.Wasm.Components.Canonical;
+using Waverless.Wasm.Components;
 using Waverless.Wasm.Engine;
 using Waverless.Wasm.Host;
 using Waverless.Wasm.Modules;
@@ -35,7 +35,7 @@ internal sealed unsafe class PrelinkedModule : SafeHandleZeroOrMinusOneIsInvalid
     internal static PrelinkedModule Link(
         WasmEngine engine,
         CompiledModule module,
-        PooledComponent? component = null
+        LoadedComponent? component = null
     )
     {
         using var own =

@@ -19,7 +19,8 @@ public sealed class ComponentRejectionTests
     {
         var world = HostWorld.Interfaces;
         var functions = world
-            .Names.Select(name => world[name])
+            .Names.SelectMany(name => new[] { world[name], world.Find($"{name}@0.3") })
+            .OfType<WitInterface>()
             .SelectMany(wit =>
                 wit.Functions.Concat(
                     wit.Entries.Select(entry => new WitFunction(
@@ -41,14 +42,20 @@ public sealed class ComponentRejectionTests
     [InlineData("host@0.2.9", "host@0.20.0", "imports test:abi/host@0.20.0, which")]
     [InlineData("test:abi/host", "wasmcloud:bus/lattice", "built for wasmCloud")]
     [InlineData("test:abi/guest", "fermyon:spin/inbound-redis", "built for Spin")]
-    [InlineData("test:abi/guest@0.2.0", "wasi:http/handler@0.3.0", "WASI 0.3")]
     [InlineData("\"count\" u32", "\"count\" s32", "#bytes with other types")]
     [InlineData("(borrow $item)", "(borrow 1)", "#merge with other types")]
     [InlineData("$run (result (list u8))", "$run (result string)", "'run: func() -> list<u8>'")]
     [InlineData("(func $say (param i32 i32))", "(func $say (param i32))", "not valid WebAssembly")]
     [InlineData("(realloc $realloc)", "", "realloc")]
     [InlineData("\"memory\") 1)", "\"memory\") 257)", "limits: memory")]
-    [InlineData(Part, Part + "(type (stream u8))", "WASI 0.3")]
+    [InlineData(Part, Part + "(type (stream char))", "stream of chars")]
+    [InlineData(Part, Part + "(type error-context)", "'error-context'")]
+    [InlineData(Part, Part + "(canon thread.index (core func))", "threads ('thread.index')")]
+    [InlineData(
+        Part,
+        Part + "(func async (canon lift (core func $realloc) async))",
+        "'realloc' is stackful"
+    )]
     [InlineData(Part, Part + "(import \"m\" (core module))", "complete component")]
     [InlineData(Part, Part + "(component)", "complete component")]
     [InlineData(

@@ -8,9 +8,10 @@ using Waverless.Wasm.Native;
 namespace Waverless.Wasm.Components.Canonical;
 
 /// <summary>Reads and validates values in the canonical ABI.</summary>
-internal readonly ref struct Lifter(PooledInstance instance, GuestMemory memory)
+internal readonly ref struct Lifter(IValueScope scope, GuestMemory memory)
 {
     private readonly GuestMemory _memory = memory;
+    private readonly ValueArena _values = scope.Values;
 
     /// <summary>Throws unless a range is aligned and inside the memory.</summary>
     internal static void Check(GuestMemory memory, uint address, long bytes, int alignment)
@@ -40,7 +41,7 @@ internal readonly ref struct Lifter(PooledInstance instance, GuestMemory memory)
             case WitKind.String or WitKind.List:
                 return LoadList(type, (uint)flat[0].I32, (uint)flat[1].I32);
             case WitKind.Record or WitKind.Tuple:
-                var record = instance.Values.Allocate(type.Items.Length, out var fields);
+                var record = _values.Allocate(type.Items.Length, out var fields);
                 for (var index = 0; index < fields.Length; index++)
                 {
                     var field = type.Items[index]!;
@@ -69,7 +70,7 @@ internal readonly ref struct Lifter(PooledInstance instance, GuestMemory memory)
                 var range = BinaryPrimitives.ReadUInt64LittleEndian(bytes);
                 return LoadList(type, (uint)range, (uint)(range >> 32));
             case WitKind.Record or WitKind.Tuple:
-                var record = instance.Values.Allocate(type.Items.Length, out var fields);
+                var record = _values.Allocate(type.Items.Length, out var fields);
                 for (var index = 0; index < fields.Length; index++)
                 {
                     fields[index] = Load(type.Items[index]!, address + (uint)type.Offsets[index]);
@@ -91,20 +92,20 @@ internal readonly ref struct Lifter(PooledInstance instance, GuestMemory memory)
         }
     }
 
-    private WitValue LoadList(WitType type, uint address, uint count)
+    internal WitValue LoadList(WitType type, uint address, uint count)
     {
         if (type.IsBytes || type.Kind == WitKind.String)
         {
             Check(_memory, address, count, 1);
-            instance.Values.CountBytes(count);
+            _values.CountBytes(count);
             return type.IsBytes || Utf8.IsValid(_memory.Slice(address, count))
-                ? WitValue.Bytes(instance, address, (int)count)
+                ? _values.Bytes(scope, address, (int)count)
                 : throw new AbiException("a string is not valid UTF-8");
         }
 
         var element = type.Items[0]!;
-        Check(_memory, address, count * element.Size, element.Alignment);
-        var list = instance.Values.Allocate(count, out var items);
+        Check(_memory, address, (long)count * element.Size, element.Alignment);
+        var list = _values.Allocate(count, out var items);
         foreach (ref var item in items)
         {
             item = Load(element, address);
@@ -117,7 +118,7 @@ internal readonly ref struct Lifter(PooledInstance instance, GuestMemory memory)
     private WitValue Narrow(WitType type, uint bits) =>
         type.Kind switch
         {
-            WitKind.Own or WitKind.Borrow => instance.Handles.Lift(type, bits),
+            >= WitKind.Own => scope.LiftHandle(type, bits),
             WitKind.Char when !Rune.IsValid(bits) => throw new AbiException(
                 "a char is not valid Unicode"
             ),

@@ -8,7 +8,7 @@ namespace Waverless.Wasm.Components.Canonical;
 
 /// <summary>Writes values in the canonical ABI.</summary>
 /// <remarks>The guest's allocator can move the memory, so no span is kept across an allocation.</remarks>
-internal ref struct Lowerer(PooledInstance instance, GuestMemory memory, FusedExport? realloc)
+internal ref struct Lowerer(IValueScope scope, GuestMemory memory, FusedExport? realloc)
 {
     private GuestMemory _memory = memory;
 
@@ -74,11 +74,29 @@ internal ref struct Lowerer(PooledInstance instance, GuestMemory memory, FusedEx
         }
     }
 
-    internal uint Allocate(int bytes, int alignment)
+    /// <summary>Writes the parameters of a function, through a pointer if they need too many slots.</summary>
+    internal void LowerParameters(
+        WitType parameters,
+        scoped in WitValue tuple,
+        scoped Span<RawValue> slots
+    )
+    {
+        if (parameters.Flat.Length <= WitType.FlatMax)
+        {
+            Lower(parameters, tuple, slots);
+            return;
+        }
+
+        var address = Allocate(parameters.Size, parameters.Alignment);
+        Store(parameters, tuple, address);
+        slots[0].I64 = address;
+    }
+
+    private uint Allocate(int bytes, int alignment)
     {
         Span<RawValue> slots = [default, default, new() { I32 = alignment }, new() { I32 = bytes }];
-        instance.CallWithoutImports(realloc!, slots);
-        _memory = instance.Memory;
+        scope.CallWithoutImports(realloc!, slots);
+        _memory = scope.Memory;
         Lifter.Check(_memory, (uint)slots[0].I32, bytes, alignment);
         return (uint)slots[0].I32;
     }
@@ -121,9 +139,7 @@ internal ref struct Lowerer(PooledInstance instance, GuestMemory memory, FusedEx
     }
 
     private readonly ulong BitsOf(WitType type, scoped in WitValue value) =>
-        type.Kind == WitKind.Own
-            ? instance.Handles.Add(type.Resource!, value.Target!)
-            : type.BitsOf(value);
+        type.Kind >= WitKind.Own ? scope.LowerHandle(type, value.Target!) : type.BitsOf(value);
 
     private readonly void Write(uint address, int size, ulong bits)
     {

@@ -54,8 +54,7 @@ internal sealed unsafe class PooledComponent : LoadedComponent
         IsUnwrapped = true;
     }
 
-    /// <summary>Creates a linker that also has the imports of this component.</summary>
-    internal HostLinker CreateLinker(nint engine)
+    internal override HostLinker CreateLinker(nint engine)
     {
         var linker = HostLinker.Create(engine);
         foreach (var (import, target) in _imports)
@@ -159,13 +158,11 @@ internal sealed unsafe class PooledComponent : LoadedComponent
 
     private static bool HasParametersInMemory(WitFunction function, GuestSignature signature) =>
         signature.Parameters.HasPointers
-        || function.Signature.Parameters.Flat.Length > CanonicalFunction.FlatParameters;
+        || function.Signature.Parameters.Flat.Length > WitType.FlatMax;
 
     private static (string Parameters, string Result) Flatten(WitSignature signature) =>
         (
-            signature.Parameters.Flat is { Length: <= CanonicalFunction.FlatParameters } flat
-                ? flat
-                : "i",
+            signature.Parameters.Flat is { Length: <= WitType.FlatMax } flat ? flat : "i",
             signature.Result?.Flat ?? ""
         );
 

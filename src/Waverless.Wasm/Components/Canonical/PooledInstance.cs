@@ -4,7 +4,7 @@ using Waverless.Wasm.Native;
 
 namespace Waverless.Wasm.Components.Canonical;
 
-/// <summary>A function that the fused module exports.</summary>
+/// <summary>A function or memory that the fused module exports.</summary>
 /// <param name="Index">Number of the export, without gaps.</param>
 /// <param name="Name">Name of the export in UTF-8.</param>
 internal sealed record FusedExport(int Index, byte[] Name);
@@ -12,9 +12,6 @@ internal sealed record FusedExport(int Index, byte[] Name);
 /// <summary>A function with the canonical options of its <c>canon lift</c> or <c>canon lower</c>.</summary>
 internal sealed record CanonicalFunction(WitFunction Function, bool HasMemory, FusedExport? Realloc)
 {
-    /// <summary>Number of core parameters above which the canonical ABI passes a pointer.</summary>
-    internal const int FlatParameters = 16;
-
     internal FusedExport? Export { get; init; }
 
     internal FusedExport? PostReturn { get; init; }
@@ -23,7 +20,7 @@ internal sealed record CanonicalFunction(WitFunction Function, bool HasMemory, F
 }
 
 /// <summary>Makes the calls between the host and an instance of a fused module.</summary>
-internal sealed unsafe class PooledInstance : IGuestState, IByteSource, IComponentExport
+internal sealed unsafe class PooledInstance : IGuestState, IValueScope, IComponentExport
 {
     private GuestContext? _guest;
     private FunctionHandle[] _exports = new FunctionHandle[4];
@@ -35,11 +32,11 @@ internal sealed unsafe class PooledInstance : IGuestState, IByteSource, ICompone
     private RawValue? _unreleased;
     private NativeFailure _failure;
 
-    internal ValueArena Values { get; } = new();
+    public ValueArena Values { get; } = new();
 
     internal HandleTable Handles { get; private set; } = null!;
 
-    internal GuestMemory Memory => _guest!.Memory;
+    public GuestMemory Memory => _guest!.Memory;
 
     /// <summary>Returns the instance at the beginning of a host call.</summary>
     internal static PooledInstance Enter(GuestContext guest, nint context, nint caller)
@@ -58,6 +55,10 @@ internal sealed unsafe class PooledInstance : IGuestState, IByteSource, ICompone
 
     public ReadOnlySpan<byte> Slice(uint offset, int length) => Memory.Slice(offset, (uint)length);
 
+    public WitValue LiftHandle(WitType type, uint handle) => Handles.Lift(type, handle);
+
+    public uint LowerHandle(WitType type, object value) => Handles.Add(type.Resource!, value);
+
     internal void CallHost(CanonicalFunction import, Span<RawValue> slots)
     {
         var (parameters, result) = import.Function.Signature;
@@ -69,11 +70,7 @@ internal sealed unsafe class PooledInstance : IGuestState, IByteSource, ICompone
         }
 
         Values.Reset();
-        var arguments = new Lifter(this, memory).Lift(
-            parameters,
-            slots,
-            CanonicalFunction.FlatParameters
-        );
+        var arguments = new Lifter(this, memory).Lift(parameters, slots, WitType.FlatMax);
         Handles.EndLift();
         var value = import.Function.Call!(_guest!, arguments.Items);
         var lowerer = new Lowerer(this, memory, import.Realloc);
@@ -102,7 +99,7 @@ internal sealed unsafe class PooledInstance : IGuestState, IByteSource, ICompone
                 return false;
             }
 
-            Span<RawValue> slots = stackalloc RawValue[CanonicalFunction.FlatParameters];
+            Span<RawValue> slots = stackalloc RawValue[WitType.FlatMax];
             LowerArguments(entry, arguments, slots);
             if (!TryCall(entry.Export!, slots))
             {
@@ -146,8 +143,7 @@ internal sealed unsafe class PooledInstance : IGuestState, IByteSource, ICompone
         return isFinished;
     }
 
-    /// <exception cref="NativeWasmException">The function trapped.</exception>
-    internal void CallWithoutImports(FusedExport export, Span<RawValue> slots)
+    public void CallWithoutImports(FusedExport export, Span<RawValue> slots)
     {
         _areImportsBlocked = true;
         _areImportsBlocked = TryCall(export, slots)
@@ -174,16 +170,7 @@ internal sealed unsafe class PooledInstance : IGuestState, IByteSource, ICompone
         var parameters = entry.Function.Signature.Parameters;
         var tuple = Values.Allocate(arguments.Length, out var items);
         arguments.CopyTo(items);
-        var lowerer = new Lowerer(this, default, entry.Realloc);
-        if (parameters.Flat.Length <= slots.Length)
-        {
-            lowerer.Lower(parameters, tuple, slots);
-            return;
-        }
-
-        var address = lowerer.Allocate(parameters.Size, parameters.Alignment);
-        lowerer.Store(parameters, tuple, address);
-        slots[0].I64 = address;
+        new Lowerer(this, default, entry.Realloc).LowerParameters(parameters, tuple, slots);
     }
 
     private bool TryCall(FusedExport export, Span<RawValue> slots)

@@ -70,13 +70,35 @@ internal sealed class CodeRelocator(FusedPart part, FusedSections fused)
 
             if (index != value)
             {
-                FusedPart.Require(space != IndexKind.Memory, "it has several memories");
                 output.Bytes(code[copied..start]);
-                _ = kind == IndexKind.SignedType ? output.Signed(index) : output.Unsigned(index);
+                WriteIndex(kind, index, code[start..end], output);
                 copied = end;
             }
         }
 
         return copied;
+    }
+
+    private static void WriteIndex(
+        IndexKind kind,
+        uint index,
+        ReadOnlySpan<byte> former,
+        WasmWriter output
+    )
+    {
+        const uint HasMemoryIndex = 0x40;
+        if (kind == IndexKind.AlignedMemory)
+        {
+            output.Unsigned(new WasmReader(former).ReadU32() | HasMemoryIndex);
+        }
+
+        if (kind == IndexKind.SignedType)
+        {
+            output.Signed(index);
+        }
+        else
+        {
+            output.Unsigned(index);
+        }
     }
 }

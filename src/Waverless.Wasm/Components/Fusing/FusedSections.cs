@@ -37,7 +37,7 @@ internal sealed class FusedSections
     internal List<string> Signatures { get; } = [];
 
     /// <summary>Instructions that do what instantiation does from the first start function on.</summary>
-    internal WasmWriter Initializer { get; } = new();
+    internal WasmWriter Initializer { get; set; } = new();
 
     /// <summary>Functions that <c>ref.func</c> names. The module must declare them.</summary>
     internal SortedSet<uint> Referenced { get; } = [];

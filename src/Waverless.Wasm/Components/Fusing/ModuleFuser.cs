@@ -10,7 +10,7 @@ namespace Waverless.Wasm.Components.Fusing;
 
 /// <summary>A function that the fused module imports.</summary>
 /// <param name="Name">Name in the module <see cref="ModuleFuser.ImportModule"/>.</param>
-/// <param name="Source">A <see cref="LoweredFunction"/> or a <see cref="ResourceFunction"/>.</param>
+/// <param name="Source">The <c>canon</c> definition, such as a <see cref="LoweredFunction"/>.</param>
 /// <param name="Signature">Core signature, such as <c>ii:i</c>.</param>
 internal sealed record FusedImport(string Name, object Source, string Signature);
 
@@ -31,18 +31,23 @@ internal sealed class ModuleFuser : ICoreExports
     private readonly FusedSections _fused = new();
     private readonly Dictionary<CoreInstance, FusedPart> _parts = [];
     private readonly Dictionary<object, Entity> _imports = [];
-    private readonly Dictionary<uint, FusedExport> _exports = [];
+    private readonly Dictionary<(IndexKind, uint), FusedExport> _exports = [];
+    private readonly OrderedDictionary<IndexSpaces, WasmWriter> _initializers = [];
+    private readonly bool _isAsync;
 
     /// <param name="graph">The component.</param>
     /// <param name="isOutline">Omits code, data and names, which a cached module does not need.</param>
     /// <exception cref="NotFusableException">The component has another shape.</exception>
     internal ModuleFuser(ComponentGraph graph, bool isOutline)
     {
-        var instances = StubComponents.Remove(graph);
+        _isAsync = graph.IsAsync;
+        var instances = _isAsync ? graph.Instances : StubComponents.Remove(graph);
         var modules = instances.ConvertAll(instance => instance.Module);
         FusedPart.Require(
-            modules.Sum(module => module.Length) - modules.Distinct().Sum(module => module.Length)
-                <= RepeatedBytesAccepted,
+            _isAsync
+                || modules.Sum(module => module.Length)
+                    - modules.Distinct().Sum(module => module.Length)
+                    <= RepeatedBytesAccepted,
             "it has several instances of a large module"
         );
 
@@ -63,10 +68,20 @@ internal sealed class ModuleFuser : ICoreExports
                 instance,
                 (source, type) => _parts[instance][type.Space].Add(Resolve(source, type))
             );
+            if (_isAsync)
+            {
+                // Parts share no memory or table, so a start function defers only its own part's segments.
+                _initializers.TryAdd(instance.Scope, new());
+                _fused.Initializer = _initializers[instance.Scope];
+            }
+
             new PartCopier(_parts[instance], _fused, isOutline).Copy(number);
         }
 
-        FusedPart.Require(_fused.CountOf(IndexKind.Memory) <= 1, "it has several memories");
+        FusedPart.Require(
+            _isAsync || _fused.CountOf(IndexKind.Memory) <= 1,
+            "it has several memories"
+        );
         FusedPart.Require(
             _fused.CountOf(IndexKind.Table) <= WasmEngine.TablesMax,
             "it has many tables"
@@ -80,6 +95,8 @@ internal sealed class ModuleFuser : ICoreExports
 
     internal List<FusedImport> Imports { get; } = [];
 
+    internal int ExportCount => _exports.Count;
+
     public FusedExport? Export(CoreExport? function, string signature)
     {
         if (function is null)
@@ -91,18 +108,24 @@ internal sealed class ModuleFuser : ICoreExports
             function,
             new Entity(IndexKind.Function, 0, _fused.TypeOf(signature).Index)
         );
-        FusedPart.Require(entity.Index >= Imports.Count, "it exports an import");
-        if (!_exports.TryGetValue(entity.Index, out var export))
-        {
-            var name = _exports.Count.ToString(CultureInfo.InvariantCulture);
-            _fused.Export(name, entity);
-            _exports.Add(
-                entity.Index,
-                export = new FusedExport(_exports.Count, Encoding.UTF8.GetBytes(name))
-            );
-        }
+        FusedPart.Require(_isAsync || entity.Index >= Imports.Count, "it exports an import");
+        return Export(entity);
+    }
 
-        return export;
+    /// <summary>Exports a memory. Null if <paramref name="memory"/> is null.</summary>
+    internal FusedExport? ExportMemory(CoreExport? memory) =>
+        memory is null ? null : Export(Resolve(memory, new Entity(IndexKind.Memory, 0)));
+
+    /// <summary>Exports the start functions of each part of an asynchronous component, in order.</summary>
+    internal List<(IndexSpaces Scope, FusedExport Start)> ExportInitializers()
+    {
+        _fused.Initializer = new();
+        return
+        [
+            .. _initializers
+                .Where(part => !part.Value.Span.IsEmpty)
+                .Select(part => (part.Key, Export(AddFunction(part.Value)))),
+        ];
     }
 
     public bool IsMemory(CoreExport? item) =>
@@ -117,15 +140,30 @@ internal sealed class ModuleFuser : ICoreExports
 
         if (!_fused.Initializer.Span.IsEmpty)
         {
-            _fused.Add(SectionId.Function).Unsigned(_fused.TypeOf(":").Index);
-            _fused.Add(SectionId.Code).Sized([0, .. _fused.Initializer.Span, (byte)Opcode.End]);
-            _fused.Export(
-                ModuleInspector.InitializeExport,
-                new Entity(IndexKind.Function, _fused.NextIndex(IndexKind.Function))
-            );
+            _fused.Export(ModuleInspector.InitializeExport, AddFunction(_fused.Initializer));
         }
 
         return _fused.Finish();
+    }
+
+    private FusedExport Export(Entity entity)
+    {
+        if (!_exports.TryGetValue((entity.Space, entity.Index), out var export))
+        {
+            var name = _exports.Count.ToString(CultureInfo.InvariantCulture);
+            _fused.Export(name, entity);
+            export = new FusedExport(_exports.Count, Encoding.UTF8.GetBytes(name));
+            _exports.Add((entity.Space, entity.Index), export);
+        }
+
+        return export;
+    }
+
+    private Entity AddFunction(WasmWriter code)
+    {
+        _fused.Add(SectionId.Function).Unsigned(_fused.TypeOf(":").Index);
+        _fused.Add(SectionId.Code).Sized([0, .. code.Span, (byte)Opcode.End]);
+        return new Entity(IndexKind.Function, _fused.NextIndex(IndexKind.Function));
     }
 
     private Entity ReadType(ref WasmReader reader)
@@ -160,7 +198,10 @@ internal sealed class ModuleFuser : ICoreExports
 
     private void AddImport(object? source, Entity type)
     {
-        if (source is not (LoweredFunction or ResourceFunction) || _imports.ContainsKey(source))
+        if (
+            source is not (LoweredFunction or ResourceFunction or BuiltInFunction)
+            || _imports.ContainsKey(source)
+        )
         {
             return;
         }

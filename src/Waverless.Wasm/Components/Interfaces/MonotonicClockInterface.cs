@@ -1,3 +1,4 @@
+using Waverless.Wasm.Components.Async;
 using Waverless.Wasm.Components.Interfaces.Io;
 using Waverless.Wasm.Components.Model;
 using Waverless.Wasm.Instances;
@@ -33,10 +34,32 @@ internal static class MonotonicClockInterface
         );
     }
 
+    internal static void DeclareAsync(WitInterface wit)
+    {
+        wit.Function("now", "() -> u64", (guest, _) => Now(guest));
+        wit.Function("get-resolution", "() -> u64", (_, _) => TimeSpan.NanosecondsPerTick);
+        wit.AsyncFunction(
+            "wait-until",
+            "async (u64)",
+            (_, arguments, ct) => WaitAsync(arguments[0].U64, ct)
+        );
+        wit.AsyncFunction(
+            "wait-for",
+            "async (u64)",
+            (guest, arguments, ct) => WaitAsync(InstantAfter(guest, arguments[0].U64), ct)
+        );
+
+        static async HostTask<WitValue> WaitAsync(ulong instant, CancellationToken ct) =>
+            await EventLoop.Current.Timers.WaitAsync(instant, ct);
+    }
+
     /// <summary>Returns the time in nanoseconds.</summary>
     internal static ulong Now(GuestContext guest) =>
         WasiClock.Now(guest, WasiClock.Monotonic)!.Value;
 
     private static WitValue After(GuestContext guest, ulong duration) =>
-        Pollable.At(ulong.CreateSaturating((UInt128)Now(guest) + duration));
+        Pollable.At(InstantAfter(guest, duration));
+
+    private static ulong InstantAfter(GuestContext guest, ulong duration) =>
+        ulong.CreateSaturating((UInt128)Now(guest) + duration);
 }

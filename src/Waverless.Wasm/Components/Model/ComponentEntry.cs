@@ -1,6 +1,8 @@
+using System.Diagnostics;
 using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Runtime;
+using Waverless.Wasm.Components.Async;
 using Waverless.Wasm.Instances;
 
 namespace Waverless.Wasm.Components.Model;
@@ -23,6 +25,9 @@ internal abstract class ComponentEntry(string function, string signature)
 
     internal string Signature => signature;
 
+    public override string ToString() =>
+        $"{function}: {signature.Insert(signature.IndexOf('(', StringComparison.Ordinal), "func")}";
+
     /// <summary>
     /// Returns how well the entry suits a trigger, or 0 if the entry cannot serve the trigger. The highest
     /// of a component's entries runs: 1 is a last resort, 2 is general, and 3 is made for the trigger.
@@ -40,4 +45,15 @@ internal abstract class ComponentEntry(string function, string signature)
     /// <summary>Runs an invocation. An exception fails the invocation, as in a host call.</summary>
     /// <returns>Null after a failed call, to report the trap or exit code as for a module.</returns>
     internal abstract InvocationResult? Run(GuestContext guest, IComponentExport export);
+}
+
+/// <summary>Runs invocations through an <c>async</c> function, without a thread while it waits.</summary>
+internal abstract class AsyncEntry(string function, string signature)
+    : ComponentEntry(function, signature)
+{
+    /// <summary>Runs an invocation, which ends with the result even if the guest has tasks left.</summary>
+    internal abstract HostTask<InvocationResult> RunAsync(GuestContext guest, AsyncExport export);
+
+    internal sealed override InvocationResult? Run(GuestContext guest, IComponentExport export) =>
+        throw new UnreachableException();
 }

@@ -1,3 +1,4 @@
+using Waverless.Wasm.Components.Async;
 using Waverless.Wasm.Instances;
 
 namespace Waverless.Wasm.Components.Model;
@@ -12,10 +13,23 @@ internal delegate WitValue WitMethod<in T>(
     ReadOnlySpan<WitValue> arguments
 );
 
+/// <summary>Starts an <c>async</c> function. The arguments are valid only until the first wait.</summary>
+/// <param name="guest">The invocation.</param>
+/// <param name="arguments">The arguments.</param>
+/// <param name="ct">Cancelled when the guest cancels the call, or the invocation ends.</param>
+internal delegate HostTask<WitValue> WitAsyncCall(
+    GuestContext guest,
+    ReadOnlySpan<WitValue> arguments,
+    CancellationToken ct
+);
+
 /// <summary>The type of a function.</summary>
 /// <param name="Parameters">The parameters, as a tuple.</param>
 /// <param name="Result">Null if the function returns nothing.</param>
-internal sealed record WitSignature(WitType Parameters, WitType? Result);
+internal sealed record WitSignature(WitType Parameters, WitType? Result)
+{
+    internal bool IsAsync { get; init; }
+}
 
 /// <summary>A function of an interface. Its signature is parsed when a component uses the function.</summary>
 internal sealed class WitFunction(WitInterface owner, string name, string text, WitCall? call)
@@ -29,8 +43,11 @@ internal sealed class WitFunction(WitInterface owner, string name, string text, 
 
     internal WitSignature Signature => _signature ??= new WitParser(owner, text).ReadSignature();
 
-    /// <summary>Null if the guest implements the function.</summary>
+    /// <summary>Null if the guest implements the function, or if <see cref="AsyncCall"/> does.</summary>
     internal WitCall? Call => call;
+
+    /// <summary>Null unless the function can return after the guest has continued.</summary>
+    internal WitAsyncCall? AsyncCall { get; init; }
 
     public override string ToString() => $"{owner.Name}#{name}";
 }

@@ -23,6 +23,7 @@ internal sealed class WitInterface(WitWorld world, string name)
     internal Func<AppTraits, AppTraits>? AddTraits { get; set; }
 
     /// <summary>Takes types from another interface, as <c>error</c> or <c>error as io-error</c>.</summary>
+    /// <remarks>A source without a version is the first version in the world.</remarks>
     internal void Use(string source, params ReadOnlySpan<string> types)
     {
         foreach (var type in types)
@@ -60,6 +61,11 @@ internal sealed class WitInterface(WitWorld world, string name)
     /// </remarks>
     internal void Function(string function, string signature, WitCall call) =>
         Functions.Add(new WitFunction(this, function, signature, call));
+
+    /// <summary>Declares a host function that waits, with a signature such as <c>async (u64)</c>.</summary>
+    /// <remarks>An <c>async</c> function that never waits can use <see cref="Function"/>.</remarks>
+    internal void AsyncFunction(string function, string signature, WitAsyncCall call) =>
+        Functions.Add(new WitFunction(this, function, signature, call: null) { AsyncCall = call });
 
     /// <summary>Declares a function that guests export and the node calls.</summary>
     internal void Export(ComponentEntry entry) => Entries.Add(entry);

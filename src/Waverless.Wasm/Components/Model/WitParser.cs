@@ -10,8 +10,10 @@ internal sealed class WitParser(WitInterface scope, string text)
 
     internal WitSignature ReadSignature()
     {
+        var isAsync = Accept("async");
         var parameters = new WitType(WitKind.Tuple, [], ReadList("(", ")", ReadParameter));
-        return Finish(new WitSignature(parameters, Accept("->") ? ReadType() : null));
+        var result = Accept("->") ? ReadType() : null;
+        return Finish(new WitSignature(parameters, result) { IsAsync = isAsync });
     }
 
     internal WitType ReadWholeType() => Finish(ReadType());
@@ -32,6 +34,8 @@ internal sealed class WitParser(WitInterface scope, string text)
         ReadName() switch
         {
             "list" => new(WitKind.List, [], ReadArguments()),
+            "stream" => new(WitKind.Stream, [], ReadArguments()),
+            "future" => new(WitKind.Future, [], ReadArguments()),
             "tuple" => new(WitKind.Tuple, [], ReadArguments()),
             "option" => new(WitKind.Option, [], [null, .. ReadArguments()]),
             "result" when !IsNext("<") => new(WitKind.Result, [], [null, null]),

@@ -44,9 +44,16 @@ internal sealed class WitResource<T>(
     {
         owner.Function(
             $"[method]{Name}.{name}",
-            $"(self: borrow<{Name}>{(signature[1] == ')' ? "" : ", ")}{signature[1..]}",
+            WithSelf(signature),
             (guest, arguments) => call(guest, arguments[0].As<T>(), arguments[1..])
         );
+        return this;
+    }
+
+    /// <summary>Declares a method that waits. Only the call's arguments include <c>self</c>.</summary>
+    internal WitResource<T> AsyncMethod(string name, string signature, WitAsyncCall call)
+    {
+        owner.AsyncFunction($"[method]{Name}.{name}", WithSelf(signature), call);
         return this;
     }
 
@@ -58,4 +65,13 @@ internal sealed class WitResource<T>(
 
     internal override void OnDrop(GuestContext guest, object value) =>
         onDrop?.Invoke(guest, (T)value);
+
+    private string WithSelf(string signature)
+    {
+        var start = signature.IndexOf('(', StringComparison.Ordinal) + 1;
+        return signature.Insert(
+            start,
+            $"self: borrow<{Name}>{(signature[start] == ')' ? "" : ", ")}"
+        );
+    }
 }

@@ -28,11 +28,16 @@ internal enum WitKind : byte
     Flags,
     Own,
     Borrow,
+    Stream,
+    Future,
 }
 
 /// <summary>A value type of the component model, with its layout in the canonical ABI. Immutable.</summary>
 internal sealed class WitType
 {
+    /// <summary>Number of core values above which the canonical ABI passes a pointer.</summary>
+    internal const int FlatMax = 16;
+
     private static readonly WitType[] Primitives =
     [
         .. Enumerable
@@ -52,7 +57,7 @@ internal sealed class WitType
                 Offsets[index] = Align(Size, field.Alignment);
                 Size = Offsets[index] + field.Size;
                 Alignment = Math.Max(Alignment, field.Alignment);
-                Flat += field.Flat;
+                Flat = Flat.Length > FlatMax ? Flat : Flat + field.Flat;
             }
         }
         else if (kind is >= WitKind.Variant and <= WitKind.Result)
@@ -89,7 +94,7 @@ internal sealed class WitType
         }
 
         Size = Align(Size, Alignment);
-        IsBytes = kind == WitKind.List && items[0]!.Kind == WitKind.U8;
+        IsBytes = kind is WitKind.List or WitKind.Stream && items[0]?.Kind == WitKind.U8;
     }
 
     internal WitKind Kind { get; }
@@ -114,6 +119,7 @@ internal sealed class WitType
     internal int[] Offsets { get; }
 
     /// <summary>Core types when passed as parameters: i for i32, I for i64, f for f32, F for f64.</summary>
+    /// <remarks>Incomplete if there are more than <see cref="FlatMax"/>.</remarks>
     internal string Flat { get; } = "";
 
     internal static WitType Primitive(WitKind kind) => Primitives[(int)kind];

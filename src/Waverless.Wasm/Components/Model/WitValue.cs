@@ -156,6 +156,22 @@ internal readonly struct WitValue
 
     internal static WitValue Error(WitValue error = default) => Variant(1, error);
 
+    /// <summary>Disposes the resources, streams and futures of a value that no guest will receive.</summary>
+    internal void Release()
+    {
+        if (_target is WitValue[])
+        {
+            foreach (var item in Items)
+            {
+                item.Release();
+            }
+        }
+        else if (_target is IDisposable owned and not MemoryManager<byte>)
+        {
+            owned.Dispose();
+        }
+    }
+
     /// <summary>Returns the object of an owned or borrowed handle.</summary>
     internal T As<T>()
         where T : class => (T)_target!;

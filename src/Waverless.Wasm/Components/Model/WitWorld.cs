@@ -3,15 +3,13 @@ namespace Waverless.Wasm.Components.Model;
 /// <summary>A set of interfaces, each declared when a component first uses it.</summary>
 internal sealed class WitWorld
 {
-    private readonly Dictionary<
-        string,
-        (string Version, Lazy<WitInterface> Interface)
-    > _interfaces = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, List<Versioned>> _interfaces = new(StringComparer.Ordinal);
 
     /// <summary>Names of the interfaces, without versions.</summary>
     internal IEnumerable<string> Names => _interfaces.Keys;
 
-    internal WitInterface this[string name] => _interfaces[name].Interface.Value;
+    /// <summary>Returns an interface. A name without a version means the first one added.</summary>
+    internal WitInterface this[string name] => Find(name) ?? throw new KeyNotFoundException(name);
 
     /// <summary>Adds an interface.</summary>
     /// <param name="name">
@@ -22,7 +20,8 @@ internal sealed class WitWorld
     internal void Add(string name, Action<WitInterface> declare)
     {
         var parts = name.Split('@');
-        _interfaces.Add(parts[0], (parts[1], new(Declare)));
+        _interfaces.TryAdd(parts[0], []);
+        _interfaces[parts[0]].Add(new(parts[1], new(Declare)));
 
         WitInterface Declare()
         {
@@ -36,13 +35,14 @@ internal sealed class WitWorld
     internal WitInterface? Find(string name)
     {
         var parts = name.Split('@');
-        return
-            _interfaces.TryGetValue(parts[0], out var found)
-            && (
+        var found = _interfaces
+            .GetValueOrDefault(parts[0])
+            ?.Find(one =>
                 parts.Length == 1
-                || $"{parts[1]}.".StartsWith($"{found.Version}.", StringComparison.Ordinal)
-            )
-            ? found.Interface.Value
-            : null;
+                || $"{parts[1]}.".StartsWith($"{one.Version}.", StringComparison.Ordinal)
+            );
+        return found?.Interface.Value;
     }
+
+    private sealed record Versioned(string Version, Lazy<WitInterface> Interface);
 }

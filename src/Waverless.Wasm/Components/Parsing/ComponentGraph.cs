@@ -14,6 +14,15 @@ internal sealed class ComponentGraph
 
     /// <summary>The functions through which one part of the component calls another.</summary>
     internal List<CoreExport> Callees { get; } = [];
+
+    /// <summary>Whether the component needs the asynchronous ABI, which Wasmtime's C API lacks.</summary>
+    internal bool IsAsync { get; set; }
+
+    /// <summary>The parts whose <c>async</c> functions another part calls.</summary>
+    internal HashSet<IndexSpaces> Awaited { get; } = [];
+
+    /// <summary>The parts that can wait for another part without returning to the host.</summary>
+    internal HashSet<IndexSpaces> Blocking { get; } = [];
 }
 
 /// <summary>The exports of an instance or instance type, or the arguments of an instantiation.</summary>
@@ -31,6 +40,11 @@ internal sealed class GuestResource
 {
     /// <summary>The host's type. Null if the component defines the resource.</summary>
     internal WitResource? Host { get; private set; }
+
+    /// <summary>The part that defines the resource. Null if the component imports the resource.</summary>
+    internal IndexSpaces? Scope { get; init; }
+
+    internal CoreExport? Destructor { get; init; }
 
     /// <summary>Finds the host's type in the first interface that names the resource.</summary>
     internal void Bind(WitInterface? host, string name) =>
@@ -58,7 +72,15 @@ internal readonly record struct CanonicalOptions(
     CoreExport? Memory,
     CoreExport? Realloc,
     CoreExport? PostReturn
-);
+)
+{
+    /// <summary>The part that contains the definition. Null in a module.</summary>
+    internal IndexSpaces? Scope { get; init; }
+
+    internal bool IsAsync { get; init; }
+
+    internal CoreExport? Callback { get; init; }
+}
 
 internal sealed record LiftedFunction(
     CoreExport Core,
@@ -70,7 +92,11 @@ internal sealed record LiftedFunction(
 internal sealed record LoweredFunction(object Target, CanonicalOptions Options);
 
 /// <summary>The core function <c>resource.drop</c>, <c>resource.new</c> or <c>resource.rep</c>.</summary>
-internal sealed record ResourceFunction(GuestResource Resource, ResourceOperation Operation);
+internal sealed record ResourceFunction(GuestResource Resource, ResourceOperation Operation)
+{
+    /// <inheritdoc cref="CanonicalOptions.Scope"/>
+    internal IndexSpaces? Scope { get; init; }
+}
 
 internal enum ResourceOperation
 {

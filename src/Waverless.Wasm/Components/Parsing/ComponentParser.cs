@@ -51,14 +51,14 @@ internal sealed class ComponentParser
     internal List<(string, ItemSet)>? Worlds { get; private init; }
 
     /// <exception cref="InvalidDataException">The component is malformed.</exception>
-    /// <exception cref="NotSupportedException">The component exceeds a limit, or WASI 0.2.</exception>
+    /// <exception cref="NotSupportedException">The component exceeds a limit, or WASI 0.3.</exception>
     internal static ComponentGraph Parse(ReadOnlyMemory<byte> component)
     {
         var parser = new ComponentParser();
         parser._graph.Exports = parser.Instantiate(
             new Definition(Sort.Component, component, null),
             null,
-            0
+            null
         );
         return parser._defined.IsSubsetOf(parser._instantiated) ? parser._graph : throw OpenParts();
     }
@@ -92,7 +92,7 @@ internal sealed class ComponentParser
                 );
             }
 
-            parser.Instantiate(new Definition(Sort.Component, bytes, null), null, 0);
+            parser.Instantiate(new Definition(Sort.Component, bytes, null), null, null);
         }
 
         return parser.Worlds;
@@ -119,14 +119,6 @@ internal sealed class ComponentParser
 
     internal static InvalidDataException Unknown(string what, int code) =>
         new($"unknown {what} 0x{code:x2}");
-
-    internal static NotSupportedException Async() =>
-        new(
-            "it uses WASI 0.3 (async functions, streams or futures), but the node runs WASI 0.2. Build it "
-                + "for wasm32-wasip2 and a 0.2 world, or pass --sync to componentize-qjs. For Spin, use "
-                + "'spin new -t http-rust-p2', or the templates of Spin 3: 'spin templates install --upgrade "
-                + "--git https://github.com/spinframework/spin --branch v3.6.3'."
-        );
 
     internal static NotSupportedException OpenParts() =>
         new(
@@ -163,9 +155,7 @@ internal sealed class ComponentParser
             items,
             name,
             item is ItemSet or InstanceType
-                ? throw new NotSupportedException(
-                    "it nests interfaces, which WASI 0.2 does not allow."
-                )
+                ? throw new NotSupportedException("it nests interfaces, which WASI does not allow.")
                 : item
         );
 
@@ -187,13 +177,14 @@ internal sealed class ComponentParser
         return parts;
     }
 
-    private void Count(long count) => Limit(_definitions += count, DefinitionsMax, "definitions");
+    internal void Count(long count) => Limit(_definitions += count, DefinitionsMax, "definitions");
 
     private void CountBytes(int count) =>
         Limit(_bytes += count, WasmBinary.BytesMax, "bytes when its instances are expanded");
 
-    private ItemSet Instantiate(Definition component, ItemSet? arguments, int depth)
+    private ItemSet Instantiate(Definition component, ItemSet? arguments, Frame? parent)
     {
+        var depth = parent?.Depth + 1 ?? 0;
         Limit(depth, DepthMax, "levels of nesting");
         Limit(_instances++, InstancesMax, "instances of components");
         _instantiated.Add(component.Bytes);
@@ -203,7 +194,8 @@ internal sealed class ComponentParser
             throw new InvalidDataException("its binary format is not version 13");
         }
 
-        var frame = new Frame(new IndexSpaces(component.Outer), arguments, [], depth);
+        var spaces = new IndexSpaces(component.Outer) { Parent = parent?.Scope };
+        var frame = new Frame(spaces, arguments, [], depth);
         while (!reader.IsAtEnd)
         {
             Count(1);
@@ -229,7 +221,13 @@ internal sealed class ComponentParser
     {
         if (id is not (2 or (>= 5 and <= 8) or 10 or 11))
         {
-            throw id == 3 ? OpenParts() : Unknown("section", id);
+            // Only the built-ins for threads refer to the type of a core function.
+            throw (id, bytes is [_, 0x60, ..]) switch
+            {
+                (3, true) => CanonicalParser.Threads("thread.new-indirect"),
+                (3, false) => OpenParts(),
+                _ => Unknown("section", id),
+            };
         }
 
         CountBytes(bytes.Length);
@@ -252,7 +250,7 @@ internal sealed class ComponentParser
                     frame.Scope.Add(Sort.Type, types.ReadDefinition(ref reader));
                     break;
                 case 8:
-                    ReadCanonical(ref reader, frame.Scope);
+                    new CanonicalParser(this, _graph, frame.Scope).Read(ref reader);
                     break;
                 case 10:
                     ReadImport(ref reader, frame, types);
@@ -319,7 +317,7 @@ internal sealed class ComponentParser
             }
         }
 
-        return component is null ? items : Instantiate(component, items, frame.Depth + 1);
+        return component is null ? items : Instantiate(component, items, frame);
     }
 
     private void ReadImport(ref WasmReader reader, Frame frame, TypeParser types)
@@ -352,78 +350,6 @@ internal sealed class ComponentParser
 
         frame.Scope.Add(sort, item);
         Add(frame.Exports, name, item);
-    }
-
-    private void ReadCanonical(ref WasmReader reader, IndexSpaces scope)
-    {
-        var code = reader.ReadByte();
-        if (code > 1)
-        {
-            var resource =
-                code <= 4 ? scope.Get<GuestResource>(Sort.Type, reader.ReadU32()) : throw Async();
-            scope.Add(Sort.CoreFunction, new ResourceFunction(resource, (ResourceOperation)code));
-            return;
-        }
-
-        Expect(ref reader, 0, "canonical function");
-        var target =
-            code == 0
-                ? scope.ReadCore(Sort.CoreFunction, ref reader)
-                : scope.Read(Sort.Function, ref reader);
-        var options = ReadOptions(ref reader, scope);
-        if (code == 0)
-        {
-            var signature = scope.Get<GuestSignature>(Sort.Type, reader.ReadU32());
-            CountUse(signature);
-            scope.Add(Sort.Function, new LiftedFunction((CoreExport)target, options, signature));
-            return;
-        }
-
-        CountUse(target);
-        if (target is ImportedFunction imported)
-        {
-            imported.IsUsed = true;
-        }
-        else if (target is LiftedFunction lifted)
-        {
-            AddAdapter(lifted, options);
-        }
-
-        scope.Add(Sort.CoreFunction, new LoweredFunction(target, options));
-    }
-
-    /// <summary>Wasmtime panics if its adapters are too large, or copy overlapping strings.</summary>
-    private void AddAdapter(LiftedFunction callee, CanonicalOptions caller)
-    {
-        _graph.Callees.Add(callee.Core);
-        Limit(_graph.Callees.Count, AdaptersMax, "calls between its parts");
-        Count(callee.Signature.Parts);
-        if (caller.Memory?.Instance.Scope == callee.Core.Instance.Scope)
-        {
-            throw new NotSupportedException(
-                "it passes values to itself, which WASI 0.2 does not allow."
-            );
-        }
-    }
-
-    private CanonicalOptions ReadOptions(ref WasmReader reader, IndexSpaces scope)
-    {
-        var options = new CanonicalOptions { IsUtf8 = true };
-        for (var count = ReadCount(ref reader); count > 0; count--)
-        {
-            options = reader.ReadByte() switch
-            {
-                0 => options,
-                1 or 2 => options with { IsUtf8 = false },
-                3 => options with { Memory = scope.ReadCore(Sort.CoreMemory, ref reader) },
-                4 => options with { Realloc = scope.ReadCore(Sort.CoreFunction, ref reader) },
-                5 => options with { PostReturn = scope.ReadCore(Sort.CoreFunction, ref reader) },
-                6 or 7 => throw Async(),
-                var code => throw Unknown("canonical option", code),
-            };
-        }
-
-        return options;
     }
 
     /// <summary>A component during its instantiation. The outermost has no arguments.</summary>

@@ -26,18 +26,35 @@ internal sealed class GuestType
         (_kind, _names, _items, _resource) = (kind, names, items, resource);
         Parts = 1 + names.Sum(PartsOf);
         HasPointers = kind is WitKind.String or WitKind.List;
+        HasBorrows = kind == WitKind.Borrow;
+        IsAsync = kind is WitKind.Stream or WitKind.Future;
         foreach (var item in items.OfType<GuestType>())
         {
             Parts += item.Parts;
             _depth = Math.Max(_depth, item._depth + 1);
-            HasPointers |= item.HasPointers;
+            HasPointers |= item.HasPointers && kind is not (WitKind.Stream or WitKind.Future);
+            HasBorrows |= item.HasBorrows;
+            IsAsync |= item.IsAsync;
         }
 
         ComponentParser.Limit(Parts, PartsMax, "parts in one type");
         ComponentParser.Limit(_depth, ComponentParser.DepthMax, "levels of nesting");
     }
 
+    internal WitKind Kind => _kind;
+
+    internal string[] Names => _names;
+
+    internal GuestType?[] Items => _items;
+
+    internal GuestResource? Resource => _resource;
+
     internal long Parts { get; }
+
+    internal bool HasBorrows { get; }
+
+    /// <summary>Whether the type contains a stream or a future.</summary>
+    internal bool IsAsync { get; }
 
     /// <summary>Whether the type contains a string or a list.</summary>
     internal bool HasPointers { get; }
@@ -59,6 +76,13 @@ internal sealed record GuestSignature(GuestType Parameters, GuestType? Result)
 {
     internal long Parts => Parameters.Parts + (Result?.Parts ?? 0);
 
+    /// <summary>Whether the function is declared <c>async</c>, which lets it wait.</summary>
+    internal bool IsAsync { get; init; }
+
+    internal bool NeedsAsyncAbi => IsAsync || Parameters.IsAsync || Result?.IsAsync == true;
+
     internal bool Matches(WitSignature host) =>
-        GuestType.Matches(Parameters, host.Parameters) && GuestType.Matches(Result, host.Result);
+        IsAsync == host.IsAsync
+        && GuestType.Matches(Parameters, host.Parameters)
+        && GuestType.Matches(Result, host.Result);
 }

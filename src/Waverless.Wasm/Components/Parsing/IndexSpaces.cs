@@ -21,6 +21,9 @@ internal sealed class IndexSpaces(IndexSpaces? outer)
 {
     private readonly List<object>?[] _spaces = new List<object>?[(int)Sort.Instance + 1];
 
+    /// <summary>The instance that has instantiated this one. Null for the outermost and for types.</summary>
+    internal IndexSpaces? Parent { get; init; }
+
     private IndexSpaces? Outer => outer;
 
     internal static Sort ReadSort(ref WasmReader reader) =>
@@ -38,13 +41,17 @@ internal sealed class IndexSpaces(IndexSpaces? outer)
             var code => throw ComponentParser.Unknown("core sort", (int)code),
         };
 
+    /// <summary>Returns whether an instance is this one, or is nested in this one.</summary>
+    internal bool Contains(IndexSpaces? inner) =>
+        inner is not null && (inner == this || Contains(inner.Parent));
+
     /// <remarks>Items in the wrong space could form chains that are too long for recursion.</remarks>
     internal void Add(Sort sort, object item)
     {
         var fits = item switch
         {
             CoreExport => sort <= Sort.CoreTag,
-            LoweredFunction or ResourceFunction => sort == Sort.CoreFunction,
+            LoweredFunction or ResourceFunction or BuiltInFunction => sort == Sort.CoreFunction,
             ImportedFunction or LiftedFunction => sort == Sort.Function,
             CoreInstance => sort == Sort.CoreInstance,
             ItemSet => sort is Sort.CoreInstance or Sort.Instance,

@@ -28,6 +28,7 @@ internal readonly struct TypeParser(ComponentParser parser, IndexSpaces scope, i
         {
             0x3f => ReadResource(ref reader),
             0x40 => ReadSignature(ref reader),
+            0x43 => ReadSignature(ref reader) with { IsAsync = true },
             0x41 => new TypeParser(parser, new IndexSpaces(scope), depth + 1).ReadInstanceType(
                 ref reader,
                 parser.Worlds ?? throw ComponentParser.OpenParts()
@@ -35,6 +36,8 @@ internal readonly struct TypeParser(ComponentParser parser, IndexSpaces scope, i
             0x42 => new TypeParser(parser, new IndexSpaces(scope), depth + 1).ReadInstanceType(
                 ref reader
             ),
+            0x65 => ReadChannel(WitKind.Future, ref reader),
+            0x66 => ReadChannel(WitKind.Stream, ref reader),
             0x68 => ReadHandle(WitKind.Borrow, ref reader),
             0x69 => ReadHandle(WitKind.Own, ref reader),
             0x6a => new GuestType(
@@ -71,13 +74,25 @@ internal readonly struct TypeParser(ComponentParser parser, IndexSpaces scope, i
         return item;
     }
 
+    /// <summary>Reads the result of a function. Null if there is none.</summary>
+    internal GuestType? ReadResult(ref WasmReader reader)
+    {
+        if (!ReadPresence(ref reader))
+        {
+            return ReadValue(ref reader);
+        }
+
+        ComponentParser.Expect(ref reader, 0, "number of results");
+        return null;
+    }
+
     private static GuestType Primitive(int code) =>
         code switch
         {
             >= LastPrimitive and <= FirstPrimitive => new((WitKind)(FirstPrimitive - code), [], []),
-            0x3e or 0x43 or 0x64 or 0x65 or 0x66 => throw ComponentParser.Async(),
+            0x64 => throw CanonicalParser.ErrorContexts(),
             0x63 or 0x67 => throw new NotSupportedException(
-                "it uses maps or lists of a fixed length, which WASI 0.2 lacks. Use list<T> instead."
+                "it uses maps or lists of a fixed length, which WASI 0.3.0 lacks. Use list<T> instead."
             ),
             _ => throw ComponentParser.Unknown("type", code),
         };
@@ -101,12 +116,26 @@ internal readonly struct TypeParser(ComponentParser parser, IndexSpaces scope, i
     private GuestResource ReadResource(ref WasmReader reader)
     {
         ComponentParser.Expect(ref reader, 0x7f, "resource representation");
-        if (ReadPresence(ref reader))
+        var destructor = ReadPresence(ref reader)
+            ? scope.ReadCore(Sort.CoreFunction, ref reader)
+            : null;
+        return new GuestResource { Scope = scope, Destructor = destructor };
+    }
+
+    private GuestType ReadChannel(WitKind kind, ref WasmReader reader)
+    {
+        var element = ReadOptional(ref reader);
+        if (
+            element is { HasBorrows: true }
+            || (kind, element?.Kind) is (WitKind.Stream, WitKind.Char)
+        )
         {
-            scope.ReadCore(Sort.CoreFunction, ref reader);
+            throw new InvalidDataException(
+                "it has a stream of chars, or a stream or future of borrows"
+            );
         }
 
-        return new GuestResource();
+        return new GuestType(kind, [], [element]);
     }
 
     private GuestSignature ReadSignature(ref WasmReader reader)
@@ -119,12 +148,7 @@ internal readonly struct TypeParser(ComponentParser parser, IndexSpaces scope, i
             parameters[index] = ReadValue(ref reader);
         }
 
-        var result = ReadPresence(ref reader) ? null : ReadValue(ref reader);
-        if (result is null)
-        {
-            ComponentParser.Expect(ref reader, 0, "number of results");
-        }
-
+        var result = ReadResult(ref reader);
         return new GuestSignature(new GuestType(WitKind.Tuple, names, parameters), result);
     }
 

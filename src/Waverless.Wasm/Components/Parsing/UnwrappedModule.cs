@@ -49,6 +49,11 @@ internal sealed class UnwrappedModule
         foreach (var export in Shape.Exports.Where(IsHandler))
         {
             var (name, member) = Split(export);
+            if (name.StartsWith('['))
+            {
+                throw NeedsWrapping();
+            }
+
             var members = MembersOf(Graph.Exports, name);
             if (world.Find(name) is not null && Describe(name, member) is ImportedFunction function)
             {
@@ -130,7 +135,9 @@ internal sealed class UnwrappedModule
     {
         if (_declared.TryGetValue((name, member), out var item))
         {
-            return item;
+            return item is ImportedFunction { Signature.NeedsAsyncAbi: true }
+                ? throw NeedsWrapping()
+                : item;
         }
 
         // Core types do not distinguish a function's versions, but Spin's first interfaces have only one.
@@ -150,9 +157,15 @@ internal sealed class UnwrappedModule
             type is null ? null : new(type.Kind, type.Names, Array.ConvertAll(type.Items, Copy));
     }
 
+    private static NotSupportedException NeedsWrapping() =>
+        new(
+            "it is a core module that uses WASI 0.3, which the node runs only in components. Wrap it with "
+                + "'jco new app.wasm --wasi-reactor -o app.wasm'."
+        );
+
     private static NotSupportedException Undeclared(string name, string member) =>
-        ComponentPlan.IsOfNextWasi(name)
-            ? ComponentParser.Async()
+        name.Contains("@0.3.", StringComparison.Ordinal)
+            ? NeedsWrapping()
             : new(
                 $"it uses {ImportCheck.Shorten($"{name}#{member}")}, but no 'component-type' section has its "
                     + "type. Deploy the file as 'spin build' or the compiler wrote it, without stripping "

@@ -21,6 +21,9 @@ internal abstract class WasiStream : IPollSource, IDisposable
     /// <summary>Whether the stream has ended, has failed or was dropped.</summary>
     internal bool IsClosed { get; private set; }
 
+    /// <summary>Null if the stream has not failed, or has reported its failure.</summary>
+    internal IoError? Error => _error;
+
     internal bool IsDropped { get; private set; }
 
     public Task WhenReadyAsync(GuestContext guest) =>

@@ -1,0 +1,171 @@
+using Waverless.Wasm.Components.Model;
+
+namespace Waverless.Wasm.Components.Async;
+
+/// <summary>The readable or writable end of a stream or future, in the hands of a guest.</summary>
+internal sealed class ChannelEnd(Channel channel, WitType type, bool isWritable)
+    : Waitable,
+        IDisposable
+{
+    private const uint LengthMax = (1 << 28) - 1;
+
+    private GuestBuffer? _copying;
+    private CopyResult _result;
+    private bool _isDone;
+
+    private bool IsFuture => type.Kind == WitKind.Future;
+
+    private string Name => $"{(IsFuture ? "future" : "stream")} {Handle}";
+
+    internal bool Is(WitType expected, bool isWriter) => type == expected && isWritable == isWriter;
+
+    public void Dispose() => channel.Dispose();
+
+    /// <summary>Implements the built-ins that read and write.</summary>
+    internal Outcome Copy(PartValues values, uint address, uint length, bool isAsync)
+    {
+        CheckIdle();
+        CheckUse(isAsync);
+        if (length > LengthMax)
+        {
+            throw new AbiException($"a buffer has {length} values; expected at most {LengthMax}");
+        }
+
+        if (length > 0 && type.Items[0] is { } element)
+        {
+            values.Check(address, element, length);
+        }
+
+        _copying = new GuestBuffer(this, type, values, address, (int)length, isWritable);
+        channel.Copy(_copying);
+        values.Part.Run.Loop.RunHost();
+        return Await(isAsync);
+    }
+
+    /// <summary>Implements the built-ins that cancel a read or write. They never have to wait.</summary>
+    internal Outcome Cancel(bool isAsync)
+    {
+        CheckUse(isAsync);
+        if (_copying is null)
+        {
+            throw new AbiException($"{Name} has no read or write to cancel");
+        }
+
+        if (!HasEvent || (!IsFuture && _result == CopyResult.Completed))
+        {
+            _copying.End(CopyResult.Cancelled);
+        }
+
+        return Await(isAsync);
+    }
+
+    internal void Drop()
+    {
+        if (_copying is not null)
+        {
+            throw Busy();
+        }
+
+        if (IsFuture && isWritable && !_isDone)
+        {
+            throw new AbiException($"{Name} must get its value before its writable end is dropped");
+        }
+
+        Join(null);
+        Dispose();
+    }
+
+    /// <summary>Gives up a readable end that the guest passes on.</summary>
+    internal Channel Release()
+    {
+        CheckIdle();
+        return Set is null
+            ? channel
+            : throw new AbiException($"{Name} is passed on while it is in a waitable set");
+    }
+
+    protected override GuestEvent Deliver()
+    {
+        var buffer = _copying!;
+        _copying = null;
+        channel.Withdraw(buffer);
+        _isDone = _result == CopyResult.Dropped || (IsFuture && _result == CopyResult.Completed);
+        var read = IsFuture ? EventCode.FutureRead : EventCode.StreamRead;
+        var count = IsFuture ? 0 : (uint)buffer.Progress;
+        return new(isWritable ? read + 1 : read, Handle, (uint)_result | (count << 4));
+    }
+
+    private void CheckIdle()
+    {
+        if (_copying is not null || _isDone)
+        {
+            throw _isDone ? new AbiException($"{Name} has ended, and can only be dropped") : Busy();
+        }
+    }
+
+    private AbiException Busy() => new($"{Name} is busy with a read or write");
+
+    private sealed class GuestBuffer(
+        ChannelEnd end,
+        WitType type,
+        PartValues values,
+        uint start,
+        int length,
+        bool isSource
+    ) : CopyBuffer(length, isSource)
+    {
+        private const int CopyBytes = 64 << 10;
+
+        internal override Part Part => values.Part;
+
+        internal override bool IsPlain =>
+            Element is null or { Kind: > WitKind.Bool and < WitKind.Char };
+
+        // Values other than bytes are expanded on their way.
+        internal override int CopyMax =>
+            type.IsBytes || Element is null
+                ? ValueArena.BytesMax
+                : Math.Max(1, CopyBytes / Element.Size);
+
+        private WitType? Element => type.Items[0];
+
+        private uint Address => start + (uint)((long)Progress * Element!.Size);
+
+        internal override WitValue Take(int count, bool isLasting) =>
+            Element is null
+                ? default
+                : new PartValues(Part, values.Options, isLasting).LiftList(
+                    type,
+                    Address,
+                    (uint)count
+                );
+
+        internal override void Put(in WitValue items)
+        {
+            if (type.IsBytes)
+            {
+                var bytes = items.Span;
+                bytes.CopyTo(values.Memory.Slice(Address, (uint)bytes.Length));
+                return;
+            }
+
+            var lowerer = values.Lowerer;
+            for (var index = 0; index < items.Items.Length; index++)
+            {
+                lowerer.Store(Element!, items[index], Address + (uint)(index * Element!.Size));
+            }
+        }
+
+        internal override bool OnCopied()
+        {
+            End(CopyResult.Completed);
+            return !end.IsFuture;
+        }
+
+        internal override void End(CopyResult result)
+        {
+            end._result = result;
+            end.Signal();
+        }
+    }
+}

@@ -1,0 +1,209 @@
+using System.Buffers.Binary;
+using Waverless.Wasm.Components.Model;
+using Waverless.Wasm.Components.Parsing;
+using Waverless.Wasm.Native;
+
+namespace Waverless.Wasm.Components.Async;
+
+/// <summary>Implements the built-ins of the asynchronous ABI.</summary>
+internal static class BuiltIns
+{
+    private const int BackpressureMax = ushort.MaxValue;
+
+    /// <param name="function">The definition.</param>
+    /// <param name="type">The stream, the future or the task's result. Null if there is none.</param>
+    /// <param name="options">The definition's options.</param>
+    internal static PartImport Bind(BuiltInFunction function, WitType? type, PartOptions options)
+    {
+        var (signature, call) = function.Kind switch
+        {
+            >= BuiltIn.StreamNew and <= BuiltIn.FutureDropWritable => BindChannel(
+                function.Kind,
+                type!,
+                options
+            ),
+            >= BuiltIn.WaitableSetNew and <= BuiltIn.WaitableJoin => BindSet(function, options),
+            _ => BindTask(function, type, options),
+        };
+        return new(function.Name, options.Part, signature, call)
+        {
+            StaysInPart =
+                function.Kind
+                    is BuiltIn.ContextGet
+                        or BuiltIn.ContextSet
+                        or BuiltIn.BackpressureInc
+                        or BuiltIn.BackpressureDec,
+        };
+    }
+
+    /// <summary>Returns a core function that takes one number and has no result.</summary>
+    internal static ImportCall Consume(Action<Part, uint> action) =>
+        (task, slots) =>
+        {
+            action(task.Part, (uint)slots[0].I32);
+            return default;
+        };
+
+    private static (string, ImportCall) BindTask(
+        BuiltInFunction function,
+        WitType? type,
+        PartOptions options
+    )
+    {
+        var slot = (int)function.Slot;
+        return function.Kind switch
+        {
+            BuiltIn.TaskReturn => ($"{CallBinder.Flatten(type, WitType.FlatMax)}:", Return),
+            BuiltIn.TaskCancel => (":", Cancel),
+            BuiltIn.ContextGet => (":i", (task, _) => task.Context[slot]),
+            BuiltIn.ContextSet => ("i:", (task, slots) => task.Context[slot] = slots[0].I32),
+            BuiltIn.BackpressureInc => (":", (task, _) => AddBackpressure(task.Part, 1)),
+            BuiltIn.BackpressureDec => (":", (task, _) => AddBackpressure(task.Part, -1)),
+            BuiltIn.ThreadYield => (
+                ":i",
+                (_, _) =>
+                    new Suspension(null, isCancelled => isCancelled ? 1 : 0, function.IsCancellable)
+            ),
+            BuiltIn.SubtaskCancel => (
+                "i:i",
+                (task, slots) =>
+                    task.Part.GetSubtask((uint)slots[0].I32).RequestCancellation(options.IsAsync)
+            ),
+            _ => ("i:", Consume(DropSubtask)),
+        };
+
+        Outcome Return(GuestTask task, ReadOnlySpan<RawValue> slots)
+        {
+            task.Return(type, options, slots);
+            return default;
+        }
+
+        static Outcome Cancel(GuestTask task, ReadOnlySpan<RawValue> slots)
+        {
+            task.Cancel();
+            return default;
+        }
+
+        static void DropSubtask(Part part, uint handle)
+        {
+            part.GetSubtask(handle).Drop();
+            part.Handles.Remove(Waitable.HandleType, handle);
+        }
+    }
+
+    private static Outcome AddBackpressure(Part part, int change) =>
+        (uint)(part.Backpressure += change) <= BackpressureMax
+            ? default(Outcome)
+            : throw new AbiException($"the backpressure is not between 0 and {BackpressureMax}");
+
+    private static (string, ImportCall) BindSet(BuiltInFunction function, PartOptions options)
+    {
+        return function.Kind switch
+        {
+            BuiltIn.WaitableSetNew => (
+                ":i",
+                (task, _) => task.Part.Handles.Add(WaitableSet.HandleType, new WaitableSet())
+            ),
+            BuiltIn.WaitableSetWait => ("ii:i", Wait),
+            BuiltIn.WaitableSetPoll => ("ii:i", Poll),
+            BuiltIn.WaitableSetDrop => ("i:", Consume(Drop)),
+            _ => ("ii:", Join),
+        };
+
+        Outcome Wait(GuestTask task, ReadOnlySpan<RawValue> slots)
+        {
+            var set = task.Part.GetSet((uint)slots[0].I32);
+            var address = (uint)slots[1].I32;
+            set.Waiters++;
+            return new Suspension(
+                () => set.HasEvent,
+                isCancelled =>
+                {
+                    set.Waiters--;
+                    return Store(task, set.TakeEvent(isCancelled), address);
+                },
+                function.IsCancellable
+            );
+        }
+
+        Outcome Poll(GuestTask task, ReadOnlySpan<RawValue> slots)
+        {
+            var set = task.Part.GetSet((uint)slots[0].I32);
+            task.Part.Run.Loop.RunArrived();
+            return Store(
+                task,
+                set.TakeEvent(task.TakeCancellation(function.IsCancellable)),
+                (uint)slots[1].I32
+            );
+        }
+
+        long Store(GuestTask task, GuestEvent news, uint address)
+        {
+            var values = new PartValues(task.Part, options);
+            values.Check(address, WitType.Primitive(WitKind.U32), count: 2);
+            var target = values.Memory.Slice(address, sizeof(ulong));
+            BinaryPrimitives.WriteUInt64LittleEndian(
+                target,
+                news.Handle | ((ulong)news.Payload << 32)
+            );
+            return (long)news.Code;
+        }
+
+        static void Drop(Part part, uint handle) =>
+            ((WaitableSet)part.Handles.Remove(WaitableSet.HandleType, handle)).CheckUnused();
+
+        static Outcome Join(GuestTask task, ReadOnlySpan<RawValue> slots)
+        {
+            var set = slots[1].I32 == 0 ? null : task.Part.GetSet((uint)slots[1].I32);
+            task.Part.GetWaitable((uint)slots[0].I32).Join(set);
+            return default;
+        }
+    }
+
+    private static (string, ImportCall) BindChannel(BuiltIn kind, WitType type, PartOptions options)
+    {
+        var isFuture = type.Kind == WitKind.Future;
+        var operation = isFuture ? kind - (BuiltIn.FutureNew - BuiltIn.StreamNew) : kind;
+        var isWritable =
+            operation
+            is BuiltIn.StreamWrite
+                or BuiltIn.StreamCancelWrite
+                or BuiltIn.StreamDropWritable;
+        return operation switch
+        {
+            BuiltIn.StreamNew => (":I", Create),
+            BuiltIn.StreamRead or BuiltIn.StreamWrite => (isFuture ? "ii:i" : "iii:i", Copy),
+            BuiltIn.StreamCancelRead or BuiltIn.StreamCancelWrite => (
+                "i:i",
+                (task, slots) => EndOf(task, slots).Cancel(options.IsAsync)
+            ),
+            _ => ("i:", Consume(Drop)),
+        };
+
+        ChannelEnd EndOf(GuestTask task, ReadOnlySpan<RawValue> slots) =>
+            task.Part.GetEnd(type, isWritable, (uint)slots[0].I32);
+
+        Outcome Create(GuestTask task, ReadOnlySpan<RawValue> slots)
+        {
+            var channel = new Channel();
+            long readable = task.Part.Add(new ChannelEnd(channel, type, isWritable: false));
+            long writable = task.Part.Add(new ChannelEnd(channel, type, isWritable: true));
+            return readable | (writable << 32);
+        }
+
+        Outcome Copy(GuestTask task, ReadOnlySpan<RawValue> slots) =>
+            EndOf(task, slots)
+                .Copy(
+                    new(task.Part, options),
+                    (uint)slots[1].I32,
+                    isFuture ? 1 : (uint)slots[2].I32,
+                    options.IsAsync
+                );
+
+        void Drop(Part part, uint handle)
+        {
+            part.GetEnd(type, isWritable, handle).Drop();
+            part.Handles.Remove(Waitable.HandleType, handle);
+        }
+    }
+}

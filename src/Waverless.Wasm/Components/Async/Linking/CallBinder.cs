@@ -1,0 +1,225 @@
+using Waverless.Wasm.Components.Canonical;
+using Waverless.Wasm.Components.Fusing;
+using Waverless.Wasm.Components.Model;
+using Waverless.Wasm.Components.Parsing;
+
+namespace Waverless.Wasm.Components.Async;
+
+/// <summary>Turns the <c>canon</c> definitions of a component into its imports and exports.</summary>
+internal sealed class CallBinder
+{
+    private readonly ModuleFuser _fuser;
+    private readonly GuestTypes _types;
+    private readonly Dictionary<GuestResource, WitResource> _resources = [];
+
+    internal CallBinder(ModuleFuser fuser)
+    {
+        _fuser = fuser;
+        _types = new(Resolve);
+    }
+
+    /// <summary>The parts that have been seen, with their indexes.</summary>
+    internal OrderedDictionary<IndexSpaces, int> Parts { get; } = [];
+
+    /// <summary>Returns the core types of a value, or of a pointer if there are too many.</summary>
+    internal static string Flatten(WitType? type, int flatMax) =>
+        type?.Flat.Length > flatMax ? "i" : type?.Flat ?? "";
+
+    internal PartImport BindImport(object source) =>
+        source switch
+        {
+            BuiltInFunction function => BuiltIns.Bind(
+                function,
+                _types.Convert(function.Type),
+                Bind(function.Options)
+            ),
+            ResourceFunction function => Bind(function),
+            _ => Bind((LoweredFunction)source),
+        };
+
+    internal PartExport BindExport(LiftedFunction function)
+    {
+        var signature = _types.Convert(function.Signature);
+        var options = function.Options;
+        var result = options.IsAsync ? "i" : Flatten(signature.Result, 1);
+        var core = _fuser.Export(
+            function.Core,
+            $"{Flatten(signature.Parameters, WitType.FlatMax)}:{result}"
+        );
+        return new(Bind(options), signature, core!)
+        {
+            Callback = _fuser.Export(options.Callback, "iii:i"),
+            PostReturn = _fuser.Export(options.PostReturn, $"{result}:"),
+        };
+    }
+
+    /// <summary>Describes a core function without a result, such as a start function.</summary>
+    internal PartExport BindPlain(
+        IndexSpaces scope,
+        FusedExport core,
+        params WitType[] parameters
+    ) => new(new(IndexOf(scope)), new(new(WitKind.Tuple, [], parameters), null), core);
+
+    private static ImportCall CallHost(
+        WitFunction host,
+        PartOptions options,
+        WitSignature signature
+    ) =>
+        (task, slots) =>
+        {
+            var run = task.Part.Run;
+            var subtask = new Subtask(task.Part, options, signature, slots);
+            if (host.Call is { } call)
+            {
+                subtask.Return(call(run.Guest, subtask.Start().Items));
+            }
+            else
+            {
+                run.Calls.Start(subtask, host.AsyncCall!);
+            }
+
+            return subtask.Conclude();
+        };
+
+    private static ImportCall CallPart(PartExport callee, PartOptions options) =>
+        (task, slots) =>
+        {
+            var subtask = new Subtask(task.Part, options, callee.Signature, slots);
+            var called = new GuestTask(task.Part.Run.Parts[callee.Options.Part], callee, subtask);
+            subtask.Cancel = called.RequestCancellation;
+            called.Start();
+            return subtask.Conclude();
+        };
+
+    private int IndexOf(IndexSpaces scope)
+    {
+        Parts.TryAdd(scope, Parts.Count);
+        return Parts[scope];
+    }
+
+    private PartOptions Bind(CanonicalOptions options)
+    {
+        FusedPart.Require(options.IsUtf8, "its strings are not UTF-8");
+        return new(
+            IndexOf(options.Scope!),
+            _fuser.ExportMemory(options.Memory),
+            _fuser.Export(options.Realloc, "iiii:i"),
+            options.IsAsync
+        );
+    }
+
+    private PartImport Bind(LoweredFunction function)
+    {
+        var options = Bind(function.Options);
+        if (function.Target is ImportedFunction imported)
+        {
+            if (imported.Host is not { } host)
+            {
+                return new(
+                    imported.Name,
+                    options.Part,
+                    null,
+                    (_, _) => throw HostImport.Unserved(imported)
+                );
+            }
+
+            var signature = _types.Convert(imported.Signature);
+            return new(
+                $"{host}",
+                options.Part,
+                CoreTypeOf(signature),
+                CallHost(host, options, signature)
+            );
+        }
+
+        var lifted = (LiftedFunction)function.Target;
+        var callee = BindExport(lifted);
+        var (from, to) = (function.Options.Scope!, lifted.Options.Scope!);
+        var call =
+            from.Contains(to) || to.Contains(from)
+                ? (_, _) =>
+                    throw new AbiException(
+                        "a part cannot call a part that it contains or is contained in"
+                    )
+                : CallPart(callee, options);
+        return new(
+            Loading.ImportCheck.Shorten(lifted.Core.Name),
+            options.Part,
+            CoreTypeOf(callee.Signature),
+            call
+        );
+
+        string CoreTypeOf(WitSignature signature)
+        {
+            var parameters = Flatten(
+                signature.Parameters,
+                options.IsAsync ? Subtask.AsyncFlatMax : WitType.FlatMax
+            );
+            var result = signature.Result?.Flat ?? "";
+            if (options.IsAsync)
+            {
+                return $"{parameters}{(result.Length > 0 ? "i" : "")}:i";
+            }
+
+            return result.Length > 1 ? $"{parameters}i:" : $"{parameters}:{result}";
+        }
+    }
+
+    private PartImport Bind(ResourceFunction function)
+    {
+        var type = Resolve(function.Resource);
+        var part = IndexOf(function.Scope!);
+        if (function.Operation == ResourceOperation.Drop)
+        {
+            return new(
+                "resource.drop",
+                part,
+                "i:",
+                BuiltIns.Consume((owner, handle) => ResourceHandle.Drop(owner, type, handle))
+            );
+        }
+
+        FusedPart.Require(
+            (type as DefinedResource)?.Part == part,
+            "a part creates or opens another's resource"
+        );
+        return function.Operation == ResourceOperation.New
+            ? new(
+                "resource.new",
+                part,
+                "i:i",
+                (task, slots) => task.Part.Handles.Add(type, new ResourceHandle((uint)slots[0].I32))
+            )
+            : new(
+                "resource.rep",
+                part,
+                "i:i",
+                (task, slots) =>
+                    (uint)((ResourceHandle)task.Part.Handles.Get(type, (uint)slots[0].I32)).Value
+            )
+            {
+                StaysInPart = true,
+            };
+    }
+
+    private WitResource Resolve(GuestResource resource)
+    {
+        if (resource is not { Host: null, Scope: { } scope })
+        {
+            return resource.Host ?? throw new NotFusableException("a resource type is not defined");
+        }
+
+        if (!_resources.TryGetValue(resource, out var defined))
+        {
+            var destructor = _fuser.Export(resource.Destructor, "i:");
+            _resources[resource] = defined = new DefinedResource(IndexOf(scope))
+            {
+                Destructor = destructor is null
+                    ? null
+                    : BindPlain(scope, destructor, WitType.Primitive(WitKind.U32)),
+            };
+        }
+
+        return defined;
+    }
+}

@@ -1,0 +1,84 @@
+using Waverless.Wasm.Components.Model;
+using Waverless.Wasm.Instances;
+
+namespace Waverless.Wasm.Components.Async;
+
+/// <summary>The <c>async</c> host functions that a guest has started.</summary>
+internal sealed class HostCalls(GuestContext guest)
+{
+    private readonly HashSet<CancellationTokenSource> _running = [];
+    private readonly HashSet<Task> _operations = [];
+    private int _operationsKept;
+
+    /// <summary>Returns the calls of an invocation.</summary>
+    internal static HostCalls Of(GuestContext guest) => guest.States.Get<ComponentRun>().Calls;
+
+    /// <summary>Delays the end of the invocation until an operation that uses its host has ended.</summary>
+    /// <remarks>The operation must observe the token of its call.</remarks>
+    internal T Track<T>(T operation)
+        where T : Task
+    {
+        if (_operations.Count > 2 * _operationsKept)
+        {
+            _operations.RemoveWhere(task => task.IsCompleted);
+            _operationsKept = _operations.Count;
+        }
+
+        _operations.Add(operation);
+        return operation;
+    }
+
+    internal void Start(Subtask subtask, WitAsyncCall call)
+    {
+        var cancellation = new CancellationTokenSource();
+        _running.Add(cancellation);
+        subtask.Cancel = () =>
+        {
+            cancellation.Cancel();
+            subtask.OnCancelled();
+        };
+        _ = FinishAsync(
+            subtask,
+            call(guest, subtask.Start().Items, cancellation.Token),
+            cancellation
+        );
+    }
+
+    /// <summary>Cancels all calls. The task ends with their operations, and can fail.</summary>
+    internal Task CancelAllAsync()
+    {
+        foreach (var cancellation in _running)
+        {
+            cancellation.Cancel();
+        }
+
+        return Task.WhenAll(_operations);
+    }
+
+    private async HostTask<bool> FinishAsync(
+        Subtask subtask,
+        HostTask<WitValue> call,
+        CancellationTokenSource cancellation
+    )
+    {
+        WitValue result = default;
+        try
+        {
+            result = await call;
+        }
+        catch (OperationCanceledException) when (subtask.IsResolved)
+        {
+            // The guest has cancelled the call.
+        }
+
+        _running.Remove(cancellation);
+        if (subtask.IsResolved)
+        {
+            result.Release();
+            return false;
+        }
+
+        subtask.Return(result);
+        return true;
+    }
+}

@@ -1,0 +1,180 @@
+using System.Diagnostics.CodeAnalysis;
+using Waverless.Concurrency;
+using Waverless.Invocations;
+using Waverless.Wasm.Components;
+using Waverless.Wasm.Components.Async;
+using Waverless.Wasm.Engine;
+using Waverless.Wasm.Http;
+using Waverless.Wasm.Instances;
+
+namespace Waverless.Wasm.Loading;
+
+/// <summary>Runs an invocation of an asynchronous component in steps, with no thread between them.</summary>
+internal sealed class SteppedInvocation(
+    GuestContext guest,
+    FunctionBinding function,
+    EpochTicker ticker
+) : IThreadWork
+{
+    private readonly ComponentRun _run = ComponentRun.Begin(guest);
+    private readonly INodeHost? _node = guest.Host as INodeHost;
+    private readonly ThreadShare _share = guest.Call.ThreadShare;
+    private readonly ExecutionContext? _context = ExecutionContext.Capture();
+    private TaskCompletionSource? _stepped;
+    private HostTask<InvocationResult?>? _entry;
+    private InvocationResult? _result;
+    private Task _operations = Task.CompletedTask;
+    private bool _isClosed;
+
+    public ThreadShare Share => _share;
+
+    /// <summary>Runs the invocation, and resets its context.</summary>
+    internal async ValueTask<InvocationResult> RunAsync()
+    {
+        try
+        {
+            guest.ThrowIfInterrupted();
+            await guest.App.AdmitAsync(guest, function.MemoryBytesMax);
+            await StepAsync();
+            while (_result is null)
+            {
+                _node?.BeginWait();
+                await _run.Loop.WaitAsync();
+                await StepAsync();
+            }
+        }
+        catch (Exception e) when (e is GuestFaultException or InvocationRefusedException)
+        {
+            _run.Fail(e);
+            End(null);
+        }
+        finally
+        {
+            await _operations.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Close();
+        }
+
+        return _result!.Value;
+    }
+
+    [SuppressMessage(
+        "Design",
+        "CA1031",
+        Justification = "The invocation's task reports the failure."
+    )]
+    public void Run()
+    {
+        try
+        {
+            if (_context is null)
+            {
+                Step();
+            }
+            else
+            {
+                ExecutionContext.Run(
+                    _context,
+                    static self => ((SteppedInvocation)self!).Step(),
+                    this
+                );
+            }
+
+            _stepped?.SetResult();
+        }
+        catch (Exception e) when (_stepped is not null)
+        {
+            _stepped.SetException(e);
+        }
+    }
+
+    private Task StepAsync()
+    {
+        if (_node is null)
+        {
+            Step();
+            return Task.CompletedTask;
+        }
+
+        if (_entry is null && _node.TryRunInline(this))
+        {
+            return Task.CompletedTask;
+        }
+
+        var stepped = _stepped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        return _node.TryQueue(this)
+            ? stepped.Task
+            : throw new GuestFaultException(
+                InvocationStatus.Overloaded,
+                $"No thread is free for '{guest.Call.Address}'; try again later."
+            );
+    }
+
+    /// <summary>Runs the guest until it has ended or must wait.</summary>
+    [SuppressMessage("Design", "CA1031", Justification = "The failure becomes the result.")]
+    private void Step()
+    {
+        var former = _run.Loop.Enter();
+        ticker.Enter(guest.Activity);
+        try
+        {
+            guest.ThrowIfInterrupted();
+            _run.Rearm();
+            var entry = _entry ??= Start();
+            if (entry.IsCompleted || _run.Loop.RunUntil(() => entry.IsCompleted))
+            {
+                End(entry.GetResult());
+            }
+            else
+            {
+                GuestResponse.BeforeWait(guest);
+            }
+        }
+        catch (Exception e)
+        {
+            _run.Fail(e);
+            End(null);
+        }
+        finally
+        {
+            guest.Activity.End();
+            EventLoop.Exit(former);
+        }
+
+        // Closing can block, which a guest thread may do.
+        if (_result is not null && _operations.IsCompleted)
+        {
+            Close();
+        }
+    }
+
+    private HostTask<InvocationResult?> Start()
+    {
+        var component = (AsyncComponent)guest.App.Component!;
+        return component.EntryFor(guest) is >= 0 and var entry
+            ? _run.Start(component, entry, function.MemoryBytesMax)
+            : LoadedComponent.NoEntry(guest);
+    }
+
+    /// <param name="result">Null if the guest has trapped, exited or been stopped.</param>
+    private void End(InvocationResult? result)
+    {
+        _operations = _run.Calls.CancelAllAsync();
+        _result = result switch
+        {
+            null => InvocationOutcome.Of(guest, _run.Instance, function, _run.Trap),
+            { IsCompleted: true } => result,
+            _ => InvocationOutcome.Explain(guest, _run.Instance, function, result.Value),
+        };
+    }
+
+    private void Close()
+    {
+        if (!_isClosed)
+        {
+            _isClosed = true;
+            _run.CloseStores();
+            guest.InstanceMemory.Release();
+            guest.End();
+        }
+    }
+}

@@ -1,0 +1,67 @@
+using System.Diagnostics;
+using Waverless.Apps;
+using Waverless.Wasm.Native;
+using Waverless.Wasm.Support;
+
+namespace Waverless.Wasm.Components.Async;
+
+/// <summary>Runs the scripts of <c>test/async</c> in a checkout of WebAssembly/component-model.</summary>
+public sealed class SpecificationTests
+{
+    private const string Variable = "WAVERLESS_COMPONENT_SCRIPTS";
+
+    [Fact]
+    public async Task Each_script_passes_unless_it_needs_threads_or_stackful_exports()
+    {
+        var folder = Environment.GetEnvironmentVariable(Variable);
+        Assert.SkipWhen(folder is null, $"{Variable} does not name a folder of scripts.");
+        var output = TestContext.Current.TestOutputHelper!;
+        List<string> failures = [];
+        foreach (
+            var file in new DirectoryInfo(folder).GetFiles("*.wast").OrderBy(file => file.Name)
+        )
+        {
+            var text = await File.ReadAllTextAsync(
+                file.FullName,
+                TestContext.Current.CancellationToken
+            );
+            var running = Script.RunAsync(text, Assemble);
+            switch (await Record.ExceptionAsync(() => running))
+            {
+                case null:
+                    var script = await running;
+                    output.WriteLine($"{file.Name}: {script.Passed} assertions passed");
+                    script.Traps.ForEach(trap => output.WriteLine($"  {trap}"));
+                    break;
+                case AppRejectedException rejected
+                    when rejected.Message.Contains("callback form", StringComparison.Ordinal):
+                    output.WriteLine($"{file.Name}: {rejected.Message}");
+                    break;
+                case var failure:
+                    failures.Add($"{file.Name}: {failure.Message}");
+                    break;
+            }
+        }
+
+        Assert.True(failures.Count == 0, string.Join('\n', failures));
+    }
+
+    /// <summary>Only jco's assembler still has the option <c>cancellable</c>.</summary>
+    private static byte[] Assemble(string text)
+    {
+        try
+        {
+            return Wat.Assemble(text);
+        }
+        catch (NativeWasmException)
+        {
+            var file = Path.GetTempFileName();
+            File.WriteAllText(file, text);
+            using var jco = Process.Start("jco", ["parse", file, "-o", file]);
+            jco.WaitForExit();
+            var bytes = File.ReadAllBytes(file);
+            File.Delete(file);
+            return bytes;
+        }
+    }
+}
