@@ -28,8 +28,8 @@ internal sealed class ComponentRun : IGuestState
     /// <summary>The first trap of a core function, or the failure to create an instance.</summary>
     internal NativeFailure Trap => _trap ?? default;
 
-    /// <summary>The instance of the parts without a stack of their own.</summary>
-    internal GuestInstance Instance => _stores.Count == 0 ? default : _stores[0].Instance;
+    /// <summary>The instance that has failed, or else that of the parts without a stack of their own.</summary>
+    internal GuestInstance Instance => (Task?.Part.Store ?? _stores.FirstOrDefault())?.Instance ?? default;
 
     internal static ComponentRun Begin(GuestContext guest)
     {

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Wasm.Components.Model;
@@ -9,7 +10,7 @@ namespace Waverless.Wasm.Components.Async;
 
 /// <summary>Runs a script in the format of the component model's tests.</summary>
 /// <remarks>The calls that follow an instance are one invocation, which ends with the first trap.</remarks>
-internal sealed class Script(Func<string, byte[]> assemble)
+internal sealed partial class Script
 {
     private const string Guest = "test:script/guest@1";
 
@@ -18,9 +19,9 @@ internal sealed class Script(Func<string, byte[]> assemble)
 
     internal int Passed { get; private set; }
 
-    internal static async Task<Script> RunAsync(string text, Func<string, byte[]>? assemble = null)
+    internal static async Task<Script> RunAsync(string text)
     {
-        var script = new Script(assemble ?? Wat.Assemble);
+        var script = new Script();
         Dictionary<string, string> definitions = [];
         var forms = new Queue<Form>(Form.Parse(text));
         while (forms.TryDequeue(out var form))
@@ -54,6 +55,26 @@ internal sealed class Script(Func<string, byte[]> assemble)
 
         return script;
     }
+
+    /// <summary>Wasmtime's assembler has dropped <c>cancellable</c>, so it is set in the bytes.</summary>
+    internal static byte[] Assemble(string text)
+    {
+        const string Marker =
+            "(canon backpressure.inc (core func)) (canon backpressure.dec (core func))";
+        var bytes = Wat.Assemble(Cancellable().Replace(text, $"$1$2 {Marker} {Marker}"));
+        var rest = bytes.AsSpan();
+        while (rest.IndexOf("\u0024\u0025\u0024\u0025"u8) is >= 0 and var index)
+        {
+            var isYield = rest[index - 2] == (byte)BuiltIn.ThreadYield;
+            rest[index - (isYield ? 1 : 2)] = 1;
+            rest = rest[(index + 4)..];
+        }
+
+        return bytes;
+    }
+
+    [GeneratedRegex(@"(\(canon \S+) cancellable(.*)")]
+    private static partial Regex Cancellable();
 
     private static string BodyOf(List<Form> fields) =>
         string.Join('\n', fields.Select(field => field.Text));
@@ -98,7 +119,7 @@ internal sealed class Script(Func<string, byte[]> assemble)
     )
     {
         // The first export is the entry, and makes the component asynchronous in any case.
-        var component = assemble(
+        var component = Assemble(
             $"""
             (component (component {body}) (instance $script (instantiate 0))
               (core module $m (func (export "f"))) (core instance $m (instantiate $m))

@@ -1,7 +1,4 @@
-using System.Diagnostics;
 using Waverless.Apps;
-using Waverless.Wasm.Native;
-using Waverless.Wasm.Support;
 
 namespace Waverless.Wasm.Components.Async;
 
@@ -25,7 +22,7 @@ public sealed class SpecificationTests
                 file.FullName,
                 TestContext.Current.CancellationToken
             );
-            var running = Script.RunAsync(text, Assemble);
+            var running = Script.RunAsync(text);
             switch (await Record.ExceptionAsync(() => running))
             {
                 case null:
@@ -44,24 +41,5 @@ public sealed class SpecificationTests
         }
 
         Assert.True(failures.Count == 0, string.Join('\n', failures));
-    }
-
-    /// <summary>Only jco's assembler still has the option <c>cancellable</c>.</summary>
-    private static byte[] Assemble(string text)
-    {
-        try
-        {
-            return Wat.Assemble(text);
-        }
-        catch (NativeWasmException)
-        {
-            var file = Path.GetTempFileName();
-            File.WriteAllText(file, text);
-            using var jco = Process.Start("jco", ["parse", file, "-o", file]);
-            jco.WaitForExit();
-            var bytes = File.ReadAllBytes(file);
-            File.Delete(file);
-            return bytes;
-        }
     }
 }

@@ -1,0 +1,270 @@
+using Microsoft.Extensions.Time.Testing;
+using Waverless.Invocations;
+using static Waverless.Wasm.Components.Async.TestGuest;
+
+namespace Waverless.Wasm.Components.Async;
+
+/// <summary>The tasks of an asynchronous component, with the host and between its parts.</summary>
+public sealed class TaskTests
+{
+    private const string CallInner = "(call $call (local.get $bytes) (i32.const 64))";
+    private const string ReturnStored = $"(call $return (i32.load (i32.const 64))) {Exit}";
+    private const string NewStream = "(drop (call $new-stream))";
+    private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(50);
+    private static readonly string SleepLong = Sleep(3_600_000);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_stream_passes_through_both_parts_to_the_host(bool canBlock)
+    {
+        var guest = new TestGuest
+        {
+            Outer = WaitFor(HandleOf(CallInner)),
+            OuterCallback = ReturnStored,
+            Inner = $"(call $set (local.get $bytes)) {Sleep(20)}",
+            InnerCallback = $"""
+                (if (result i32) (call $get)
+                  (then (drop (call $call (call $get) (i32.const 64)))
+                    (call $set (i32.const 0)) (i32.const 1))
+                  (else {ReturnStored}))
+                """,
+            CanBlock = canBlock,
+        };
+
+        Assert.Equal("3", (await guest.RunAsync()).Text);
+    }
+
+    [Fact]
+    public async Task A_part_that_blocks_lets_its_caller_continue()
+    {
+        var guest = new TestGuest
+        {
+            Outer = $"""
+                {NewStream} (local.set $n {HandleOf("(call $call (i32.const 2) (i32.const 64))")})
+                (i32.store (i32.const 8) (i32.const 1234))
+                (drop (call $write-now (i32.const 3) (i32.const 8) (i32.const 4)))
+                {WaitFor("(local.get $n)")}
+                """,
+            OuterCallback = ReturnStored,
+            Inner =
+                $"(drop (call $read-now (local.get $bytes) (i32.const 64) (i32.const 4))) {ReturnStored}",
+        };
+
+        Assert.Equal("1234", (await guest.RunAsync()).Text);
+    }
+
+    [Fact]
+    public async Task A_future_copies_a_string_between_the_memories_of_the_parts()
+    {
+        var script = await Script.RunAsync(
+            """
+            (component
+              (component $writer
+                (core module $m (memory (export "m") 1) (data (i32.const 0) "\08\00\00\00\02\00\00\00hi"))
+                (core instance $m (instantiate $m))
+                (type $f (future string))
+                (canon future.new $f (core func $new))
+                (canon future.write $f async (memory (core memory $m "m")) (core func $write))
+                (core module $main
+                  (import "" "new" (func $new (result i64)))
+                  (import "" "write" (func $write (param i32 i32) (result i32)))
+                  (func (export "f") (result i32)
+                    (drop (call $new)) (drop (call $write (i32.const 2) (i32.const 0))) (i32.const 1)))
+                (core instance $main (instantiate $main
+                  (with "" (instance (export "new" (func $new)) (export "write" (func $write))))))
+                (func (export "f") (result $f) (canon lift (core func $main "f"))))
+              (component $reader
+                (type $f (future string))
+                (import "f" (func $f (result $f)))
+                (core module $m (memory (export "m") 1)
+                  (func (export "realloc") (param i32 i32 i32 i32) (result i32) (i32.const 500)))
+                (core instance $m (instantiate $m))
+                (canon lower (func $f) (core func $get))
+                (canon future.read $f (memory (core memory $m "m")) (realloc (core func $m "realloc"))
+                  (core func $read))
+                (core module $main
+                  (import "" "get" (func $get (result i32)))
+                  (import "" "read" (func $read (param i32 i32) (result i32)))
+                  (func (export "run") (result i32)
+                    (drop (call $read (call $get) (i32.const 16))) (i32.const 16)))
+                (core instance $main (instantiate $main
+                  (with "" (instance (export "get" (func $get)) (export "read" (func $read))))))
+                (func (export "run") async (result string)
+                  (canon lift (core func $main "run") (memory (core memory $m "m")))))
+              (instance $writer (instantiate $writer))
+              (instance $reader (instantiate $reader (with "f" (func $writer "f"))))
+              (export "run" (func $reader "run")))
+            (assert_return (invoke "run") (str.const "hi"))
+            """
+        );
+
+        Assert.Equal(1, script.Passed);
+    }
+
+    [Theory]
+    [InlineData("(call $sleep (i32.const 3600000))", "", "4")]
+    [InlineData(CallInner, "(call $cancel)", "4")]
+    [InlineData(CallInner, "(call $return (i32.const 7))", "2")]
+    public async Task A_cancelled_call_reports_how_it_has_ended(
+        string call,
+        string onCancel,
+        string state
+    )
+    {
+        var guest = new TestGuest
+        {
+            Outer = $"(call $return (call $cancel-now {HandleOf(call)})) {Exit}",
+            Inner = "(i32.const 1)",
+            InnerCallback =
+                $"(if (i32.ne (local.get $event) (i32.const 6)) (then unreachable)) {onCancel} {Exit}",
+        };
+
+        Assert.Equal(state, (await guest.RunAsync()).Text);
+    }
+
+    [Theory]
+    [InlineData(Exit, "without calling 'task.return'")]
+    [InlineData("(i32.const 3)", "unknown callback code 3")]
+    [InlineData("(i32.const 0x12)", "1 is not an open handle of the type 'waitable set'")]
+    [InlineData("(drop (call $new-set)) (i32.const 0x22)", "deadlock")]
+    [InlineData(
+        "(call $return (i32.const 0)) (call $return (i32.const 0))",
+        "task.return: the task has already"
+    )]
+    [InlineData("(call $cancel)", "task.cancel: the task has received no cancellation")]
+    [InlineData("(call $release)", "backpressure.dec: the backpressure is not between")]
+    [InlineData("(call $drop-call (local.get $bytes))", "subtask.drop: handle 1 is not a subtask")]
+    [InlineData(
+        "(call $drop-writer-stream (local.get $bytes))",
+        "is not the writable end of a stream"
+    )]
+    [InlineData(
+        "(call $drop-reader-future (local.get $bytes))",
+        "is not the readable end of a future"
+    )]
+    [InlineData(
+        "(call $cancel-read-stream (local.get $bytes))",
+        "stream 1 has no read or write to cancel"
+    )]
+    [InlineData(
+        "(call $read-now (local.get $bytes) (i32.const 65535) (i32.const 2))",
+        "outside the guest's"
+    )]
+    [InlineData(
+        "(drop (call $new-future)) (call $drop-writer-future (i32.const 3))",
+        "must get its value"
+    )]
+    [InlineData($"{CallInner} {CallInner}", "run: handle 1 is not the readable end")]
+    public async Task A_misuse_ends_the_call_and_is_named(string body, string error)
+    {
+        var guest = new TestGuest { Outer = $"{Exit} {body} return", Inner = "(i32.const 1)" };
+
+        var result = await guest.RunAsync();
+
+        Assert.Equal(InvocationStatus.Trapped, result.Status);
+        Assert.Contains(error, result.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("(loop (br 0)) unreachable", "")]
+    [InlineData("(i32.const 1)", "(i32.const 1)")]
+    [InlineData("(loop (drop (call $yield)) (br 0)) unreachable", "")]
+    [InlineData("(call $call-now (call $source (i32.const -1)))", "")]
+    [InlineData(null, "")]
+    public async Task The_deadline_ends_a_part_that_computes_yields_or_waits(
+        string? inner,
+        string callback
+    )
+    {
+        var guest = new TestGuest
+        {
+            Outer = WaitFor(HandleOf(CallInner)),
+            Inner = inner ?? SleepLong,
+            InnerCallback = callback.Length > 0 ? callback : "unreachable",
+        };
+
+        Assert.Equal(InvocationStatus.TimedOut, (await guest.RunAsync(Short)).Status);
+    }
+
+    [Fact]
+    public async Task A_waiting_guest_returns_to_its_caller_and_ends_when_cancelled()
+    {
+        using var cancellation = new CancellationTokenSource();
+        await using var app = await new TestGuest { Outer = SleepLong }.LoadAsync();
+
+        var running = app.InvokeAsync("f", ct: cancellation.Token);
+        Assert.False(running.IsCompleted);
+        await cancellation.CancelAsync();
+
+        Assert.Equal(InvocationStatus.Cancelled, (await running).Status);
+        Assert.False(app.Loaded.Traits.RunsSynchronously);
+    }
+
+    [Fact]
+    public async Task Waiting_guests_have_sandboxes_of_their_own_and_need_no_threads()
+    {
+        var time = new FakeTimeProvider();
+        var guest = new TestGuest
+        {
+            Outer = $"""
+                (i32.store (i32.const 64) (i32.add (i32.load (i32.const 64)) (i32.const 1)))
+                {Sleep(1000)}
+                """,
+            OuterCallback = ReturnStored,
+            CanBlock = false,
+        };
+        await using var app = await guest.LoadAsync(time: time);
+
+        // This thread starts all of them, so none can have kept it.
+        var waiting = Enumerable.Range(0, 50).Select(_ => app.InvokeAsync("f")).ToList();
+        Assert.DoesNotContain(waiting, call => call.IsCompleted);
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.All(await Task.WhenAll(waiting), result => Assert.Equal("1", result.Text));
+    }
+
+    [Theory]
+    [InlineData(false, 200, 54, InvocationStatus.Completed)]
+    [InlineData(false, 200, 55, InvocationStatus.OutOfMemory)]
+    [InlineData(true, 127, 127, InvocationStatus.Completed)]
+    [InlineData(true, 127, 128, InvocationStatus.OutOfMemory)]
+    public async Task The_parts_share_the_memory_limit(
+        bool canBlock,
+        int outer,
+        int inner,
+        InvocationStatus status
+    )
+    {
+        var guest = new TestGuest
+        {
+            Outer = $"{Grow(outer)} (drop {CallInner}) {ReturnStored}",
+            Inner = $"{Grow(inner)} {ReturnStored}",
+            CanBlock = canBlock,
+        };
+
+        Assert.Equal(status, (await guest.RunAsync()).Status);
+
+        static string Grow(int pages) =>
+            $"(if (i32.lt_s (memory.grow (i32.const {pages})) (i32.const 0)) (then unreachable))";
+    }
+
+    [Theory]
+    [InlineData(NewStream, "holds 32767 handles")]
+    [InlineData("(drop (call $sleep (i32.const 3600000)))", "holds 32767 handles")]
+    [InlineData(
+        "(drop (call $call (call $source (i32.const 0)) (i32.const 64)))",
+        "more than 1024 calls"
+    )]
+    public async Task Handles_and_tasks_are_bounded(string step, string error)
+    {
+        var guest = new TestGuest
+        {
+            Outer = $"(loop {step} (br 0)) unreachable",
+            Inner = "(i32.const 1)",
+            CanBlock = false,
+        };
+
+        Assert.Contains(error, (await guest.RunAsync()).Error, StringComparison.Ordinal);
+    }
+}
