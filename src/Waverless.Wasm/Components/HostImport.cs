@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Waverless.Invocations;
 using Waverless.Wasm.Components.Model;
 using Waverless.Wasm.Components.Parsing;
@@ -10,14 +9,6 @@ namespace Waverless.Wasm.Components;
 /// <summary>What the callbacks of both ways of running a component have in common.</summary>
 internal static class HostImport
 {
-    /// <summary>Returns the state of a callback, which Wasmtime later passes to <see cref="Free"/>.</summary>
-    internal static nint Keep(object target) => GCHandle.ToIntPtr(GCHandle.Alloc(target));
-
-    internal static object TargetOf(nint state) => GCHandle.FromIntPtr(state).Target!;
-
-    [UnmanagedCallersOnly]
-    internal static void Free(nint state) => GCHandle.FromIntPtr(state).Free();
-
     internal static GuestFaultException Unserved(ImportedFunction function) =>
         new(
             InvocationStatus.Failed,

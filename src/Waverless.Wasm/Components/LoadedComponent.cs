@@ -10,7 +10,7 @@ using Waverless.Wasm.Native;
 namespace Waverless.Wasm.Components;
 
 /// <summary>Runs the invocations of a component in a prepared store. Thread-safe.</summary>
-internal abstract class LoadedComponent(ComponentPlan plan)
+internal abstract class LoadedComponent(ComponentPlan plan) : GuestComponent
 {
     private readonly int[] _entries = Array.ConvertAll(
         Enum.GetValues<TriggerKind>(),
@@ -18,12 +18,6 @@ internal abstract class LoadedComponent(ComponentPlan plan)
     );
 
     internal ComponentPlan Plan => plan;
-
-    /// <summary>Whether the component expects Spin's request headers.</summary>
-    internal bool IsForSpin { get; init; }
-
-    /// <summary>Whether the artifact is a core module.</summary>
-    internal bool IsUnwrapped { get; init; }
 
     internal AppTraits AddTraits(AppTraits traits, AppManifest manifest)
     {

@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using Waverless.Invocations;
-using Waverless.Wasm.Components;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Modules;
 using Waverless.Wasm.Native;
@@ -41,12 +40,12 @@ internal static unsafe class WideImports
         foreach (var import in shape.Imports.DistinctBy(import => (import.Module, import.Name)))
         {
             var function = HostFunctions.All[HostFunctions.Find(import.Module, import.Name)!.Value];
-            var target = HostImport.Keep(new Target(function, import.Signature!));
+            var target = CallbackState.Keep(new Target(function, import.Signature!));
             linker.Define(
                 (import.Module, import.Name, import.Signature!),
                 &Call,
                 target,
-                &HostImport.Free
+                &CallbackState.Free
             );
         }
 
@@ -73,7 +72,7 @@ internal static unsafe class WideImports
             var context = InstanceNative.CallerContext(caller);
             guest = GuestContext.From(StoreNative.State(context));
             guest.EnterHost(caller, context);
-            return ((Target)HostImport.TargetOf(state)).Run(guest, new(values, (int)count));
+            return ((Target)CallbackState.TargetOf(state)).Run(guest, new(values, (int)count));
         }
         catch (Exception e)
         {

@@ -20,7 +20,7 @@ internal sealed unsafe class GuestContext : IDisposable
     private readonly GCHandle _handle;
     private Invocation? _call;
     private IInvocationHost? _host;
-    private LoadedWasmApp? _app;
+    private GuestApp? _app;
     private MemoryHandle _memory;
     private bool _hasMemory;
     private nint _context;
@@ -50,7 +50,7 @@ internal sealed unsafe class GuestContext : IDisposable
 
     internal IInvocationHost Host => _host ?? throw NoInvocation();
 
-    internal LoadedWasmApp App => _app ?? throw NoInvocation();
+    internal GuestApp App => _app ?? throw NoInvocation();
 
     internal CancellationToken Cancellation { get; private set; }
 
@@ -98,12 +98,7 @@ internal sealed unsafe class GuestContext : IDisposable
     internal static GuestContext From(nint state) =>
         Unsafe.As<GuestContext>(GCHandle.FromIntPtr(state).Target!);
 
-    internal void Begin(
-        LoadedWasmApp app,
-        Invocation call,
-        IInvocationHost host,
-        CancellationToken ct
-    )
+    internal void Begin(GuestApp app, Invocation call, IInvocationHost host, CancellationToken ct)
     {
         _app = app;
         _call = call;

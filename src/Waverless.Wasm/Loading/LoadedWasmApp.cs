@@ -21,7 +21,7 @@ using Waverless.Wasm.Wasi;
 namespace Waverless.Wasm.Loading;
 
 /// <summary>A version of a WebAssembly app that has been compiled and linked. Thread-safe.</summary>
-internal sealed class LoadedWasmApp : ILoadedApp
+internal sealed class LoadedWasmApp : GuestApp, ILoadedApp
 {
     /// <summary>Maximum number of instances that one warm-up creates.</summary>
     internal const int WarmInstancesMax = 64;
@@ -46,7 +46,6 @@ internal sealed class LoadedWasmApp : ILoadedApp
     private readonly InFlight _inFlight = new();
     private readonly long _memoryBytesMax;
     private readonly byte[]? _initializer;
-    private readonly string _name;
     private int _disposed;
 
     /// <summary>Links the compiled module and prepares its functions for calls.</summary>
@@ -67,13 +66,14 @@ internal sealed class LoadedWasmApp : ILoadedApp
         WasmOptions options,
         TimeProvider time
     )
+        : base(version.App, time)
     {
         _engine = engine;
         _module = module;
         _binding = binding;
         _linked = Component is ApiComponent api
             ? api.Link(engine, module)
-            : PrelinkedModule.Link(engine, module, Component);
+            : PrelinkedModule.Link(engine, module, Component?.CreateLinker(engine.Pointer));
         _reused =
         [
             .. version.Package.Manifest.Functions.Select(function =>
@@ -100,40 +100,19 @@ internal sealed class LoadedWasmApp : ILoadedApp
         Traits = Component?.AddTraits(Traits, version.Package.Manifest) ?? Traits;
         _initializer = binding.Initializer is { } name ? Encoding.UTF8.GetBytes(name) : null;
         Traits = Traits.WithSettings(version.Package.Manifest);
-        _name = version.App;
-        Time = time;
     }
 
-    public AppTraits Traits { get; }
+    public override AppTraits Traits { get; }
 
-    internal GuestAbi Abi => _binding.Abi;
+    internal override GuestAbi Abi => _binding.Abi;
 
-    /// <summary>Null if the artifact is a core module.</summary>
-    internal LoadedComponent? Component => _binding.Component;
+    internal override LoadedComponent? Component => _binding.Component;
+
+    internal override long ClockOffsetTicks => Snapshot?.ClockOffsetTicks ?? 0;
 
     internal Snapshots.SnapshotState? Snapshot => _binding.Snapshot;
 
     internal PrelinkedModule Prelinked => (PrelinkedModule)_linked;
-
-    internal FilesFolder? Files { get; }
-
-    internal int StackBytesMax { get; }
-
-    /// <inheritdoc cref="WasmFunctionRuntime.Services"/>
-    internal IServiceProvider? Services { get; init; }
-
-    /// <summary>Room for temporary files, which the apps of a host share.</summary>
-    internal ByteBudget TempSpace { get; init; } = new(0);
-
-    /// <summary>Further limit of the files that count toward no app's share. Null for none.</summary>
-    internal ByteBudget? UncountedTempSpace { get; init; }
-
-    internal AppSettings Settings =>
-        field
-        ?? Interlocked.CompareExchange(ref field, new(_name, Services, Traits.Secrets), null)
-        ?? field;
-
-    internal TimeProvider Time { get; }
 
     public ValueTask WarmAsync(int instances, CancellationToken ct)
     {
@@ -250,11 +229,9 @@ internal sealed class LoadedWasmApp : ILoadedApp
         try
         {
             guest.Begin(this, call, host, ct);
-            return await new SteppedInvocation(
-                guest,
-                _binding.Functions[call.FunctionIndex],
-                _engine.Ticker
-            ).RunAsync();
+            var function = _binding.Functions[call.FunctionIndex];
+            var invocation = new SteppedInvocation(guest, function, Prelinked, _engine.Ticker);
+            return await invocation.RunAsync(AdmitAsync);
         }
         finally
         {
@@ -376,7 +353,7 @@ internal sealed class LoadedWasmApp : ILoadedApp
     }
 
     /// <summary>Counts an invocation. The task completes when the app has memory for its instance.</summary>
-    internal ValueTask<bool> AdmitAsync(GuestContext guest, long limit)
+    private ValueTask<bool> AdmitAsync(GuestContext guest, long limit)
     {
         if (
             guest.Call.App?.Manifest.Confinement is { HasLoops: false }

@@ -1,5 +1,4 @@
 using Microsoft.Win32.SafeHandles;
-using Waverless.Wasm.Components;
 using Waverless.Wasm.Engine;
 using Waverless.Wasm.Host;
 using Waverless.Wasm.Modules;
@@ -32,14 +31,15 @@ internal sealed unsafe class PrelinkedModule : SafeHandleZeroOrMinusOneIsInvalid
     internal Instances.InitialMemory? InitialMemory { get; set; }
 
     /// <summary>Resolves the imports of a module that has already been validated.</summary>
+    /// <remarks>Disposes <paramref name="componentLinker"/>, which replaces the engine's linker.</remarks>
     internal static PrelinkedModule Link(
         WasmEngine engine,
         CompiledModule module,
-        LoadedComponent? component = null
+        HostLinker? componentLinker = null
     )
     {
         using var own =
-            component?.CreateLinker(engine.Pointer)
+            componentLinker
             ?? (
                 module.Shape.Is64Bit ? WideImports.CreateLinker(engine.Pointer, module.Shape) : null
             );

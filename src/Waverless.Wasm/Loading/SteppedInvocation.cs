@@ -13,6 +13,7 @@ namespace Waverless.Wasm.Loading;
 internal sealed class SteppedInvocation(
     GuestContext guest,
     FunctionBinding function,
+    PrelinkedModule module,
     EpochTicker ticker
 ) : IThreadWork
 {
@@ -29,12 +30,15 @@ internal sealed class SteppedInvocation(
     public ThreadShare Share => _share;
 
     /// <summary>Runs the invocation, and resets its context.</summary>
-    internal async ValueTask<InvocationResult> RunAsync()
+    /// <param name="admit">Waits for room for an instance with the given memory limit.</param>
+    internal async ValueTask<InvocationResult> RunAsync(
+        Func<GuestContext, long, ValueTask<bool>> admit
+    )
     {
         try
         {
             guest.ThrowIfInterrupted();
-            await guest.App.AdmitAsync(guest, function.MemoryBytesMax);
+            await admit(guest, function.MemoryBytesMax);
             await StepAsync();
             while (_result is null)
             {
@@ -151,7 +155,7 @@ internal sealed class SteppedInvocation(
     {
         var component = (AsyncComponent)guest.App.Component!;
         return component.EntryFor(guest) is >= 0 and var entry
-            ? _run.Start(component, entry, function.MemoryBytesMax)
+            ? _run.Start(component, module, entry, function.MemoryBytesMax)
             : LoadedComponent.NoEntry(guest);
     }
 

@@ -28,9 +28,7 @@ internal static class WasiClock
         return clock switch
         {
             Realtime => (ulong)(time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100,
-            Monotonic => (ulong)(
-                time.GetElapsedTime(0).Ticks + (guest.App.Snapshot?.ClockOffsetTicks ?? 0)
-            ) * 100,
+            Monotonic => (ulong)(time.GetElapsedTime(0).Ticks + guest.App.ClockOffsetTicks) * 100,
             _ => null,
         };
     }

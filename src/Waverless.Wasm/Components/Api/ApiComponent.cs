@@ -14,6 +14,8 @@ internal sealed class ApiComponent(ComponentPlan plan, MemoryShares shares, ApiF
 {
     private ApiLinker? _linker;
 
+    internal override bool UsesApi => true;
+
     private MemoryShares Shares => shares;
 
     internal static GuestFaultException OutOfMemory(GuestContext guest)

@@ -105,20 +105,20 @@ internal sealed unsafe class ApiLinker : SafeHandleZeroOrMinusOneIsInvalid
                     length,
                     type,
                     &Drop,
-                    HostImport.Keep(resource),
-                    &HostImport.Free
+                    CallbackState.Keep(resource),
+                    &CallbackState.Free
                 );
                 ComponentNative.DeleteResourceType(type);
                 return error;
             case ImportedFunction function:
-                var state = HostImport.Keep(function.Host ?? item);
+                var state = CallbackState.Keep(function.Host ?? item);
                 return ComponentNative.AddFunction(
                     scope,
                     name,
                     length,
                     &Call,
                     state,
-                    &HostImport.Free
+                    &CallbackState.Free
                 );
             default:
                 return 0;
@@ -134,11 +134,11 @@ internal sealed unsafe class ApiLinker : SafeHandleZeroOrMinusOneIsInvalid
         nuint argumentCount,
         NativeValue* results,
         nuint resultCount
-    ) => Enter(HostImport.TargetOf(state), context, arguments, results, dropped: 0);
+    ) => Enter(CallbackState.TargetOf(state), context, arguments, results, dropped: 0);
 
     [UnmanagedCallersOnly]
     private static nint Drop(nint state, nint context, uint dropped) =>
-        Enter(HostImport.TargetOf(state), context, null, null, dropped);
+        Enter(CallbackState.TargetOf(state), context, null, null, dropped);
 
     [SuppressMessage("Design", "CA1031", Justification = "Exceptions must not reach native code.")]
     private static nint Enter(

@@ -72,8 +72,8 @@ internal sealed unsafe class AsyncComponent : LoadedComponent
             linker.Define(
                 (ModuleFuser.ImportModule, fused.Name, FunctionSignature.Parse(fused.Signature)),
                 &PartImport.OnCall,
-                HostImport.Keep(import),
-                &HostImport.Free
+                CallbackState.Keep(import),
+                &CallbackState.Free
             );
         }
 

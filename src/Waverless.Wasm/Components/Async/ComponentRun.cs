@@ -1,6 +1,7 @@
 using Waverless.Invocations;
 using Waverless.Wasm.Components.Model;
 using Waverless.Wasm.Instances;
+using Waverless.Wasm.Loading;
 using Waverless.Wasm.Native;
 
 namespace Waverless.Wasm.Components.Async;
@@ -28,8 +29,9 @@ internal sealed class ComponentRun : IGuestState
     /// <summary>The first trap of a core function, or the failure to create an instance.</summary>
     internal NativeFailure Trap => _trap ?? default;
 
-    /// <summary>The instance that has failed, or else that of the parts without a stack of their own.</summary>
-    internal GuestInstance Instance => (Task?.Part.Store ?? _stores.FirstOrDefault())?.Instance ?? default;
+    /// <summary>The instance that has failed, or else the first one.</summary>
+    internal GuestInstance Instance =>
+        (Task?.Part.Store ?? _stores.FirstOrDefault())?.Instance ?? default;
 
     internal static ComponentRun Begin(GuestContext guest)
     {
@@ -44,14 +46,15 @@ internal sealed class ComponentRun : IGuestState
     /// <returns>The invocation's result. Null within it after a failed call.</returns>
     internal HostTask<InvocationResult?> Start(
         AsyncComponent component,
+        PrelinkedModule module,
         int entry,
         long memoryBytesMax
     )
     {
         var bound = component.Plan.Entries[entry];
         _entry = bound.Function;
-        var share = component.ShareOf(Guest.App.Prelinked.Shape, memoryBytesMax);
-        var common = AddStore(component, share, isSeparate: false);
+        var share = component.ShareOf(module.Shape, memoryBytesMax);
+        var common = AddStore(component, module, share, isSeparate: false);
         var handlesMax = HandleTable.HandlesMax / component.HasOwnStack.Length;
         foreach (var hasOwnStack in component.HasOwnStack)
         {
@@ -61,7 +64,7 @@ internal sealed class ComponentRun : IGuestState
                 new(
                     this,
                     Parts.Count,
-                    hasOwnStack ? AddStore(component, share, isSeparate: true) : common,
+                    hasOwnStack ? AddStore(component, module, share, isSeparate: true) : common,
                     handles
                 )
             );
@@ -156,11 +159,11 @@ internal sealed class ComponentRun : IGuestState
 
     private unsafe CoreStore AddStore(
         AsyncComponent component,
+        PrelinkedModule module,
         long memoryBytesMax,
         bool isSeparate
     )
     {
-        var module = Guest.App.Prelinked;
         var store = new CoreStore(this, component.ExportCount, isSeparate);
         _stores.Add(store);
         ref var instance = ref store.Instance;

@@ -62,8 +62,8 @@ internal sealed unsafe class PooledComponent : LoadedComponent
             linker.Define(
                 (import.Module, import.Name, import.Signature!),
                 &Call,
-                HostImport.Keep(target),
-                &HostImport.Free
+                CallbackState.Keep(target),
+                &CallbackState.Free
             );
         }
 
@@ -171,7 +171,7 @@ internal sealed unsafe class PooledComponent : LoadedComponent
     private static nint Call(nint state, nint caller, RawValue* values, nuint count)
     {
         GuestContext? guest = null;
-        var target = HostImport.TargetOf(state);
+        var target = CallbackState.TargetOf(state);
         try
         {
             var context = InstanceNative.CallerContext(caller);

@@ -37,14 +37,14 @@ internal static class BuiltIns
     }
 
     /// <summary>Returns a core function that takes one number and has no result.</summary>
-    internal static ImportCall Consume(Action<Part, uint> action) =>
+    internal static PartCall Consume(Action<Part, uint> action) =>
         (task, slots) =>
         {
             action(task.Part, (uint)slots[0].I32);
             return default;
         };
 
-    private static (string, ImportCall) BindTask(
+    private static (string, PartCall) BindTask(
         BuiltInFunction function,
         WitType? type,
         PartOptions options
@@ -96,7 +96,7 @@ internal static class BuiltIns
             ? default(Outcome)
             : throw new AbiException($"the backpressure is not between 0 and {BackpressureMax}");
 
-    private static (string, ImportCall) BindSet(BuiltInFunction function, PartOptions options)
+    private static (string, PartCall) BindSet(BuiltInFunction function, PartOptions options)
     {
         return function.Kind switch
         {
@@ -160,7 +160,7 @@ internal static class BuiltIns
         }
     }
 
-    private static (string, ImportCall) BindChannel(BuiltIn kind, WitType type, PartOptions options)
+    private static (string, PartCall) BindChannel(BuiltIn kind, WitType type, PartOptions options)
     {
         var isFuture = type.Kind == WitKind.Future;
         var operation = isFuture ? kind - (BuiltIn.FutureNew - BuiltIn.StreamNew) : kind;

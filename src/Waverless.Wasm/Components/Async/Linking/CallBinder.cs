@@ -60,7 +60,7 @@ internal sealed class CallBinder
         params WitType[] parameters
     ) => new(new(IndexOf(scope)), new(new(WitKind.Tuple, [], parameters), null), core);
 
-    private static ImportCall CallHost(
+    private static PartCall CallHost(
         WitFunction host,
         PartOptions options,
         WitSignature signature
@@ -81,7 +81,7 @@ internal sealed class CallBinder
             return subtask.Conclude();
         };
 
-    private static ImportCall CallPart(PartExport callee, PartOptions options) =>
+    private static PartCall CallPart(PartExport callee, PartOptions options) =>
         (task, slots) =>
         {
             var subtask = new Subtask(task.Part, options, callee.Signature, slots);

@@ -7,14 +7,14 @@ using Waverless.Wasm.Native;
 namespace Waverless.Wasm.Components.Async;
 
 /// <summary>Implements a core function for the task that calls it.</summary>
-internal delegate Outcome ImportCall(GuestTask task, ReadOnlySpan<RawValue> slots);
+internal delegate Outcome PartCall(GuestTask task, ReadOnlySpan<RawValue> slots);
 
 /// <summary>A function that the fused module of an asynchronous component imports.</summary>
 /// <param name="Name">Name for messages.</param>
 /// <param name="Part">Index of the part that defines the function.</param>
 /// <param name="Signature">Core signature, such as <c>ii:i</c>. Null if any is accepted.</param>
 /// <param name="Call">The implementation.</param>
-internal sealed unsafe record PartImport(string Name, int Part, string? Signature, ImportCall Call)
+internal sealed unsafe record PartImport(string Name, int Part, string? Signature, PartCall Call)
 {
     /// <summary>Whether an allocator or a post-return function may call the function.</summary>
     internal bool StaysInPart { get; init; }
@@ -32,7 +32,7 @@ internal sealed unsafe record PartImport(string Name, int Part, string? Signatur
     internal static nint OnCall(nint state, nint caller, RawValue* values, nuint count)
     {
         ComponentRun? run = null;
-        var import = (PartImport)HostImport.TargetOf(state);
+        var import = (PartImport)CallbackState.TargetOf(state);
         try
         {
             if (SideThread.Current is { } side)

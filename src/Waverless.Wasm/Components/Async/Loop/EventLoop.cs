@@ -7,6 +7,15 @@ using Waverless.Wasm.Instances;
 
 namespace Waverless.Wasm.Components.Async;
 
+/// <summary>A task of the guest that has returned to the event loop.</summary>
+internal interface IWaitingTask
+{
+    bool IsReady { get; }
+
+    /// <summary>Leaves the loop's list, and runs until the task waits again or exits.</summary>
+    void Resume();
+}
+
 /// <summary>Runs the tasks of a guest and the host code that serves them, one at a time.</summary>
 /// <remarks>Only the continuations that <see cref="Expect"/> returns are thread-safe.</remarks>
 internal sealed class EventLoop(GuestContext guest)
@@ -18,7 +27,7 @@ internal sealed class EventLoop(GuestContext guest)
     private static EventLoop? t_current;
 
     private readonly Queue<Action> _ready = [];
-    private readonly LinkedList<GuestTask> _waiting = [];
+    private readonly LinkedList<IWaitingTask> _waiting = [];
     private readonly Queue<Action> _arrived = [];
     private readonly Lock _arriving = new();
     private TaskCompletionSource? _arrival;
@@ -73,9 +82,9 @@ internal sealed class EventLoop(GuestContext guest)
         };
     }
 
-    internal void Add(LinkedListNode<GuestTask> task) => _waiting.AddLast(task);
+    internal void Add(LinkedListNode<IWaitingTask> task) => _waiting.AddLast(task);
 
-    internal void Remove(LinkedListNode<GuestTask> task) => _waiting.Remove(task);
+    internal void Remove(LinkedListNode<IWaitingTask> task) => _waiting.Remove(task);
 
     /// <summary>Waits until all tasks of the guest have exited, or nothing can wake the others.</summary>
     internal HostTask<bool> WhenIdle() => _idle = new();

@@ -1,5 +1,5 @@
-using Waverless.Wasm.Components.Interfaces;
 using Waverless.Wasm.Instances;
+using Waverless.Wasm.Wasi;
 
 namespace Waverless.Wasm.Components.Async;
 
@@ -13,16 +13,16 @@ internal sealed class LoopTimers(GuestContext guest)
 
     /// <summary>Milliseconds until the first instant.</summary>
     internal double MillisecondsLeft =>
-        IsEmpty
-            ? double.PositiveInfinity
-            : ((double)First.Instant - MonotonicClockInterface.Now(guest)) / 1e6;
+        IsEmpty ? double.PositiveInfinity : ((double)First.Instant - Now) / 1e6;
+
+    private ulong Now => WasiClock.Now(guest, WasiClock.Monotonic)!.Value;
 
     private (ulong Instant, long Number) First => _timers.Keys.First();
 
     /// <summary>Waits for an instant. Returns false if the loop's thread cancels the token.</summary>
     internal async HostTask<bool> WaitAsync(ulong instant, CancellationToken ct)
     {
-        if (instant <= MonotonicClockInterface.Now(guest))
+        if (instant <= Now)
         {
             return true;
         }
@@ -35,7 +35,7 @@ internal sealed class LoopTimers(GuestContext guest)
 
     internal void CompleteDue()
     {
-        while (!IsEmpty && First.Instant <= MonotonicClockInterface.Now(guest))
+        while (!IsEmpty && First.Instant <= Now)
         {
             Complete(First, isDue: true);
         }

@@ -7,7 +7,7 @@ using Waverless.Wasm.Native;
 namespace Waverless.Wasm.Components.Async;
 
 /// <summary>One call of a function that a part exports.</summary>
-internal sealed class GuestTask(Part part, PartExport export, ITaskCaller caller)
+internal sealed class GuestTask(Part part, PartExport export, ITaskCaller caller) : IWaitingTask
 {
     /// <summary>Maximum number of tasks that an invocation has at one time.</summary>
     internal const int TasksMax = 1_024;
@@ -40,14 +40,13 @@ internal sealed class GuestTask(Part part, PartExport export, ITaskCaller caller
     /// <summary>Number of borrowed handles that the task must drop before it returns.</summary>
     internal int Borrows { get; set; }
 
-    /// <summary>Whether the task waits in the event loop, and can continue.</summary>
-    internal bool IsReady => CanEnter && IsOver(_wait!.IsReady, _wait.IsCancellable);
+    public bool IsReady => CanEnter && IsOver(_wait!.IsReady, _wait.IsCancellable);
 
     private EventLoop Loop => part.Run.Loop;
 
     private bool CanEnter => part.Frames == 0 && (part.Exclusive is null || part.Exclusive == this);
 
-    private LinkedListNode<GuestTask> Node => field ??= new(this);
+    private LinkedListNode<IWaitingTask> Node => field ??= new(this);
 
     /// <summary>Runs the task until it waits, unless its part holds it back.</summary>
     /// <param name="isDeferred">Whether the event loop must start the task.</param>
@@ -89,7 +88,7 @@ internal sealed class GuestTask(Part part, PartExport export, ITaskCaller caller
         );
     }
 
-    internal void Resume()
+    public void Resume()
     {
         var wait = _wait!;
         _wait = null;

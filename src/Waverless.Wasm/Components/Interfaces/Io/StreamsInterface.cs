@@ -110,7 +110,7 @@ internal static class StreamsInterface
     private static int Permit(GuestContext guest, OutputStream stream) =>
         Math.Min(
             Room(guest, stream, isBlocking: false),
-            guest.App.Component is Api.ApiComponent ? InputStream.ReadBytesMax : int.MaxValue
+            guest.App.Component is { UsesApi: true } ? InputStream.ReadBytesMax : int.MaxValue
         );
 
     private static int Room(GuestContext guest, OutputStream stream, bool isBlocking)
