@@ -1,4 +1,5 @@
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.Invocations;
@@ -10,7 +11,7 @@ namespace Waverless.Jobs;
 /// <summary>Status of a job. Immutable.</summary>
 public sealed record Job
 {
-    private readonly Uncompared _details;
+    private readonly Uncompared<JobDetails> _details;
 
     /// <summary>Id of the job.</summary>
     public required string Id { get; init; }
@@ -142,11 +143,4 @@ public sealed record Job
                 .Append(layout)
                 .Any(one => one.IsKeyed && one.PartitionOfValue(tenant) == id.Home.Number)
         );
-
-    private readonly record struct Uncompared(JobDetails? Value)
-    {
-        public bool Equals(Uncompared other) => true;
-
-        public override int GetHashCode() => 0;
-    }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Waverless.Apps;
+using Waverless.Compatibility;
 
 namespace Waverless.Runtime;
 
@@ -52,6 +53,8 @@ public enum RuntimeSettings
 /// </param>
 public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, CommitMode DefaultCommit)
 {
+    private readonly Uncompared<IPayloadTypes> _payloadTypes;
+
     /// <summary>
     /// Whether the app has its own HTTP server, which receives the requests for functions with
     /// <c>call: direct</c>. Without a server, these functions are called like all others.
@@ -94,8 +97,12 @@ public sealed record AppTraits(InstanceKind Kind, bool RunsSynchronously, Commit
     /// <summary>Null if the app is not a script.</summary>
     internal IScriptTypes? Script { get; init; }
 
-    /// <summary>Null if the app is not .NET code of the host.</summary>
-    internal IPayloadTypes? PayloadTypes { get; init; }
+    /// <summary>Null if the app is not .NET code of the host. Takes no part in equality.</summary>
+    internal IPayloadTypes? PayloadTypes
+    {
+        get => _payloadTypes.Value;
+        init => _payloadTypes = new(value);
+    }
 
     /// <summary>Storage quota if neither the manifest nor the host sets one. Null if unlimited.</summary>
     internal AppQuota? DefaultQuota { get; init; }
