@@ -262,6 +262,7 @@ public sealed class DiagnosticTests
             .Select(row => row.Data.Item1)
             .Concat(WorkflowMistakes.All.Select(row => row.Data.Item1))
             .Append(AttributeAnalyzerTests.Rule)
+            .Append(EntityShapeTests.Rule)
             .Concat(DroppedResultTests.Rules)
             .Concat(UnseenTransactionTests.Rules)
             .Concat(RawEntityReadTests.Rules)

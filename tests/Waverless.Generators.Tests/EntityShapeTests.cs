@@ -11,6 +11,8 @@ namespace Waverless.Generators;
 /// <summary>Entities without a JSON context have the JSON that System.Text.Json gives them.</summary>
 public sealed class EntityShapeTests
 {
+    public const string Rule = "WVL064";
+
     private const string Usings = """
         using System.Text.Json.Serialization;
         using Waverless.Entities;
@@ -215,7 +217,7 @@ public sealed class EntityShapeTests
                 .RunGenerators(program)
                 .GetRunResult()
                 .Diagnostics;
-            Assert.Equal(expected is null ? [] : ["WVL064"], findings.Select(one => one.Id));
+            Assert.Equal(expected is null ? [] : [Rule], findings.Select(one => one.Id));
             Assert.All(
                 findings,
                 one => Assert.Contains(expected!, one.GetMessage(), StringComparison.Ordinal)
