@@ -61,7 +61,7 @@ internal static class PayloadJson
     )
         where TType : JsonTypeInfo
     {
-        PayloadMatch.Demand(context);
+        PayloadMatch.Demand(context.Input, context.Inputs);
         var bytes = KeyCopies.FillJson(context, type);
         if (bytes.IsEmpty)
         {

@@ -16,38 +16,41 @@ namespace Waverless.Runtime.Managed;
 /// throws. A message gets a flag, and fails when it is due, so that it can be replayed after a correction.
 /// The texts quote no values, which can be secret.
 /// </remarks>
-internal sealed class PayloadMatch
+/// <param name="address">Address of the function.</param>
+/// <param name="inputs">Parameters of the function.</param>
+/// <param name="input">Declared type of the payload. Null if a parameter has the type.</param>
+/// <param name="textNames">Returns the names of the string parameters that are not parts of a key.</param>
+internal sealed class PayloadMatch(
+    FunctionAddress address,
+    FunctionInputs inputs,
+    JsonTypeInfo? input,
+    Func<IEnumerable<string>> textNames
+)
 {
     private const int NamesMax = 8;
 
-    private readonly ManagedFunction _function;
-    private readonly JsonTypeInfo? _type;
-    private readonly bool _takesText;
+    private readonly JsonTypeInfo? _type =
+        input
+        ?? (
+            inputs.Parameters.FirstOrDefault(one => one.IsJson) is { } body
+                ? SensitiveContract.Find(inputs.Json?.Invoke(), body.Type)
+                : null
+        );
 
-    public PayloadMatch(ManagedFunction function)
-    {
-        _function = function;
-        var parameters = function.Endpoint.Parameters;
-        _takesText = parameters.Any(one => one.Type == typeof(string) && IsPayload(one));
-        _type =
-            function.Endpoint.Input
-            ?? (
-                parameters.FirstOrDefault(one => one.IsJson) is { } body
-                    ? SensitiveContract.Find(function.Json?.Invoke(), body.Type)
-                    : null
-            );
-    }
+    private readonly bool _takesText = inputs.Parameters.Any(one =>
+        one.Type == typeof(string) && IsPayload(one, inputs)
+    );
 
     /// <summary>Compares a flagged message again, because the function can have changed.</summary>
     /// <exception cref="InvocationRefusedException">The function would get no member.</exception>
-    public static void Demand(FunctionContext context)
+    public static void Demand(Invocation call, FunctionInputs? inputs)
     {
         if (
-            context.Input is { Event: { } cause } input
+            call.Event is { } cause
             && (cause.Flags & (EventFlags.JsonRequest | EventFlags.Request))
                 == EventFlags.JsonRequest
-            && input.Payload.Bytes.FirstSpan is [(byte)'{' or (byte)'[', ..]
-            && context.Inputs?.Match().Find(null, input.Payload.Bytes.ToArray()) is { } mismatch
+            && call.Payload.Bytes.FirstSpan is [(byte)'{' or (byte)'[', ..]
+            && inputs?.Match().Find(null, call.Payload.Bytes.ToArray()) is { } mismatch
         )
         {
             throw new InvocationRefusedException(InvocationStatus.BadPayload, mismatch);
@@ -101,7 +104,7 @@ internal sealed class PayloadMatch
 
         var place = found.Path is "" ? "The payload" : $"'{found.Path}' in the payload";
         var name = TypeText.Of(found.Type.Type);
-        return $"{place} of '{_function.Address}' has the members {List(found.Sent)}, but {name} reads only "
+        return $"{place} of '{address}' has the members {List(found.Sent)}, but {name} reads only "
             + $"{List([.. found.Expected])}, so no value would arrive. Send a {name}, or an object with its "
             + "member names."
             + (found.Sent.Exists(IsItem) ? " The element names of a tuple are not sent." : "");
@@ -121,26 +124,20 @@ internal sealed class PayloadMatch
         }
 
         var name = json.EnumerateObject().First().Name;
-        var isParameter = _function
-            .Method?.GetParameters()
-            .Any(one =>
-                one.ParameterType == typeof(string)
-                && UnmatchedObject.AreAlike(one.Name, name)
-                && !_function.Placeholders.Contains(one.Name!)
-            );
-        return isParameter == true && !IsOtherParameter(name)
-            ? $"The payload of '{_function.Address}' is an object with the member '{name}', but the string "
+        var isParameter = textNames().Any(one => UnmatchedObject.AreAlike(one, name));
+        return isParameter && !IsOtherParameter(name)
+            ? $"The payload of '{address}' is an object with the member '{name}', but the string "
                 + "parameter of that name would receive the whole JSON. Send the string itself. To receive "
                 + "the JSON, rename the parameter."
             : null;
     }
 
-    private bool IsPayload(EndpointParameter parameter) =>
-        parameter.Part is null || (parameter.Part == RequestPart.Query && !_function.ReadsQuery);
+    private static bool IsPayload(EndpointParameter parameter, FunctionInputs inputs) =>
+        parameter.Part is null || (parameter.Part == RequestPart.Query && !inputs.ReadsQuery);
 
     private bool IsOtherParameter(string member) =>
-        _function.Endpoint.Parameters.Any(one =>
-            !IsPayload(one) && UnmatchedObject.AreAlike(one.Name, member)
+        inputs.Parameters.Any(one =>
+            !IsPayload(one, inputs) && UnmatchedObject.AreAlike(one.Name, member)
         );
 
     private static string List(List<string> names) =>

@@ -161,7 +161,7 @@ internal static class WebPayload
     /// </exception>
     public static string ArgumentOf(FunctionContext context, string? name)
     {
-        PayloadMatch.Demand(context);
+        PayloadMatch.Demand(context.Input, context.Inputs);
         var text = TextOf(context);
         if (context.IsStrict && string.IsNullOrEmpty(name))
         {

@@ -50,7 +50,7 @@ internal sealed record ManagedFunction(
     public FunctionInputs Inputs =>
         field ??= new(Endpoint.Parameters, Json, ReadsQuery, IgnoresPayload, () => PayloadMatch);
 
-    public PayloadMatch PayloadMatch => field ??= new(this);
+    public PayloadMatch PayloadMatch => field ??= new(Address, Inputs, Endpoint.Input, TextNames);
 
     /// <summary>Whether the function reads its payload while the payload arrives.</summary>
     public bool ReadsStream => Endpoint.Parameters.Any(parameter => parameter.IsStream);
@@ -87,4 +87,11 @@ internal sealed record ManagedFunction(
                 WasAccepted = true,
             }
             : null;
+
+    private IEnumerable<string> TextNames() =>
+        Parameters
+            .Where(one => one.ParameterType == typeof(string))
+            .Select(one => one.Name)
+            .OfType<string>()
+            .Where(name => !Placeholders.Contains(name));
 }

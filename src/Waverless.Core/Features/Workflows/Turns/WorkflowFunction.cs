@@ -153,7 +153,7 @@ internal static class WorkflowFunction
         bool isOptional
     )
     {
-        PayloadMatch.Demand(context);
+        PayloadMatch.Demand(context.Input, context.Inputs);
         if (typeof(T) == typeof(string))
         {
             // Without quotation marks, this text would be read as null.
