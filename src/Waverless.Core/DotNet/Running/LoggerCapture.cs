@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Waverless.Diagnostics;
 using Waverless.History;
 using Waverless.Invocations;
+using Waverless.Kv;
 
 namespace Waverless.Runtime.Managed;
 
@@ -9,7 +10,7 @@ namespace Waverless.Runtime.Managed;
 /// Adds the lines that a .NET function writes to any <see cref="ILogger"/> to the history of its invocation.
 /// Thread-safe.
 /// </summary>
-internal sealed class LoggerCapture : AmbientLog
+internal sealed class LoggerCapture : AmbientRun
 {
     private readonly Lock _lock = new();
 
@@ -21,7 +22,8 @@ internal sealed class LoggerCapture : AmbientLog
     /// <summary>Whether the calling code belongs to an invocation whose lines are collected.</summary>
     public static bool IsActive => Current is not null;
 
-    protected override InvocationLog? Log => _log;
+    protected override (IInvocationStart Call, HistoryId? Id)? Run =>
+        _log is { } log ? (log.Call, log.Id) : null;
 
     /// <summary>
     /// Assigns the lines of the calling asynchronous method, and of the code that it calls, to an

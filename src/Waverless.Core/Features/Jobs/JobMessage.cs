@@ -21,7 +21,7 @@ internal static class JobMessage
     /// <exception cref="ArgumentException">The address or a key is invalid.</exception>
     public static JobId NewId(
         CatalogSnapshot catalog,
-        JobRecords jobs,
+        IJobKeySource jobs,
         string? app,
         string function,
         JobOptions options,
@@ -62,7 +62,7 @@ internal static class JobMessage
         JobOptions options
     )
     {
-        options = JobPredecessors.Mark(id, options);
+        options = PredecessorMark.Add(id, options);
         var message = Message.Create(function, payload, options.ToMessage());
         var target = message.Resolve(id.Home.App);
         return target.App == id.Home.App
@@ -81,4 +81,13 @@ internal static class JobMessage
                 nameof(id)
             );
     }
+}
+
+/// <summary>Supplies the keys of new jobs, and the rules that can refuse a job. Thread-safe.</summary>
+internal interface IJobKeySource
+{
+    IJobRules Rules { get; }
+
+    /// <summary>Returns the unique part of a new job id.</summary>
+    string NewKey();
 }

@@ -26,7 +26,7 @@ internal sealed class JobRecords(
     AppCatalog catalog,
     IJobRules rules,
     JobRecorder recorder
-)
+) : IJobKeySource
 {
     private readonly byte[] _secret = SecretOf(random);
     private long _count;
@@ -179,7 +179,7 @@ internal sealed class JobRecords(
             Describe(home, function, record, tag) with
             {
                 State =
-                    record.Attempt == 0 && JobPredecessors.Of(record, tag) is not null
+                    record.Attempt == 0 && PredecessorMark.Read(record, tag) is not null
                         ? JobState.Waiting
                         : JobState.Retrying,
                 DueAt = Time(dueMs),

@@ -11,7 +11,7 @@ namespace Waverless.Invocations;
 /// <summary>
 /// One attempt to run a function, as passed to a runtime. Valid until the attempt has ended.
 /// </summary>
-public sealed class Invocation : IStrand
+public sealed class Invocation : IStrand, IInvocationStart
 {
     private Payload _payload;
     private EventRecord? _event;

@@ -29,7 +29,7 @@ internal sealed record JobOrigin(
     private static readonly JobOrigin OfHost = new(Host);
 
     /// <summary>Returns the origin of a job that a function enqueues.</summary>
-    public static JobOrigin Of(Invocation call, HistoryId? id)
+    public static JobOrigin Of(IInvocationStart call, HistoryId? id)
     {
         var (name, run) = (call.Address.ToString(), id?.ToString());
         if (JobTag.Of(call.Event) is { Caller: null } tag)
@@ -49,9 +49,9 @@ internal sealed record JobOrigin(
     /// <summary>Returns the origin of a job that the calling code enqueues through a service.</summary>
     public static JobOrigin OfCaller()
     {
-        if (AmbientLog.Current is { } log)
+        if (AmbientRun.Current is { } run)
         {
-            return Of(log.Call, log.Id);
+            return Of(run.Call, run.Id);
         }
 
         return AmbientContext.Current?.Sender?.Route?.Invoke() is { } route

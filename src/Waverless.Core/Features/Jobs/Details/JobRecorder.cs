@@ -127,7 +127,7 @@ internal sealed class JobRecorder(AppCatalog catalog, KvLimits limits, uint node
     private static JobOrigin? OriginOf(EventRecord record, JobDetails earlier) =>
         record.Context.Baggage[BaggageTag.After] is not null
         && JobTag.Of(record) is { } tag
-        && JobPredecessors.Of(record, tag) is { } predecessor
+        && PredecessorMark.Read(record, tag) is { } predecessor
             ? new(JobOrigin.Continuation, predecessor, predecessor)
             : earlier.StartedBy ?? JobOrigin.Decode(record.StartedBy);
 

@@ -113,7 +113,7 @@ internal sealed class JobOwner(JobRuns runs, JobRecords records, Plugins plugins
         PendingEvent pending
     )
     {
-        if (JobPredecessors.Of(pending.Record, pending.Job!) is not { } predecessor)
+        if (PredecessorMark.Read(pending.Record, pending.Job!) is not { } predecessor)
         {
             return null;
         }

@@ -18,33 +18,6 @@ internal sealed class JobPredecessors(NodeJobs jobs, JobRecords records) : IPlug
     private const int AgesPerDelay = 10;
 
     /// <summary>
-    /// Returns the options with the predecessor in the form in which the job's event stores it.
-    /// </summary>
-    /// <exception cref="ArgumentException">The predecessor is not the id of another job.</exception>
-    public static JobOptions Mark(JobId id, JobOptions options)
-    {
-        if (options.After is not { } after)
-        {
-            return options;
-        }
-
-        return JobId.TryParse(after, out var other) && other.Key != id.Key
-            ? options with
-            {
-                Baggage = options.Baggage.With(BaggageTag.After, $"{id.Key} {after}"),
-            }
-            : throw new ArgumentException(
-                $"After is '{after}'; expected the id of another job, as EnqueueAsync returns it."
-            );
-    }
-
-    /// <summary>Returns the id of a job's predecessor. Null if the job has none.</summary>
-    public static string? Of(EventRecord record, JobTag tag) =>
-        record.Context.Baggage[BaggageTag.After]?.Split(' ') is [var key, var id] && key == tag.Key
-            ? id
-            : null;
-
-    /// <summary>
     /// Returns null if a job may run. Otherwise, returns the result that delays or fails it.
     /// </summary>
     public async ValueTask<InvocationResult?> CheckAsync(EventRecord record, string predecessor)
