@@ -53,6 +53,7 @@ internal sealed class WasmEngine
         Linker = HostLinker.Create(Pointer);
         Ticker = new EpochTicker(Pointer);
         Contexts = new GuestContextPool(Ticker);
+        WaitingSlots = new(plan.IsPooled ? plan.Slots : options.InstancesMax);
     }
 
     internal nint Pointer { get; }
@@ -67,6 +68,8 @@ internal sealed class WasmEngine
     internal EpochTicker Ticker { get; }
 
     internal GuestContextPool Contexts { get; }
+
+    internal WaitingSlots WaitingSlots { get; }
 
     /// <summary>
     /// Returns the shared engine, and creates it with the given options if there is none.

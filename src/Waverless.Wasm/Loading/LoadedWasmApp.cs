@@ -46,6 +46,7 @@ internal sealed class LoadedWasmApp : GuestApp, ILoadedApp
     private readonly InFlight _inFlight = new();
     private readonly long _memoryBytesMax;
     private readonly byte[]? _initializer;
+    private int _stepped;
     private int _disposed;
 
     /// <summary>Links the compiled module and prepares its functions for calls.</summary>
@@ -225,9 +226,19 @@ internal sealed class LoadedWasmApp : GuestApp, ILoadedApp
         CancellationToken ct
     )
     {
+        // A call could wait for the slot of its own caller.
+        var isQueued =
+            Interlocked.Increment(ref _stepped) > WaitingSlots.ReservedPerApp
+            && call.CallDepth == 0;
+        var refusal = isQueued ? await _engine.WaitingSlots.EnterAsync(call, Time, ct) : null;
         var guest = _engine.Contexts.Rent();
         try
         {
+            if (refusal is not null)
+            {
+                return refusal.Value;
+            }
+
             guest.Begin(this, call, host, ct);
             var function = _binding.Functions[call.FunctionIndex];
             var invocation = new SteppedInvocation(guest, function, Prelinked, _engine.Ticker);
@@ -235,7 +246,13 @@ internal sealed class LoadedWasmApp : GuestApp, ILoadedApp
         }
         finally
         {
+            if (isQueued && refusal is null)
+            {
+                _engine.WaitingSlots.Exit();
+            }
+
             _engine.Contexts.Return(guest);
+            Interlocked.Decrement(ref _stepped);
             _inFlight.Exit();
         }
     }

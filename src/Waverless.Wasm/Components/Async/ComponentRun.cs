@@ -23,15 +23,15 @@ internal sealed class ComponentRun : IGuestState
 
     internal List<Part> Parts { get; } = [];
 
-    /// <summary>The task whose core function is running. Null if there is none.</summary>
-    internal GuestTask? Task { get; set; }
+    /// <summary>The part whose core function is running. Null if there is none.</summary>
+    internal Part? Current { get; set; }
 
     /// <summary>The first trap of a core function, or the failure to create an instance.</summary>
     internal NativeFailure Trap => _trap ?? default;
 
     /// <summary>The instance that has failed, or else the first one.</summary>
     internal GuestInstance Instance =>
-        (Task?.Part.Store ?? _stores.FirstOrDefault())?.Instance ?? default;
+        (Current?.Store ?? _stores.FirstOrDefault())?.Instance ?? default;
 
     internal static ComponentRun Begin(GuestContext guest)
     {
@@ -94,29 +94,29 @@ internal sealed class ComponentRun : IGuestState
             new HostCaller(WitValue.Record(arguments))
         ).Start();
 
-    /// <summary>Runs an import for the current task, and the host code that the import has woken.</summary>
+    /// <summary>Runs an import for the current part, and the host code that the import has woken.</summary>
     internal Outcome Serve(PartImport import, ReadOnlySpan<RawValue> slots)
     {
         try
         {
-            if (Task is not { } task || task.Part.Index != import.Part)
+            if (Current is not { } part || part.Index != import.Part)
             {
                 throw new AbiException("the function belongs to another part");
             }
 
             if (import.StaysInPart)
             {
-                return import.Call(task, slots);
+                return import.Call(part, slots);
             }
 
-            if (task.Part.AreImportsBlocked)
+            if (part.AreImportsBlocked)
             {
                 throw new AbiException("the component called the host from realloc or post-return");
             }
 
-            var outcome = import.Call(task, slots);
+            var outcome = import.Call(part, slots);
             Loop.RunHost();
-            return outcome.Suspension is { } suspension ? task.Shorten(suspension) : outcome;
+            return outcome.Suspension is { } suspension ? part.Task!.Shorten(suspension) : outcome;
         }
         catch (AbiException e)
         {
@@ -153,7 +153,7 @@ internal sealed class ComponentRun : IGuestState
         Values.Reset();
         Loop = null!;
         Calls = null!;
-        Task = null;
+        Current = null;
         _trap = null;
     }
 

@@ -41,7 +41,7 @@ internal sealed class ModuleFuser : ICoreExports
     internal ModuleFuser(ComponentGraph graph, bool isOutline)
     {
         _isAsync = graph.IsAsync;
-        var instances = _isAsync ? graph.Instances : StubComponents.Remove(graph);
+        var instances = StubComponents.Remove(graph);
         var modules = instances.ConvertAll(instance => instance.Module);
         FusedPart.Require(
             _isAsync
@@ -111,6 +111,9 @@ internal sealed class ModuleFuser : ICoreExports
         FusedPart.Require(_isAsync || entity.Index >= Imports.Count, "it exports an import");
         return Export(entity);
     }
+
+    /// <summary>Returns whether a function belongs to a stub, which the module omits.</summary>
+    internal bool IsOfStub(CoreExport function) => !_parts.ContainsKey(function.Instance);
 
     /// <summary>Exports a memory. Null if <paramref name="memory"/> is null.</summary>
     internal FusedExport? ExportMemory(CoreExport? memory) =>

@@ -14,13 +14,21 @@ internal sealed class StubComponents
     private readonly Dictionary<CoreExport, bool> _traps = [];
 
     /// <summary>Returns the core instances outside of stubs.</summary>
-    /// <exception cref="NotFusableException">One part calls another that is not a stub.</exception>
+    /// <exception cref="NotFusableException">A 0.2 component calls a part that is no stub.</exception>
     internal static List<CoreInstance> Remove(ComponentGraph graph)
     {
         var called = graph.Callees.Select(callee => callee.Instance.Scope).ToHashSet();
-        var stubs = new StubComponents();
-        graph.Instances.FindAll(instance => called.Contains(instance.Scope)).ForEach(stubs.Add);
-        FusedPart.Require(graph.Callees.TrueForAll(stubs.Traps), Composed);
+        try
+        {
+            var stubs = new StubComponents();
+            graph.Instances.FindAll(instance => called.Contains(instance.Scope)).ForEach(stubs.Add);
+            FusedPart.Require(graph.Callees.TrueForAll(stubs.Traps), Composed);
+        }
+        catch (NotFusableException) when (graph.IsAsync)
+        {
+            return graph.Instances;
+        }
+
         return graph.Instances.FindAll(instance => !called.Contains(instance.Scope));
     }
 

@@ -38,9 +38,9 @@ internal static class BuiltIns
 
     /// <summary>Returns a core function that takes one number and has no result.</summary>
     internal static PartCall Consume(Action<Part, uint> action) =>
-        (task, slots) =>
+        (part, slots) =>
         {
-            action(task.Part, (uint)slots[0].I32);
+            action(part, (uint)slots[0].I32);
             return default;
         };
 
@@ -55,10 +55,10 @@ internal static class BuiltIns
         {
             BuiltIn.TaskReturn => ($"{CallBinder.Flatten(type, WitType.FlatMax)}:", Return),
             BuiltIn.TaskCancel => (":", Cancel),
-            BuiltIn.ContextGet => (":i", (task, _) => task.Context[slot]),
-            BuiltIn.ContextSet => ("i:", (task, slots) => task.Context[slot] = slots[0].I32),
-            BuiltIn.BackpressureInc => (":", (task, _) => AddBackpressure(task.Part, 1)),
-            BuiltIn.BackpressureDec => (":", (task, _) => AddBackpressure(task.Part, -1)),
+            BuiltIn.ContextGet => (":i", (part, _) => part.Context[slot]),
+            BuiltIn.ContextSet => ("i:", (part, slots) => part.Context[slot] = slots[0].I32),
+            BuiltIn.BackpressureInc => (":", (part, _) => AddBackpressure(part, 1)),
+            BuiltIn.BackpressureDec => (":", (part, _) => AddBackpressure(part, -1)),
             BuiltIn.ThreadYield => (
                 ":i",
                 (_, _) =>
@@ -66,21 +66,21 @@ internal static class BuiltIns
             ),
             BuiltIn.SubtaskCancel => (
                 "i:i",
-                (task, slots) =>
-                    task.Part.GetSubtask((uint)slots[0].I32).RequestCancellation(options.IsAsync)
+                (part, slots) =>
+                    part.GetSubtask((uint)slots[0].I32).RequestCancellation(options.IsAsync)
             ),
             _ => ("i:", Consume(DropSubtask)),
         };
 
-        Outcome Return(GuestTask task, ReadOnlySpan<RawValue> slots)
+        Outcome Return(Part part, ReadOnlySpan<RawValue> slots)
         {
-            task.Return(type, options, slots);
+            part.Task!.Return(type, options, slots);
             return default;
         }
 
-        static Outcome Cancel(GuestTask task, ReadOnlySpan<RawValue> slots)
+        static Outcome Cancel(Part part, ReadOnlySpan<RawValue> slots)
         {
-            task.Cancel();
+            part.Task!.Cancel();
             return default;
         }
 
@@ -102,7 +102,7 @@ internal static class BuiltIns
         {
             BuiltIn.WaitableSetNew => (
                 ":i",
-                (task, _) => task.Part.Handles.Add(WaitableSet.HandleType, new WaitableSet())
+                (part, _) => part.Handles.Add(WaitableSet.HandleType, new WaitableSet())
             ),
             BuiltIn.WaitableSetWait => ("ii:i", Wait),
             BuiltIn.WaitableSetPoll => ("ii:i", Poll),
@@ -110,9 +110,9 @@ internal static class BuiltIns
             _ => ("ii:", Join),
         };
 
-        Outcome Wait(GuestTask task, ReadOnlySpan<RawValue> slots)
+        Outcome Wait(Part part, ReadOnlySpan<RawValue> slots)
         {
-            var set = task.Part.GetSet((uint)slots[0].I32);
+            var set = part.GetSet((uint)slots[0].I32);
             var address = (uint)slots[1].I32;
             set.Waiters++;
             return new Suspension(
@@ -120,26 +120,26 @@ internal static class BuiltIns
                 isCancelled =>
                 {
                     set.Waiters--;
-                    return Store(task, set.TakeEvent(isCancelled), address);
+                    return Store(part, set.TakeEvent(isCancelled), address);
                 },
                 function.IsCancellable
             );
         }
 
-        Outcome Poll(GuestTask task, ReadOnlySpan<RawValue> slots)
+        Outcome Poll(Part part, ReadOnlySpan<RawValue> slots)
         {
-            var set = task.Part.GetSet((uint)slots[0].I32);
-            task.Part.Run.Loop.RunArrived();
+            var set = part.GetSet((uint)slots[0].I32);
+            part.Run.Loop.RunArrived();
             return Store(
-                task,
-                set.TakeEvent(task.TakeCancellation(function.IsCancellable)),
+                part,
+                set.TakeEvent(part.Task!.TakeCancellation(function.IsCancellable)),
                 (uint)slots[1].I32
             );
         }
 
-        long Store(GuestTask task, GuestEvent news, uint address)
+        long Store(Part part, GuestEvent news, uint address)
         {
-            var values = new PartValues(task.Part, options);
+            var values = new PartValues(part, options);
             values.Check(address, WitType.Primitive(WitKind.U32), count: 2);
             var target = values.Memory.Slice(address, sizeof(ulong));
             BinaryPrimitives.WriteUInt64LittleEndian(
@@ -152,10 +152,10 @@ internal static class BuiltIns
         static void Drop(Part part, uint handle) =>
             ((WaitableSet)part.Handles.Remove(WaitableSet.HandleType, handle)).CheckUnused();
 
-        static Outcome Join(GuestTask task, ReadOnlySpan<RawValue> slots)
+        static Outcome Join(Part part, ReadOnlySpan<RawValue> slots)
         {
-            var set = slots[1].I32 == 0 ? null : task.Part.GetSet((uint)slots[1].I32);
-            task.Part.GetWaitable((uint)slots[0].I32).Join(set);
+            var set = slots[1].I32 == 0 ? null : part.GetSet((uint)slots[1].I32);
+            part.GetWaitable((uint)slots[0].I32).Join(set);
             return default;
         }
     }
@@ -175,26 +175,26 @@ internal static class BuiltIns
             BuiltIn.StreamRead or BuiltIn.StreamWrite => (isFuture ? "ii:i" : "iii:i", Copy),
             BuiltIn.StreamCancelRead or BuiltIn.StreamCancelWrite => (
                 "i:i",
-                (task, slots) => EndOf(task, slots).Cancel(options.IsAsync)
+                (part, slots) => EndOf(part, slots).Cancel(options.IsAsync)
             ),
             _ => ("i:", Consume(Drop)),
         };
 
-        ChannelEnd EndOf(GuestTask task, ReadOnlySpan<RawValue> slots) =>
-            task.Part.GetEnd(type, isWritable, (uint)slots[0].I32);
+        ChannelEnd EndOf(Part part, ReadOnlySpan<RawValue> slots) =>
+            part.GetEnd(type, isWritable, (uint)slots[0].I32);
 
-        Outcome Create(GuestTask task, ReadOnlySpan<RawValue> slots)
+        Outcome Create(Part part, ReadOnlySpan<RawValue> slots)
         {
             var channel = new Channel();
-            long readable = task.Part.Add(new ChannelEnd(channel, type, isWritable: false));
-            long writable = task.Part.Add(new ChannelEnd(channel, type, isWritable: true));
+            long readable = part.Add(new ChannelEnd(channel, type, isWritable: false));
+            long writable = part.Add(new ChannelEnd(channel, type, isWritable: true));
             return readable | (writable << 32);
         }
 
-        Outcome Copy(GuestTask task, ReadOnlySpan<RawValue> slots) =>
-            EndOf(task, slots)
+        Outcome Copy(Part part, ReadOnlySpan<RawValue> slots) =>
+            EndOf(part, slots)
                 .Copy(
-                    new(task.Part, options),
+                    new(part, options),
                     (uint)slots[1].I32,
                     isFuture ? 1 : (uint)slots[2].I32,
                     options.IsAsync

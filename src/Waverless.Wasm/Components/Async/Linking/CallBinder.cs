@@ -65,10 +65,10 @@ internal sealed class CallBinder
         PartOptions options,
         WitSignature signature
     ) =>
-        (task, slots) =>
+        (part, slots) =>
         {
-            var run = task.Part.Run;
-            var subtask = new Subtask(task.Part, options, signature, slots);
+            var run = part.Run;
+            var subtask = new Subtask(part, options, signature, slots);
             if (host.Call is { } call)
             {
                 subtask.Return(call(run.Guest, subtask.Start().Items));
@@ -82,10 +82,10 @@ internal sealed class CallBinder
         };
 
     private static PartCall CallPart(PartExport callee, PartOptions options) =>
-        (task, slots) =>
+        (part, slots) =>
         {
-            var subtask = new Subtask(task.Part, options, callee.Signature, slots);
-            var called = new GuestTask(task.Part.Run.Parts[callee.Options.Part], callee, subtask);
+            var subtask = new Subtask(part, options, callee.Signature, slots);
+            var called = new GuestTask(part.Run.Parts[callee.Options.Part], callee, subtask);
             subtask.Cancel = called.RequestCancellation;
             called.Start();
             return subtask.Conclude();
@@ -133,6 +133,17 @@ internal sealed class CallBinder
         }
 
         var lifted = (LiftedFunction)function.Target;
+        var name = Loading.ImportCheck.Shorten(lifted.Core.Name);
+        if (_fuser.IsOfStub(lifted.Core))
+        {
+            return new(
+                name,
+                options.Part,
+                null,
+                (_, _) => throw new AbiException("the function is a stub")
+            );
+        }
+
         var callee = BindExport(lifted);
         var (from, to) = (function.Options.Scope!, lifted.Options.Scope!);
         var call =
@@ -142,12 +153,7 @@ internal sealed class CallBinder
                         "a part cannot call a part that it contains or is contained in"
                     )
                 : CallPart(callee, options);
-        return new(
-            Loading.ImportCheck.Shorten(lifted.Core.Name),
-            options.Part,
-            CoreTypeOf(callee.Signature),
-            call
-        );
+        return new(name, options.Part, CoreTypeOf(callee.Signature), call);
 
         string CoreTypeOf(WitSignature signature)
         {
@@ -168,34 +174,34 @@ internal sealed class CallBinder
     private PartImport Bind(ResourceFunction function)
     {
         var type = Resolve(function.Resource);
-        var part = IndexOf(function.Scope!);
+        var index = IndexOf(function.Scope!);
         if (function.Operation == ResourceOperation.Drop)
         {
             return new(
                 "resource.drop",
-                part,
+                index,
                 "i:",
                 BuiltIns.Consume((owner, handle) => ResourceHandle.Drop(owner, type, handle))
             );
         }
 
         FusedPart.Require(
-            (type as DefinedResource)?.Part == part,
+            (type as DefinedResource)?.Part == index,
             "a part creates or opens another's resource"
         );
         return function.Operation == ResourceOperation.New
             ? new(
                 "resource.new",
-                part,
+                index,
                 "i:i",
-                (task, slots) => task.Part.Handles.Add(type, new ResourceHandle((uint)slots[0].I32))
+                (part, slots) => part.Handles.Add(type, new ResourceHandle((uint)slots[0].I32))
             )
             : new(
                 "resource.rep",
-                part,
+                index,
                 "i:i",
-                (task, slots) =>
-                    (uint)((ResourceHandle)task.Part.Handles.Get(type, (uint)slots[0].I32)).Value
+                (part, slots) =>
+                    (uint)((ResourceHandle)part.Handles.Get(type, (uint)slots[0].I32)).Value
             )
             {
                 StaysInPart = true,
@@ -211,7 +217,9 @@ internal sealed class CallBinder
 
         if (!_resources.TryGetValue(resource, out var defined))
         {
-            var destructor = _fuser.Export(resource.Destructor, "i:");
+            // A stub creates no resources.
+            var hasDestructor = resource.Destructor is { } function && !_fuser.IsOfStub(function);
+            var destructor = hasDestructor ? _fuser.Export(resource.Destructor, "i:") : null;
             _resources[resource] = defined = new DefinedResource(IndexOf(scope))
             {
                 Destructor = destructor is null

@@ -6,8 +6,8 @@ using Waverless.Wasm.Native;
 
 namespace Waverless.Wasm.Components.Async;
 
-/// <summary>Implements a core function for the task that calls it.</summary>
-internal delegate Outcome PartCall(GuestTask task, ReadOnlySpan<RawValue> slots);
+/// <summary>Implements a core function for the part that calls it.</summary>
+internal delegate Outcome PartCall(Part part, ReadOnlySpan<RawValue> slots);
 
 /// <summary>A function that the fused module of an asynchronous component imports.</summary>
 /// <param name="Name">Name for messages.</param>
@@ -44,7 +44,7 @@ internal sealed unsafe record PartImport(string Name, int Part, string? Signatur
             run = guest.States.Get<ComponentRun>();
             var slots = new Span<RawValue>(values, (int)count);
             var (result, suspension) = run.Serve(import, slots);
-            SetResult(slots, suspension is null ? result : run.Task!.Block(suspension));
+            SetResult(slots, suspension is null ? result : run.Current!.Task!.Block(suspension));
             return 0;
         }
         catch (Exception e)

@@ -1,5 +1,6 @@
 using Waverless.Wasm.Components.Canonical;
 using Waverless.Wasm.Components.Model;
+using Waverless.Wasm.Components.Parsing;
 using Waverless.Wasm.Native;
 
 namespace Waverless.Wasm.Components.Async;
@@ -7,6 +8,8 @@ namespace Waverless.Wasm.Components.Async;
 /// <summary>The state of one instance of a component, of which a composed component has several.</summary>
 internal sealed class Part(ComponentRun run, int index, CoreStore store, HandleTable handles)
 {
+    private readonly int[] _allocatorContext = new int[CanonicalParser.ContextSlots];
+
     internal ComponentRun Run => run;
 
     internal int Index => index;
@@ -26,6 +29,11 @@ internal sealed class Part(ComponentRun run, int index, CoreStore store, HandleT
 
     /// <summary>Number of calls of core functions that have neither returned nor been suspended.</summary>
     internal int Frames { get; private set; }
+
+    /// <summary>The task whose core function is running. Null in an allocator.</summary>
+    internal GuestTask? Task { get; private set; }
+
+    internal int[] Context => Task?.Context ?? _allocatorContext;
 
     internal bool AreImportsBlocked { get; private set; }
 
@@ -76,18 +84,21 @@ internal sealed class Part(ComponentRun run, int index, CoreStore store, HandleT
     }
 
     // A failure ends the invocation, so that no state needs to be restored after an exception.
-    private GuestTask? Enter(GuestTask? task)
+    private (Part?, GuestTask?) Enter(GuestTask? task)
     {
-        var former = run.Task;
-        run.Task = task ?? new GuestTask(this, null!, null!);
+        var former = (run.Current, Task);
+        run.Current = this;
+        Task = task;
         Frames++;
+        Array.Clear(_allocatorContext);
         return former;
     }
 
-    private Outcome Exit(GuestTask? former, Outcome outcome)
+    private Outcome Exit((Part? Part, GuestTask? Task) former, Outcome outcome)
     {
         Frames--;
-        run.Task = former;
+        run.Current = former.Part;
+        Task = former.Task;
         return outcome;
     }
 }

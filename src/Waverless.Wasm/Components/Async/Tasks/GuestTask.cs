@@ -1,4 +1,5 @@
 using Waverless.Invocations;
+using Waverless.Wasm.Components.Canonical;
 using Waverless.Wasm.Components.Model;
 using Waverless.Wasm.Components.Parsing;
 using Waverless.Wasm.Instances;
@@ -12,7 +13,6 @@ internal sealed class GuestTask(Part part, PartExport export, ITaskCaller caller
     /// <summary>Maximum number of tasks that an invocation has at one time.</summary>
     internal const int TasksMax = 1_024;
 
-    private readonly int[] _context = new int[CanonicalParser.ContextSlots];
     private State _state;
     private Wait? _wait;
 
@@ -33,9 +33,7 @@ internal sealed class GuestTask(Part part, PartExport export, ITaskCaller caller
         Wait,
     }
 
-    internal Part Part => part;
-
-    internal Span<int> Context => _context;
+    internal int[] Context { get; } = new int[CanonicalParser.ContextSlots];
 
     /// <summary>Number of borrowed handles that the task must drop before it returns.</summary>
     internal int Borrows { get; set; }
@@ -206,7 +204,7 @@ internal sealed class GuestTask(Part part, PartExport export, ITaskCaller caller
         Run(export.Core, slots);
     }
 
-    private void Run(Canonical.FusedExport function, Span<RawValue> slots)
+    private void Run(FusedExport function, Span<RawValue> slots)
     {
         if (export.Signature.IsAsync)
         {
