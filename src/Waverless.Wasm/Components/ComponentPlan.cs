@@ -1,5 +1,6 @@
 using Waverless.Apps;
 using Waverless.Invocations;
+using Waverless.Wasm.Components.Interfaces;
 using Waverless.Wasm.Components.Interfaces.Spin;
 using Waverless.Wasm.Components.Model;
 using Waverless.Wasm.Components.Parsing;
@@ -52,6 +53,12 @@ internal sealed class ComponentPlan
         if (plan.Entries.Exists(bound => bound.Entry is not SpinHttp))
         {
             plan.Entries.RemoveAll(bound => bound.Entry is SpinHttp);
+        }
+
+        // Rust exports a program's 'main' for WASI 0.2, even if that is a stub beside the export for 0.3.
+        if (plan.Entries.Exists(bound => bound.Entry is AsyncCommandEntry))
+        {
+            plan.Entries.RemoveAll(bound => bound.Entry is CommandEntry);
         }
 
         // Among entries of equal rank, the order of the exports must not matter.

@@ -22,6 +22,8 @@ internal static class HostWorld
         world.Add("wasi:clocks/monotonic-clock@0.2", MonotonicClockInterface.Declare);
         world.Add("wasi:clocks/monotonic-clock@0.3", MonotonicClockInterface.DeclareAsync);
         world.Add("wasi:clocks/wall-clock@0.2", WallClockInterface.Declare);
+        world.Add("wasi:clocks/system-clock@0.3", WallClockInterface.DeclareSystem);
+        world.Add("wasi:clocks/types@0.3", wit => wit.Type("duration", "u64"));
         world.Add("wasi:http/types@0.2", HttpTypesInterface.Declare);
         world.Add("wasi:http/incoming-handler@0.2", IncomingHandler.Declare);
         world.Add("wasi:http/outgoing-handler@0.2", OutgoingRequest.DeclareHandler);

@@ -2,7 +2,7 @@ using Waverless.Wasm.Components.Model;
 
 namespace Waverless.Wasm.Components.Interfaces;
 
-/// <summary>Implements <c>wasi:clocks/wall-clock</c> with the node's clock.</summary>
+/// <summary>Implements <c>wall-clock</c> and its successor <c>system-clock</c> with the node's clock.</summary>
 internal static class WallClockInterface
 {
     internal static void Declare(WitInterface wit)
@@ -14,6 +14,13 @@ internal static class WallClockInterface
             "() -> datetime",
             (_, _) => WitValue.Record(0, TimeSpan.NanosecondsPerTick)
         );
+    }
+
+    internal static void DeclareSystem(WitInterface wit)
+    {
+        wit.Type("instant", "record { seconds: s64, nanoseconds: u32 }");
+        wit.Function("now", "() -> instant", (guest, _) => ToValue(guest.App.Time.GetUtcNow()));
+        wit.Function("get-resolution", "() -> u64", (_, _) => TimeSpan.NanosecondsPerTick);
     }
 
     internal static WitValue ToValue(DateTimeOffset time)

@@ -11,37 +11,64 @@ internal static class CliInterfaces
     internal static void AddTo(WitWorld world)
     {
         world.Add("wasi:cli/run@0.2", wit => wit.Export(new CommandEntry()));
-        world.Add("wasi:cli/environment@0.2", DeclareEnvironment);
-        world.Add("wasi:cli/exit@0.2", DeclareExit);
+        world.Add("wasi:cli/run@0.3", wit => wit.Export(new AsyncCommandEntry()));
+        AddStream(world, "stdin", "input", () => new StandardInput());
+        AddStream(world, "stdout", "output", () => new StandardOutput(isError: false));
+        AddStream(world, "stderr", "output", () => new StandardOutput(isError: true));
+        AsyncStandardStreams.AddTo(world);
+
+        // Streams that go to the log are reported as terminals, so that guests flush each line. WASI 0.3's
+        // tests require that a command has no terminal, and the end of a command flushes its streams.
+        AddCommon(world, "0.2", isErrorTerminal: _ => true);
+        AddCommon(world, "0.3", isErrorTerminal: IsHandler);
+    }
+
+    private static bool IsHandler(GuestContext guest) => !CommandEntry.IsRunning(guest);
+
+    private static void AddCommon(
+        WitWorld world,
+        string version,
+        Func<GuestContext, bool> isErrorTerminal
+    )
+    {
+        world.Add($"wasi:cli/environment@{version}", DeclareEnvironment);
+        world.Add($"wasi:cli/exit@{version}", DeclareExit);
         world.Add(
-            "wasi:cli/terminal-input@0.2",
+            $"wasi:cli/terminal-input@{version}",
             wit => wit.Resource<GuestTerminal>("terminal-input")
         );
         world.Add(
-            "wasi:cli/terminal-output@0.2",
+            $"wasi:cli/terminal-output@{version}",
             wit => wit.Resource<GuestTerminal>("terminal-output")
         );
+        AddTerminal("stdin", "input", _ => false);
+        AddTerminal("stdout", "output", IsHandler);
+        AddTerminal("stderr", "output", isErrorTerminal);
 
-        // Streams that go to the log are reported as terminals, so that guests flush each line.
-        AddStream(world, "stdin", "input", () => new StandardInput(), _ => false);
-        AddStream(
-            world,
-            "stdout",
-            "output",
-            () => new StandardOutput(isError: false),
-            guest => !CommandEntry.IsRunning(guest)
-        );
-        AddStream(world, "stderr", "output", () => new StandardOutput(isError: true), _ => true);
+        void AddTerminal(string name, string direction, Func<GuestContext, bool> isTerminal) =>
+            world.Add(
+                $"wasi:cli/terminal-{name}@{version}",
+                wit =>
+                {
+                    wit.Use($"wasi:cli/terminal-{direction}@{version}", $"terminal-{direction}");
+                    wit.Function(
+                        $"get-terminal-{name}",
+                        $"() -> option<terminal-{direction}>",
+                        (guest, _) =>
+                            isTerminal(guest)
+                                ? WitValue.Some(WitValue.Own(new GuestTerminal()))
+                                : WitValue.None
+                    );
+                }
+            );
     }
 
     private static void AddStream(
         WitWorld world,
         string name,
         string direction,
-        Func<WasiStream> open,
-        Func<GuestContext, bool> isTerminal
-    )
-    {
+        Func<WasiStream> open
+    ) =>
         world.Add(
             $"wasi:cli/{name}@0.2",
             wit =>
@@ -54,22 +81,6 @@ internal static class CliInterfaces
                 );
             }
         );
-        world.Add(
-            $"wasi:cli/terminal-{name}@0.2",
-            wit =>
-            {
-                wit.Use($"wasi:cli/terminal-{direction}", $"terminal-{direction}");
-                wit.Function(
-                    $"get-terminal-{name}",
-                    $"() -> option<terminal-{direction}>",
-                    (guest, _) =>
-                        isTerminal(guest)
-                            ? WitValue.Some(WitValue.Own(new GuestTerminal()))
-                            : WitValue.None
-                );
-            }
-        );
-    }
 
     private static void DeclareEnvironment(WitInterface wit)
     {
@@ -87,6 +98,9 @@ internal static class CliInterfaces
                 )
         );
         wit.Function("initial-cwd", "() -> option<string>", (_, _) => WitValue.Some("/"));
+
+        // The function of WASI 0.3, whose tests require no folder. C libraries then start in the root.
+        wit.Function("get-initial-cwd", "() -> option<string>", (_, _) => WitValue.None);
     }
 
     private static WitValue GetVariables(GuestContext guest) =>

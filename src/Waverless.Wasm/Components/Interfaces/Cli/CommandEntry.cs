@@ -1,6 +1,7 @@
 using Waverless.Apps;
 using Waverless.Invocations;
 using Waverless.Runtime;
+using Waverless.Wasm.Components.Async;
 using Waverless.Wasm.Components.Model;
 using Waverless.Wasm.Http;
 using Waverless.Wasm.Instances;
@@ -14,6 +15,8 @@ internal sealed class CommandEntry() : ComponentEntry("run", "() -> result")
     /// <summary>Returns whether the invocation runs a component as a command.</summary>
     internal static bool IsRunning(GuestContext guest) => guest.States.Find<Running>() is not null;
 
+    internal static void Begin(GuestContext guest) => guest.States.Get<Running>();
+
     internal override int Rank(TriggerKind trigger) => 1;
 
     internal override AppTraits AddTraits(
@@ -23,7 +26,7 @@ internal sealed class CommandEntry() : ComponentEntry("run", "() -> result")
 
     internal override InvocationResult? Run(GuestContext guest, IComponentExport export)
     {
-        _ = guest.States.Get<Running>();
+        Begin(guest);
         return !export.TryCall([], out var result) ? null
             : result.IsOk ? GuestResponse.Complete(guest)
             : throw WasiFunctions.Exit(guest, 1);
@@ -33,5 +36,34 @@ internal sealed class CommandEntry() : ComponentEntry("run", "() -> result")
     private sealed class Running : IGuestState
     {
         public void Clear() { }
+    }
+}
+
+/// <summary>Runs the export <c>wasi:cli/run</c> of WASI 0.3, like <see cref="CommandEntry"/>.</summary>
+internal sealed class AsyncCommandEntry() : AsyncEntry("run", "async () -> result")
+{
+    private static readonly CommandEntry Command = new();
+
+    internal override int Rank(TriggerKind trigger) => Command.Rank(trigger);
+
+    internal override AppTraits AddTraits(
+        AppTraits traits,
+        IReadOnlyList<FunctionManifest> functions
+    ) => Command.AddTraits(traits, functions);
+
+    internal override async HostTask<InvocationResult> RunAsync(
+        GuestContext guest,
+        AsyncExport export
+    )
+    {
+        CommandEntry.Begin(guest);
+        if (!(await export.CallAsync()).IsOk)
+        {
+            throw WasiFunctions.Exit(guest, 1);
+        }
+
+        // The guest can still write after it has returned its result.
+        await EventLoop.Current.WhenIdle();
+        return GuestResponse.Complete(guest);
     }
 }
