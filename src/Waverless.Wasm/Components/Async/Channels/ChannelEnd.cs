@@ -45,7 +45,8 @@ internal sealed class ChannelEnd(Channel channel, WitType type, bool isWritable)
     /// <summary>Implements the built-ins that cancel a read or write. They never have to wait.</summary>
     internal Outcome Cancel(bool isAsync)
     {
-        CheckUse(isAsync);
+        // To wake its tasks, wit-bindgen 0.58 uses a stream without values, and cancels it within a set.
+        CheckUse(isAsync || type is { Kind: WitKind.Stream, Items: [null] });
         if (_copying is null)
         {
             throw new AbiException($"{Name} has no read or write to cancel");
