@@ -27,6 +27,11 @@ if (args is ["waiting", var waiting, var store])
     return await WaitingNode.RunAsync(waiting, store);
 }
 
+if (args is ["sleepers", var sleepers])
+{
+    return await WaitingGuestsRow.RunChildAsync(sleepers);
+}
+
 if (args is ["handover", var database, var place, var version])
 {
     return await HandoverHost.RunAsync(database, place, version);
@@ -119,6 +124,7 @@ IRow[] rows =
     new SharedRateRow(),
     new GuestReadRow(),
     new GuestCallRow(),
+    new WaitingGuestsRow(),
     new ComponentRow(),
     new ComponentHttpRow(),
     new ComponentEchoRow(),

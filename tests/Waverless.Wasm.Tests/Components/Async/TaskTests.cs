@@ -10,6 +10,10 @@ public sealed class TaskTests
     private const string CallInner = "(call $call (local.get $bytes) (i32.const 64))";
     private const string ReturnStored = $"(call $return (i32.load (i32.const 64))) {Exit}";
     private const string NewStream = "(drop (call $new-stream))";
+    private const string CancelSleepThatIgnoresIt = """
+        (local.set $n (i32.shr_u (call $sleep (i32.const -1)) (i32.const 4)))
+        (drop (call $cancel-call (local.get $n))) (call $drop-call (local.get $n))
+        """;
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(50);
     private static readonly string SleepLong = Sleep(3_600_000);
 
@@ -256,6 +260,7 @@ public sealed class TaskTests
         "(drop (call $call (call $source (i32.const 0)) (i32.const 64)))",
         "more than 1024 calls"
     )]
+    [InlineData(CancelSleepThatIgnoresIt, "more than 65535 operations")]
     public async Task Handles_and_tasks_are_bounded(string step, string error)
     {
         var guest = new TestGuest
@@ -266,5 +271,24 @@ public sealed class TaskTests
         };
 
         Assert.Contains(error, (await guest.RunAsync()).Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(GuestTypes.CasesMax + 1, 1, "more than 254 cases")]
+    [InlineData(1, GuestTypes.NestedCasesMax + 1, "nests more than 8 variants")]
+    public async Task A_type_that_the_node_cannot_represent_is_rejected(int cases, int depth, string reason)
+    {
+        var names = string.Concat(Enumerable.Range(0, cases).Select(index => $" \"c{index}\""));
+        var options = string.Concat(Enumerable.Range(0, depth - 1).Select(index => $"(type (option {index}))"));
+        var script = await Script.RunAsync(
+            $"""
+            (assert_invalid (component (type (enum{names})) {options} (type $future (future {depth - 1}))
+              (canon future.new $future (core func $new))
+              (core module $m (import "" "" (func (result i64))))
+              (core instance (instantiate $m (with "" (instance (export "" (func $new))))))) "")
+            """
+        );
+
+        Assert.Contains(reason, Assert.Single(script.Traps).Actual, StringComparison.Ordinal);
     }
 }

@@ -172,15 +172,14 @@ internal sealed class TestGuest
         return count;
     }
 
-    private static async HostTask<WitValue> SleepAsync(
-        GuestContext guest,
-        uint milliseconds,
-        CancellationToken ct
-    ) =>
-        await EventLoop.Current.Timers.WaitAsync(
-            Interfaces.MonotonicClockInterface.Now(guest) + (milliseconds * 1_000_000UL),
-            ct
-        );
+    /// <summary>The longest sleep stands for an operation that ignores its cancellation.</summary>
+    private static async HostTask<WitValue> SleepAsync(GuestContext guest, uint milliseconds, CancellationToken ct)
+    {
+        var instant = Interfaces.MonotonicClockInterface.Now(guest) + (milliseconds * 1_000_000UL);
+        return milliseconds == uint.MaxValue
+            ? await new TaskCompletionSource<bool>().Task
+            : await EventLoop.Current.Timers.WaitAsync(instant, ct);
+    }
 
     private void Declare(WitInterface wit)
     {
