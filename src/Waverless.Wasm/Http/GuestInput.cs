@@ -114,12 +114,19 @@ internal sealed class GuestInput : IGuestState
     {
         while (IsArriving && until?.IsCompleted != true)
         {
-            _body!.Spool(ref _unread);
-            if (Reading is { } reading)
+            if (Spool() is { } reading)
             {
                 ClientWait.For(_guest!, until is null ? reading : Task.WhenAny(reading, until));
             }
         }
+    }
+
+    /// <summary>Keeps the arrived bytes for later reads. Returns the next read, or null at the end.</summary>
+    [SuppressMessage("Usage", "VSTHRD114", Justification = "Returns a state, not an operation.")]
+    internal Task? Spool()
+    {
+        _body!.Spool(ref _unread);
+        return Reading;
     }
 
     /// <summary>Returns the length of the input. Waits for its end if no length was declared.</summary>

@@ -34,10 +34,32 @@ internal sealed class GuestResponse : IGuestState
     private bool _isHeadFinal;
     private bool _isBodyFinal;
 
+    // Whether the guest can wait without its thread.
+    private bool _isStepped;
+
     // Sent output that can still become CGI headers. Null after the decision.
     private byte[]? _possibleHead = [];
 
+    /// <summary>Completes when the guest may <see cref="Append"/> more. Starts a part that is due.</summary>
+    internal Task Writable
+    {
+        get
+        {
+            _isStepped = true;
+            if (!CanStream || Unsent.Length <= UnsentBytesMax)
+            {
+                return Task.CompletedTask;
+            }
+
+            Send(canBlock: false);
+            return Unsent.Length == 0 ? Task.CompletedTask : _stream!.Sending!;
+        }
+    }
+
     private GuestContext Guest => _guest!;
+
+    private int UnsentBytesMax =>
+        _stream is null && HasUsedStore ? HeldForCommitBytesMax : HeldBytesMax;
 
     private ByteBuffer Unsent => Guest.Output.Body;
 
@@ -95,6 +117,36 @@ internal sealed class GuestResponse : IGuestState
         }
     }
 
+    /// <summary>Does the same as <see cref="BeforeWait"/> for a guest that gives up its thread.</summary>
+    /// <param name="guest">The invocation.</param>
+    /// <param name="isBusy">Whether the guest waits for the node, as in <see cref="WhileBusy"/>.</param>
+    /// <returns>A task after which to call again, even if the guest still waits. Null if there is none.</returns>
+    [SuppressMessage("Usage", "VSTHRD114", Justification = "Returns a state, not an operation.")]
+    internal static Task? BeforePark(GuestContext guest, bool isBusy)
+    {
+        if (guest.States.Find<GuestResponse>() is not { } response)
+        {
+            return null;
+        }
+
+        response._isStepped = true;
+        if (response._stream is null)
+        {
+            if (!response.IsHolding || (isBusy && !response.IsLive()))
+            {
+                return null;
+            }
+
+            if (!isBusy && response.FindLateInput(out var left) is not null)
+            {
+                return Task.Delay((int)Math.Ceiling(left.TotalMilliseconds));
+            }
+        }
+
+        response.Send(canBlock: false);
+        return response._stream?.Watch();
+    }
+
     /// <summary>
     /// Called while a guest computes or waits for the node, which does not start an ordinary response. Does
     /// not throw, because an operation of the guest may be in progress.
@@ -115,7 +167,7 @@ internal sealed class GuestResponse : IGuestState
         {
             if (response._stream is not null || (response.IsHolding && response.IsLive()))
             {
-                response.Send();
+                response.Send(canBlock: !response._isStepped);
             }
         }
         catch (Exception e)
@@ -150,6 +202,21 @@ internal sealed class GuestResponse : IGuestState
         Unsent.Write(part);
     }
 
+    /// <summary>Appends to the body without blocking. The caller observes <see cref="Writable"/>.</summary>
+    internal void Append(ReadOnlySpan<byte> part) => Unsent.Write(part);
+
+    /// <summary>Continues a started response. Returns when to call again, or null if all is sent.</summary>
+    [SuppressMessage("Usage", "VSTHRD114", Justification = "Returns a state, not an operation.")]
+    internal Task? Drain()
+    {
+        if (_stream is not null)
+        {
+            Send(canBlock: false);
+        }
+
+        return _stream?.Sending;
+    }
+
     /// <summary>Sends the head and the body so far, if the caller can receive parts.</summary>
     internal void Flush()
     {
@@ -169,13 +236,10 @@ internal sealed class GuestResponse : IGuestState
         _stream?.Dispose();
         (_guest, _stream, _sentBytes, _delayedSince) = (null, null, 0, 0);
         (_isHeadFinal, _isBodyFinal, _possibleHead) = (false, false, []);
+        _isStepped = false;
     }
 
-    private int Room() =>
-        Math.Max(
-            0,
-            (_stream is null && HasUsedStore ? HeldForCommitBytesMax : HeldBytesMax) - Unsent.Length
-        );
+    private int Room() => Math.Max(0, UnsentBytesMax - Unsent.Length);
 
     /// <summary>Returns whether the client expects output as it is produced.</summary>
     private bool IsLive() =>
@@ -185,10 +249,16 @@ internal sealed class GuestResponse : IGuestState
 
     /// <summary>Waits briefly for input, because a gap between two packets is no wish to stream.</summary>
     private bool ReceivesInputSoon() =>
-        Guest.States.Find<GuestInput>()?.Awaited is { } reading
-        && DelayLeft() is { Ticks: > 0 } left
-        && Trigger?.Stream != StreamMode.Duplex
-        && ClientWait.Briefly(Guest, reading, left);
+        FindLateInput(out var left) is { } reading && ClientWait.Briefly(Guest, reading, left);
+
+    /// <summary>Returns the read for which the response stays held. Null if there is none.</summary>
+    [SuppressMessage("Usage", "VSTHRD114", Justification = "Returns a state, not an operation.")]
+    private Task? FindLateInput(out TimeSpan left)
+    {
+        var reading = Guest.States.Find<GuestInput>()?.Awaited;
+        left = reading is null ? TimeSpan.Zero : DelayLeft();
+        return left.Ticks > 0 && Trigger?.Stream != StreamMode.Duplex ? reading : null;
+    }
 
     private TimeSpan DelayLeft()
     {
@@ -236,17 +306,18 @@ internal sealed class GuestResponse : IGuestState
         }
     }
 
-    private void Send()
+    /// <param name="canBlock">False to keep the bytes while the client is behind.</param>
+    private void Send(bool canBlock = true)
     {
         Guest.States.Find<TransferFailure>()?.Throw();
         var isFirst = _stream is null;
-        if (isFirst ? IsInCgiHead() : Unsent.Length == 0)
-        {
-            return;
-        }
-
         try
         {
+            if (isFirst ? IsInCgiHead() : !_stream!.TryFinish(canBlock) || Unsent.Length == 0)
+            {
+                return;
+            }
+
             CheckForCgiHead(Unsent.Written, isLast: false);
             _sentBytes += Unsent.Length;
             if (_sentBytes > DeclaredLength)
@@ -259,7 +330,8 @@ internal sealed class GuestResponse : IGuestState
             _stream.Send(
                 _head.ContentType,
                 isFirst ? _head.Build(DeclaredLength) : null,
-                Unsent.Memory
+                Unsent.Memory,
+                canBlock
             );
             Unsent.Truncate(0);
         }

@@ -1,9 +1,11 @@
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using Waverless.Invocations;
 using Waverless.Wasm.Instances;
 
 namespace Waverless.Wasm.Http;
 
-/// <summary>Sends parts of a response while the guest runs, and blocks until the client takes them.</summary>
+/// <summary>Sends parts of a response while the guest runs, one part at a time.</summary>
 internal sealed class ResponseStream : IWaitReason, IDisposable
 {
     /// <summary>Time after which a client that reads nothing is assumed to upload its body first.</summary>
@@ -14,6 +16,8 @@ internal sealed class ResponseStream : IWaitReason, IDisposable
     // Has no timer, which could fire early: a cancelled write closes the connection, and before the
     // deadline that would look like a failure of the client.
     private readonly CancellationTokenSource _ended;
+    private ByteBuffer? _copy;
+    private Task? _stall;
 
     internal ResponseStream(GuestContext guest)
     {
@@ -23,17 +27,95 @@ internal sealed class ResponseStream : IWaitReason, IDisposable
         _ended = CancellationTokenSource.CreateLinkedTokenSource(guest.Cancellation);
     }
 
+    /// <summary>The transfer of a part. Null after <see cref="TryFinish"/> has returned true.</summary>
+    internal Task? Sending { get; private set; }
+
     /// <summary>Sends a part. The part's memory is free again when this method returns or throws.</summary>
-    internal void Send(string? type, ResponseHead? head, ReadOnlyMemory<byte> part)
+    /// <param name="type">The content type.</param>
+    /// <param name="head">Null after the first part.</param>
+    /// <param name="part">The bytes.</param>
+    /// <param name="canBlock">False to leave the transfer in <see cref="Sending"/>.</param>
+    internal void Send(string? type, ResponseHead? head, ReadOnlyMemory<byte> part, bool canBlock)
     {
         _guest.ThrowIfInterrupted();
-        var sending = SendAsync(type, head, part);
-        if (sending.IsCompletedSuccessfully)
+        Sending = SendAsync(type, head, canBlock ? part : Copy(part.Span));
+        if (!Sending.IsCompletedSuccessfully)
         {
-            return;
+            _guest.Call.WaitReason = this;
         }
 
-        _guest.Call.WaitReason = this;
+        TryFinish(canBlock);
+    }
+
+    /// <summary>Returns whether the client has taken the last part. Throws if the part has failed.</summary>
+    internal bool TryFinish(bool canBlock)
+    {
+        if (Sending is not { } sending)
+        {
+            return true;
+        }
+
+        if (!sending.IsCompleted && !canBlock)
+        {
+            return false;
+        }
+
+        Sending = null;
+        _stall = null;
+        if (!sending.IsCompletedSuccessfully)
+        {
+            Wait(sending);
+        }
+
+        if (_guest.Call.WaitReason == this)
+        {
+            _guest.Call.WaitReason = null;
+        }
+
+        return true;
+    }
+
+    /// <summary>Does the work of a blocking wait. Returns when to call again, or null if never.</summary>
+    [SuppressMessage("Usage", "VSTHRD114", Justification = "Returns a state, not an operation.")]
+    internal Task? Watch()
+    {
+        if (Sending is not { } sending || GuestInput.Of(_guest) is not { IsArriving: true } input)
+        {
+            return Sending;
+        }
+
+        _stall ??= Task.Delay(StallTimeout);
+        var next = _stall.IsCompleted ? input.Spool() : _stall;
+        return next is null ? sending : Task.WhenAny(sending, next);
+    }
+
+    public string Describe() => "It waited for the client to read the response";
+
+    public void Dispose()
+    {
+        if (Sending is { } sending)
+        {
+            _ended.Cancel();
+            ClientWait.Settle(_guest, sending);
+        }
+
+        _copy?.Clear();
+        _ended.Dispose();
+    }
+
+    private ReadOnlyMemory<byte> Copy(ReadOnlySpan<byte> part)
+    {
+        _copy ??= new(GuestOutput.ResultBytesMax, static () => new UnreachableException())
+        {
+            Account = _guest.Account,
+        };
+        _copy.Truncate(0);
+        _copy.Write(part);
+        return _copy.Memory;
+    }
+
+    private void Wait(Task sending)
+    {
         try
         {
             // Otherwise, the guest and a client that uploads everything first would wait for each other.
@@ -55,12 +137,11 @@ internal sealed class ResponseStream : IWaitReason, IDisposable
             ClientWait.Settle(_guest, sending);
         }
 
-        _guest.Call.WaitReason = sending.IsCompletedSuccessfully ? null : throw FailureOf(sending);
+        if (!sending.IsCompletedSuccessfully)
+        {
+            throw FailureOf(sending);
+        }
     }
-
-    public string Describe() => "It waited for the client to read the response";
-
-    public void Dispose() => _ended.Dispose();
 
     private async Task SendAsync(string? type, ResponseHead? head, ReadOnlyMemory<byte> part)
     {

@@ -25,6 +25,9 @@ internal sealed class SteppedInvocation(
     private HostTask<InvocationResult?>? _entry;
     private InvocationResult? _result;
     private Task _operations = Task.CompletedTask;
+
+    // Completes when the response needs a step. Null if it needs none.
+    private Task? _response;
     private bool _isClosed;
 
     public ThreadShare Share => _share;
@@ -43,7 +46,7 @@ internal sealed class SteppedInvocation(
             while (_result is null)
             {
                 _node?.BeginWait();
-                await _run.Loop.WaitAsync();
+                await _run.Loop.WaitAsync(_response);
                 await StepAsync();
             }
         }
@@ -130,7 +133,7 @@ internal sealed class SteppedInvocation(
             }
             else
             {
-                GuestResponse.BeforeWait(guest);
+                _response = GuestResponse.BeforePark(guest, _run.Calls.IsWaitingForNode);
             }
         }
         catch (Exception e)

@@ -41,6 +41,8 @@ internal sealed class EventLoop(GuestContext guest)
 
     internal LoopTimers Timers => _timers ??= new(guest);
 
+    internal int TimerCount => _timers?.Count ?? 0;
+
     /// <summary>Number of the guest's tasks that have not exited.</summary>
     internal int TaskCount { get; set; }
 
@@ -153,14 +155,15 @@ internal sealed class EventLoop(GuestContext guest)
     }
 
     /// <summary>Waits for an operation, a timer, the deadline or the cancellation. Can end early.</summary>
-    internal async ValueTask<bool> WaitAsync()
+    /// <param name="other">A task that also ends the wait. Null if there is none.</param>
+    internal async ValueTask<bool> WaitAsync(Task? other = null)
     {
         // Timers round down to whole milliseconds, which would make the end of the wait a busy loop.
         var time = guest.App.Time;
         var allowed = guest.Call.Deadline.Remaining(time).TotalMilliseconds;
         var milliseconds = Math.Ceiling(Math.Min(_timers?.MillisecondsLeft ?? allowed, allowed));
         var delay = TimeSpan.FromMilliseconds(Math.Clamp(milliseconds, 1, int.MaxValue));
-        if (_operations == 0)
+        if (_operations == 0 && other is null)
         {
             await Task.Delay(delay, time, guest.Cancellation)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -180,7 +183,7 @@ internal sealed class EventLoop(GuestContext guest)
         // The test host would take Task.Delay for a sleep, and move its clock past the operation's deadline.
         await using var cancellation = guest.Cancellation.UnsafeRegister(End, arrival);
         await using var timer = time.CreateTimer(End, arrival, delay, Timeout.InfiniteTimeSpan);
-        await arrival.Task;
+        await (other is null ? arrival.Task : Task.WhenAny(arrival.Task, other));
         return true;
 
         static void End(object? source) => ((TaskCompletionSource)source!).TrySetResult();

@@ -10,6 +10,12 @@ internal sealed class HostCalls(GuestContext guest)
     private readonly HashSet<Task> _operations = [];
     private int _operationsKept;
 
+    /// <summary>Number of calls that are waiting for another server.</summary>
+    internal int RemoteCount { get; set; }
+
+    /// <summary>Whether a call is waiting for something other than a time or another server.</summary>
+    internal bool IsWaitingForNode => _running.Count > RemoteCount + EventLoop.Current.TimerCount;
+
     /// <summary>Returns the calls of an invocation.</summary>
     internal static HostCalls Of(GuestContext guest) => guest.States.Get<ComponentRun>().Calls;
 

@@ -9,6 +9,8 @@ internal sealed class LoopTimers(GuestContext guest)
     private readonly SortedDictionary<(ulong Instant, long Number), HostTask<bool>> _timers = [];
     private long _lastNumber;
 
+    internal int Count => _timers.Count;
+
     internal bool IsEmpty => _timers.Count == 0;
 
     /// <summary>Milliseconds until the first instant.</summary>
