@@ -40,6 +40,7 @@ internal static class HostWorld
         world.Add($"{SpinNames.Inbound}@1", SpinHttp.DeclareInbound);
         world.Add("wasi:filesystem/types@0.2", FilesystemInterface.DeclareTypes);
         world.Add("wasi:filesystem/preopens@0.2", FilesystemInterface.DeclarePreopens);
+        AsyncHttpInterfaces.AddTo(world);
         CliInterfaces.AddTo(world);
         RandomInterfaces.AddTo(world);
         SocketInterfaces.AddTo(world);

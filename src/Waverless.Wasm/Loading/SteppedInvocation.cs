@@ -3,6 +3,7 @@ using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Wasm.Components;
 using Waverless.Wasm.Components.Async;
+using Waverless.Wasm.Components.Model;
 using Waverless.Wasm.Engine;
 using Waverless.Wasm.Http;
 using Waverless.Wasm.Instances;
@@ -166,6 +167,13 @@ internal sealed class SteppedInvocation(
     private void End(InvocationResult? result)
     {
         _operations = _run.Calls.CancelAllAsync();
+        if (result is null && guest.ExitCode == 0)
+        {
+            var component = (AsyncComponent)guest.App.Component!;
+            var entry = component.Plan.Entries[component.EntryFor(guest)].Entry;
+            result = (entry as AsyncEntry)?.OnExit(guest);
+        }
+
         _result = result switch
         {
             null => InvocationOutcome.Of(guest, _run.Instance, function, _run.Trap),

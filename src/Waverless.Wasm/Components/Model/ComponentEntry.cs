@@ -54,6 +54,9 @@ internal abstract class AsyncEntry(string function, string signature)
     /// <summary>Runs an invocation, which ends with the result even if the guest has tasks left.</summary>
     internal abstract HostTask<InvocationResult> RunAsync(GuestContext guest, AsyncExport export);
 
+    /// <summary>Returns the result of a guest that has exited with 0. Null for a module's result.</summary>
+    internal virtual InvocationResult? OnExit(GuestContext guest) => null;
+
     internal sealed override InvocationResult? Run(GuestContext guest, IComponentExport export) =>
         throw new UnreachableException();
 }

@@ -33,6 +33,7 @@ internal sealed class EventLoop(GuestContext guest)
     private TaskCompletionSource? _arrival;
     private LoopTimers? _timers;
     private HostTask<bool>? _idle;
+    private Func<bool>? _isHostBusy;
     private int _operations;
     private long _sliceStart;
 
@@ -89,7 +90,12 @@ internal sealed class EventLoop(GuestContext guest)
     internal void Remove(LinkedListNode<IWaitingTask> task) => _waiting.Remove(task);
 
     /// <summary>Waits until all tasks of the guest have exited, or nothing can wake the others.</summary>
-    internal HostTask<bool> WhenIdle() => _idle = new();
+    /// <param name="isHostBusy">Whether host code still has work, which counts as a task.</param>
+    internal HostTask<bool> WhenIdle(Func<bool>? isHostBusy = null)
+    {
+        _isHostBusy = isHostBusy;
+        return _idle = new();
+    }
 
     /// <summary>Runs the queued host code.</summary>
     internal void RunHost()
@@ -206,7 +212,7 @@ internal sealed class EventLoop(GuestContext guest)
 
     private bool TryEndIdleWait()
     {
-        if (_idle is not { } idle || (TaskCount > 0 && CanWait))
+        if (_idle is not { } idle || (CanWait && (TaskCount > 0 || _isHostBusy?.Invoke() == true)))
         {
             return false;
         }

@@ -55,10 +55,6 @@ internal sealed class FutureTrailers(IncomingBody body) : IPollSource, IDisposab
         }
 
         _isTaken = true;
-        var trailers =
-            body.Trailers.Count == 0
-                ? WitValue.None
-                : WitValue.Some(HttpFields.Received(guest, body.Trailers));
-        return WitValue.Ok(body.Failure?.Result ?? WitValue.Ok(trailers));
+        return WitValue.Ok(body.GetOutcome(guest));
     }
 }

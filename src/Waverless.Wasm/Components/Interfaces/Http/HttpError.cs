@@ -88,6 +88,16 @@ internal sealed record HttpError(WitValue Code, string Message)
                 .Equals(wanted, StringComparison.OrdinalIgnoreCase);
     }
 
+    /// <summary>Keeps an error code from a guest. A code with long texts becomes an internal error.</summary>
+    internal static HttpError FromGuest(WitValue code)
+    {
+        var message = $"It reported the error {Describe(code)}";
+        return SizeOf(code) > MessageCharsMax ? Internal(message) : new(code, message);
+
+        static long SizeOf(WitValue value) =>
+            value.Target is WitValue[] ? value.Items.ToArray().Sum(SizeOf) : value.Span.Length;
+    }
+
     internal static string NameOf(WitValue code) => Names[code.Case];
 
     /// <summary>Describes an error code from a guest.</summary>

@@ -79,7 +79,7 @@ internal sealed class HttpFields : WasiResource
             );
     }
 
-    internal static WitValue Received(
+    internal static HttpFields Received(
         GuestContext guest,
         IReadOnlyList<KeyValuePair<string, string>> entries
     )
@@ -90,7 +90,7 @@ internal sealed class HttpFields : WasiResource
             fields.AddReceived(guest, name, value);
         }
 
-        return WitValue.Own(fields);
+        return fields;
     }
 
     internal static long SizeOf(IReadOnlyList<KeyValuePair<string, string>> entries) =>
@@ -113,6 +113,18 @@ internal sealed class HttpFields : WasiResource
         copy.Hold(guest, HeldBytes);
         copy._entries.AddRange(_entries);
         return WitValue.Own(copy);
+    }
+
+    /// <summary>Returns whether the values can be added without exceeding <see cref="BytesMax"/>.</summary>
+    internal bool HasRoom(WitValue name, ReadOnlySpan<WitValue> values)
+    {
+        var bytes = HeldBytes;
+        foreach (var value in values)
+        {
+            bytes += name.Span.Length + value.Span.Length + BytesPerEntry;
+        }
+
+        return Math.Max(bytes, name.Span.Length) <= BytesMax;
     }
 
     /// <summary>Returns the Content-Length. Null if there is none, and -1 unless it is one number.</summary>
@@ -177,7 +189,7 @@ internal sealed class HttpFields : WasiResource
         }
     }
 
-    private WitValue Change(
+    internal WitValue Change(
         GuestContext guest,
         WitValue key,
         ReadOnlySpan<WitValue> values,
@@ -250,7 +262,7 @@ internal sealed class HttpFields : WasiResource
         }
     }
 
-    private WitValue Get(ReadOnlySpan<byte> name)
+    internal WitValue Get(ReadOnlySpan<byte> name)
     {
         List<WitValue>? values = null;
         foreach (var (key, value) in Entries)

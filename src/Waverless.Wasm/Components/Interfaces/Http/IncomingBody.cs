@@ -30,7 +30,7 @@ internal abstract class IncomingBody : WasiResource
                 "() -> result<input-stream>",
                 (_, self, _) =>
                     self._stream is null
-                        ? WitValue.Ok(WitValue.Own(self._stream = new(self)))
+                        ? WitValue.Ok(WitValue.Own(self.OpenStream()))
                         : WitValue.Error()
             )
             .Static(
@@ -42,6 +42,23 @@ internal abstract class IncomingBody : WasiResource
 
     /// <summary>Reads without waiting. Returns the number of bytes, or <see cref="End"/>.</summary>
     internal abstract int Read(GuestContext guest, Span<byte> into);
+
+    internal InputStream OpenStream() => _stream = new(this);
+
+    /// <summary>Returns the trailers or the failure of a body that has ended.</summary>
+    internal WitValue GetOutcome(GuestContext guest)
+    {
+        if (Failure is not null)
+        {
+            return Failure.Result;
+        }
+
+        return WitValue.Ok(
+            Trailers.Count == 0
+                ? WitValue.None
+                : WitValue.Some(WitValue.Own(HttpFields.Received(guest, Trailers)))
+        );
+    }
 
     private IncomingBody Release()
     {

@@ -15,7 +15,9 @@ internal sealed class IncomingHandler()
         wit.Export(new IncomingHandler());
     }
 
-    internal override int Rank(TriggerKind trigger) => trigger == TriggerKind.Http ? 3 : 1;
+    internal static int RankOf(TriggerKind trigger) => trigger == TriggerKind.Http ? 3 : 1;
+
+    internal override int Rank(TriggerKind trigger) => RankOf(trigger);
 
     internal override InvocationResult? Run(GuestContext guest, IComponentExport export)
     {

@@ -50,15 +50,11 @@ internal sealed class IncomingRequestResource(GuestRequest request)
                 (guest, self, _) => self.Consume(guest)
             );
 
-    internal void RemoveChild() => _children--;
+    internal static IncomingBody OpenBody(GuestContext guest, GuestRequest request) =>
+        new Body(request.HasBody ? GuestInput.Of(guest) : null);
 
-    // The server has decoded the bytes of a header as UTF-8.
-    private static string ToBytes(string value) =>
-        Ascii.IsValid(value) ? value : Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(value));
-
-    private WitValue GetHeaders(GuestContext guest)
+    internal static void AddHeaders(GuestContext guest, GuestRequest request, HttpFields fields)
     {
-        var fields = new HttpFields { IsImmutable = true, Parent = this };
         var isForSpin = guest.App.Component!.IsForSpin;
         foreach (var (name, value) in request.Headers)
         {
@@ -72,7 +68,18 @@ internal sealed class IncomingRequestResource(GuestRequest request)
         {
             fields.AddReceived(guest, name, ToBytes(value));
         }
+    }
 
+    internal void RemoveChild() => _children--;
+
+    // The server has decoded the bytes of a header as UTF-8.
+    private static string ToBytes(string value) =>
+        Ascii.IsValid(value) ? value : Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(value));
+
+    private WitValue GetHeaders(GuestContext guest)
+    {
+        var fields = new HttpFields { IsImmutable = true, Parent = this };
+        AddHeaders(guest, request, fields);
         _children++;
         return WitValue.Own(fields);
     }
@@ -85,7 +92,7 @@ internal sealed class IncomingRequestResource(GuestRequest request)
         }
 
         _isConsumed = true;
-        return WitValue.Ok(WitValue.Own(new Body(request.HasBody ? GuestInput.Of(guest) : null)));
+        return WitValue.Ok(WitValue.Own(OpenBody(guest, request)));
     }
 
     private void DemandNoChildren()

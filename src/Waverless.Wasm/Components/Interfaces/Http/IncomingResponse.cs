@@ -76,7 +76,7 @@ internal sealed class IncomingResponse : WasiResource
             .Method(
                 "headers",
                 "() -> fields",
-                (guest, self, _) => HttpFields.Received(guest, self._headers)
+                (guest, self, _) => WitValue.Own(HttpFields.Received(guest, self._headers))
             )
             .Method("consume", "() -> result<incoming-body>", (_, self, _) => self.Consume());
 

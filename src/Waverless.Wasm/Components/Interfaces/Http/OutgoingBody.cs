@@ -33,12 +33,16 @@ internal sealed class OutgoingBody(OutgoingMessage message)
                 (guest, arguments) => arguments[0].As<OutgoingBody>().Finish(guest, arguments[1])
             );
 
-    private WitValue Open() =>
-        _stream is null
-            ? WitValue.Ok(WitValue.Own(_stream = new(this, message)))
-            : WitValue.Error();
+    internal OutputStream OpenStream() => _stream = new(this, message);
 
-    private WitValue Finish(GuestContext guest, WitValue option)
+    /// <summary>Ends the body as incomplete.</summary>
+    internal void Abort(HttpError failure)
+    {
+        Failure ??= failure;
+        End();
+    }
+
+    internal WitValue Finish(GuestContext guest, WitValue option)
     {
         using var trailers = option.IsSome ? option.Payload.As<HttpFields>() : null;
         if (WrittenBytes < message.Length && (WrittenBytes > 0 || !message.CanOmitBody(guest)))
@@ -55,6 +59,9 @@ internal sealed class OutgoingBody(OutgoingMessage message)
         Release();
         return Failure?.Result ?? WitValue.Ok();
     }
+
+    private WitValue Open() =>
+        _stream is null ? WitValue.Ok(WitValue.Own(OpenStream())) : WitValue.Error();
 
     private void Release()
     {
@@ -87,7 +94,7 @@ internal sealed class OutgoingBody(OutgoingMessage message)
                 Close();
             }
 
-            return _permit = message.Writable.IsCompleted ? WriteBytesMax : _permit;
+            return _permit = message.Writable.IsCompleted ? message.PermitBytes : _permit;
         }
 
         internal override void Write(GuestContext guest, ReadOnlySpan<byte> bytes)

@@ -9,7 +9,7 @@ namespace Waverless.Wasm.Components.Interfaces.Http;
 internal abstract class OutgoingMessage(HttpFields headers) : WasiResource
 {
     /// <inheritdoc cref="HttpFields.FindLength"/>
-    internal long? Length { get; } = headers.FindLength();
+    internal long? Length { get; set; } = headers.FindLength();
 
     /// <summary>Null if the guest has not asked for the body.</summary>
     internal OutgoingBody? Body { get; private set; }
@@ -23,7 +23,10 @@ internal abstract class OutgoingMessage(HttpFields headers) : WasiResource
     /// <summary>Completes when the guest may write more.</summary>
     internal virtual Task Writable => Task.CompletedTask;
 
-    protected HttpFields Headers => headers;
+    /// <summary>Number of bytes that the guest may write after <see cref="Writable"/>.</summary>
+    internal virtual int PermitBytes => OutputStream.WriteBytesMax;
+
+    internal HttpFields Headers => headers;
 
     protected bool IsDropped { get; private set; }
 
@@ -33,6 +36,8 @@ internal abstract class OutgoingMessage(HttpFields headers) : WasiResource
         IsDropped = true;
         ReleaseHead();
     }
+
+    internal OutgoingBody OpenBody() => Body ??= new(this);
 
     /// <summary>Returns whether the body may be empty despite a Content-Length.</summary>
     internal virtual bool CanOmitBody(GuestContext guest) => false;
@@ -59,7 +64,7 @@ internal abstract class OutgoingMessage(HttpFields headers) : WasiResource
                 "() -> result<outgoing-body>",
                 (_, self, _) =>
                     self.Body is null
-                        ? WitValue.Ok(WitValue.Own(self.Body = new(self)))
+                        ? WitValue.Ok(WitValue.Own(self.OpenBody()))
                         : WitValue.Error()
             );
 

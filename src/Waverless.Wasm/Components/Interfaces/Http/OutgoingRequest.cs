@@ -1,4 +1,5 @@
 using Waverless.Wasm.Components.Model;
+using Waverless.Wasm.Http;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Outbound;
 
@@ -25,6 +26,16 @@ internal sealed class OutgoingRequest(HttpFields headers) : OutgoingMessage(head
         _content?.Abort();
         base.Dispose();
     }
+
+    /// <summary>Copies the method and the target of the invocation's request.</summary>
+    internal static OutgoingRequest Like(GuestRequest request) =>
+        new(new HttpFields())
+        {
+            _method = request.Method,
+            _scheme = request.Scheme,
+            _authority = request.Authority,
+            _path = request.PathWithQuery,
+        };
 
     internal static void Declare(WitInterface wit)
     {
@@ -116,6 +127,31 @@ internal sealed class OutgoingRequest(HttpFields headers) : OutgoingMessage(head
         new CandidateHttp(wit).DeclareHandler();
     }
 
+    /// <exception cref="OutboundException">The request is invalid or not allowed.</exception>
+    internal ReceivedBody Start(GuestContext guest, RequestOptions? options)
+    {
+        // Without the slash, the path would continue the authority.
+        var url = _authority is null
+            ? throw new OutboundException(
+                OutboundError.HttpRequestUriInvalid,
+                "The request has no authority."
+            )
+            : $"{_scheme ?? "https"}://{_authority}{(_path is ['/', ..] ? "" : "/")}{_path}";
+        var request = new OutboundRequest(_method!, url)
+        {
+            Headers = Headers.Entries.ToArray(),
+            Body = OpenContent(guest),
+            ConnectTimeout = options?.ConnectTimeout,
+            FirstByteTimeout = options?.FirstByteTimeout,
+            BetweenBytesTimeout = options?.BetweenBytesTimeout,
+        };
+        var bytes = HeldBytes + HttpFields.SizeOf(request.Headers);
+        var exchange = GuestOutbound.Send(guest, request);
+        _isSent = true;
+        ReleaseHead();
+        return new(guest, exchange, bytes);
+    }
+
     internal override HttpError? Write(GuestContext guest, ReadOnlySpan<byte> bytes)
     {
         if (_isSent && _content is null)
@@ -197,28 +233,7 @@ internal sealed class OutgoingRequest(HttpFields headers) : OutgoingMessage(head
     {
         try
         {
-            // Without the slash, the path would continue the authority.
-            var url = _authority is null
-                ? throw new OutboundException(
-                    OutboundError.HttpRequestUriInvalid,
-                    "The request has no authority."
-                )
-                : $"{_scheme ?? "https"}://{_authority}{(_path is ['/', ..] ? "" : "/")}{_path}";
-            var request = new OutboundRequest(_method!, url)
-            {
-                Headers = Headers.Entries.ToArray(),
-                Body = OpenContent(guest),
-                ConnectTimeout = options?.ConnectTimeout,
-                FirstByteTimeout = options?.FirstByteTimeout,
-                BetweenBytesTimeout = options?.BetweenBytesTimeout,
-            };
-            var bytes = HeldBytes + HttpFields.SizeOf(request.Headers);
-            var exchange = GuestOutbound.Send(guest, request);
-            _isSent = true;
-            ReleaseHead();
-            return WitValue.Ok(
-                WitValue.Own(new FutureResponse(new ReceivedBody(guest, exchange, bytes)))
-            );
+            return WitValue.Ok(WitValue.Own(new FutureResponse(Start(guest, options))));
         }
         catch (OutboundException refusal)
         {

@@ -16,7 +16,14 @@ internal sealed class OutgoingResponse(HttpFields headers, int initialStatus = 2
 
     internal int Status { get; private set; } = initialStatus;
 
+    /// <summary>Whether the writer waits for a slow client without its thread.</summary>
+    internal bool IsAsync { get; init; }
+
     internal override string SizeError => "HTTP-response-body-size";
+
+    internal override Task Writable => IsAsync ? _target!.Writable : Task.CompletedTask;
+
+    internal override int PermitBytes => IsAsync ? InputStream.ReadBytesMax : base.PermitBytes;
 
     internal static void Declare(WitInterface wit) =>
         DeclareParts(wit.Resource<OutgoingResponse>("outgoing-response"))
@@ -76,6 +83,12 @@ internal sealed class OutgoingResponse(HttpFields headers, int initialStatus = 2
 
     internal override HttpError? Write(GuestContext guest, ReadOnlySpan<byte> bytes)
     {
+        if (IsAsync)
+        {
+            _target!.Append(bytes);
+            return null;
+        }
+
         if (_target is not null)
         {
             _target.Write(bytes);

@@ -8,6 +8,11 @@ internal sealed class RequestOptions(WitValue[] timeouts)
 {
     private readonly WitValue[] _timeouts = timeouts;
 
+    /// <summary>The names of the timeouts, without their suffix.</summary>
+    internal static string[] Names { get; } = ["connect", "first-byte", "between-bytes"];
+
+    internal bool IsImmutable { get; private init; }
+
     internal TimeSpan? ConnectTimeout => Get(0);
 
     internal TimeSpan? FirstByteTimeout => Get(1);
@@ -22,7 +27,7 @@ internal sealed class RequestOptions(WitValue[] timeouts)
                 (_, _) =>
                     WitValue.Own(new RequestOptions([WitValue.None, WitValue.None, WitValue.None]))
             );
-        foreach (var (index, name) in "connect first-byte between-bytes".Split().Index())
+        foreach (var (index, name) in Names.Index())
         {
             options.Method(
                 $"{name}-timeout",
@@ -40,6 +45,9 @@ internal sealed class RequestOptions(WitValue[] timeouts)
             );
         }
     }
+
+    internal WitValue Copy(bool isImmutable) =>
+        WitValue.Own(new RequestOptions([.. _timeouts]) { IsImmutable = isImmutable });
 
     private TimeSpan? Get(int index) =>
         _timeouts[index].IsSome
