@@ -26,7 +26,10 @@ internal static class RandomInterfaces
                 )
         );
         world.Add("wasi:random/random@0.3", wit => Declare(wit, "get-random", GetSomeBytes));
-        world.Add("wasi:random/insecure@0.3", wit => Declare(wit, "get-insecure-random", GetSomeBytes));
+        world.Add(
+            "wasi:random/insecure@0.3",
+            wit => Declare(wit, "get-insecure-random", GetSomeBytes)
+        );
         world.Add(
             "wasi:random/insecure-seed@0.3",
             wit =>
