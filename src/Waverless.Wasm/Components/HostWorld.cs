@@ -35,11 +35,20 @@ internal static class HostWorld
         world.Add("wasi:logging/logging@0.1", LoggingInterface.Declare);
         world.Add("fermyon:spin/key-value@2", KeyValueInterfaces.DeclareSpin);
         world.Add("fermyon:spin/variables@2", ConfigInterface.DeclareSpin);
+        world.Add(
+            "spin:key-value/key-value@3",
+            wit => AsyncSpinStores.Declare(wit, world["fermyon:spin/key-value@2"])
+        );
+        world.Add("spin:variables/variables@3", ConfigInterface.DeclareAsyncSpin);
         world.Add("fermyon:spin/config@1", ConfigInterface.DeclareFirstSpin);
         world.Add("fermyon:spin/http@1", SpinHttp.DeclareOutbound);
         world.Add($"{SpinNames.Inbound}@1", SpinHttp.DeclareInbound);
         world.Add("wasi:filesystem/types@0.2", FilesystemInterface.DeclareTypes);
-        world.Add("wasi:filesystem/preopens@0.2", FilesystemInterface.DeclarePreopens);
+        world.Add(
+            "wasi:filesystem/preopens@0.2",
+            wit => FilesystemInterface.DeclarePreopens(wit, "wasi:filesystem/types@0.2")
+        );
+        AsyncFilesystem.AddTo(world);
         AsyncHttpInterfaces.AddTo(world);
         CliInterfaces.AddTo(world);
         RandomInterfaces.AddTo(world);

@@ -32,7 +32,11 @@ internal static partial class ConfigInterface
         );
     }
 
-    internal static void DeclareSpin(WitInterface wit)
+    internal static void DeclareSpin(WitInterface wit) => DeclareVariables(wit, "");
+
+    internal static void DeclareAsyncSpin(WitInterface wit) => DeclareVariables(wit, "async ");
+
+    private static void DeclareVariables(WitInterface wit, string modifier)
     {
         wit.AddTraits = AllowConfig;
         wit.Type(
@@ -41,7 +45,7 @@ internal static partial class ConfigInterface
         );
         wit.Function(
             "get",
-            "(string) -> result<string, error>",
+            $"{modifier}(string) -> result<string, error>",
             (guest, arguments) =>
                 GetVariable(guest, arguments[0], (Provider, Undefined, InvalidName))
         );

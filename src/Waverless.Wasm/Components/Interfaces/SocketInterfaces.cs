@@ -8,7 +8,9 @@ namespace Waverless.Wasm.Components.Interfaces;
 internal static class SocketInterfaces
 {
     private const string Network = "wasi:sockets/network";
+    private const string Family = "enum { ipv4, ipv6 }";
     private const int AccessDenied = 1;
+    private const int AsyncAccessDenied = 0;
 
     internal static void AddTo(WitWorld world)
     {
@@ -33,7 +35,7 @@ internal static class SocketInterfaces
                 wit.Function(
                     "resolve-addresses",
                     "(borrow<network>, string) -> result<resolve-address-stream, error-code>",
-                    Refuse
+                    Refuse(AccessDenied)
                 );
             }
         );
@@ -50,6 +52,46 @@ internal static class SocketInterfaces
         );
         world.Add("wasi:sockets/tcp-create-socket@0.2", wit => DeclareCreation(wit, "tcp"));
         world.Add("wasi:sockets/udp-create-socket@0.2", wit => DeclareCreation(wit, "udp"));
+        world.Add("wasi:sockets/types@0.3", DeclareAsyncTypes);
+        world.Add("wasi:sockets/ip-name-lookup@0.3", DeclareAsyncLookup);
+    }
+
+    private static void DeclareAsyncTypes(WitInterface wit)
+    {
+        wit.Type(
+            "error-code",
+            "variant { access-denied, not-supported, invalid-argument, out-of-memory, timeout, "
+                + "invalid-state, address-not-bindable, address-in-use, remote-unreachable, "
+                + "connection-refused, connection-broken, connection-reset, connection-aborted, "
+                + "datagram-too-large, other(option<string>) }"
+        );
+        foreach (var socket in (string[])["tcp-socket", "udp-socket"])
+        {
+            wit.Resource<object>(socket)
+                .Static(
+                    "create",
+                    $"({Family}) -> result<{socket}, error-code>",
+                    Refuse(AsyncAccessDenied)
+                );
+        }
+    }
+
+    private static void DeclareAsyncLookup(WitInterface wit)
+    {
+        wit.Type(
+            "error-code",
+            "variant { access-denied, invalid-argument, name-unresolvable, temporary-resolver-failure, "
+                + "permanent-resolver-failure, other(option<string>) }"
+        );
+        wit.Type(
+            "address",
+            "variant { ipv4(tuple<u8, u8, u8, u8>), ipv6(tuple<u16, u16, u16, u16, u16, u16, u16, u16>) }"
+        );
+        wit.Function(
+            "resolve-addresses",
+            "async (string) -> result<list<address>, error-code>",
+            Refuse(AsyncAccessDenied)
+        );
     }
 
     private static void DeclareNetwork(WitInterface wit)
@@ -85,20 +127,21 @@ internal static class SocketInterfaces
         wit.Use($"wasi:sockets/{protocol}", $"{protocol}-socket", "network", "error-code");
         wit.Function(
             $"create-{protocol}-socket",
-            $"(enum {{ ipv4, ipv6 }}) -> result<{protocol}-socket, error-code>",
-            Refuse
+            $"({Family}) -> result<{protocol}-socket, error-code>",
+            Refuse(AccessDenied)
         );
     }
 
-    private static WitValue Refuse(GuestContext guest, ReadOnlySpan<WitValue> arguments)
-    {
-        guest.Output.AppendLog(
-            guest.Host,
-            "Sockets are not available. Use wasi:http, and list the host under 'http_out'.\n"u8,
-            isError: true
-        );
-        return WitValue.Error(WitValue.Variant(AccessDenied));
-    }
+    private static WitCall Refuse(int error) =>
+        (guest, _) =>
+        {
+            guest.Output.AppendLog(
+                guest.Host,
+                "Sockets are not available. Use wasi:http, and list the host under 'http_out'.\n"u8,
+                isError: true
+            );
+            return WitValue.Error(WitValue.Variant(error));
+        };
 }
 
 /// <summary>The resource <c>network</c>, which gives access to nothing.</summary>

@@ -11,16 +11,16 @@ namespace Waverless.Wasm.Components.Interfaces;
 /// <summary>Implements <c>wasi:filesystem</c> on the same files as WASI preview 1.</summary>
 internal static class FilesystemInterface
 {
-    private const uint ReadFlag = 1;
-    private const uint WriteFlag = 2;
+    internal const uint ReadFlag = 1;
+    internal const uint WriteFlag = 2;
     private const uint MutateFlag = 32;
 
     /// <summary>Largest result of <c>read</c>. The guest reads the rest with further calls.</summary>
     private const int ReadBytes = 1 << 20;
 
-    internal static void DeclarePreopens(WitInterface wit)
+    internal static void DeclarePreopens(WitInterface wit, string types)
     {
-        wit.Use("wasi:filesystem/types", "descriptor");
+        wit.Use(types, "descriptor");
         wit.Function(
             "get-directories",
             "() -> list<tuple<descriptor, string>>",
@@ -190,11 +190,11 @@ internal static class FilesystemInterface
                     : Result(WasiErrno.BadDescriptor)
         );
 
-    private static OpenFile? Resume(GuestContext guest, FileResource resource) =>
+    internal static OpenFile? Resume(GuestContext guest, FileResource resource) =>
         resource.File.TryResume(GuestFiles.Of(guest)) ? resource.File : null;
 
     /// <summary>Decodes no more of a path than is needed to reject it as too long.</summary>
-    private static GuestPath PathOf(OpenFile folder, WitValue text) =>
+    internal static GuestPath PathOf(OpenFile folder, WitValue text) =>
         folder.PathTo(
             Encoding.UTF8.GetString(text.Span[..Math.Min(text.Span.Length, GuestPath.BytesMax + 1)])
         );

@@ -16,17 +16,34 @@ internal static class FilesystemValues
         + "not-empty, not-recoverable, unsupported, no-tty, no-such-device, overflow, "
         + "not-permitted, pipe, read-only, invalid-seek, text-file-busy, cross-device";
 
+    private const string Kinds =
+        "block-device, character-device, directory, fifo, symbolic-link, regular-file, socket";
+
     private static readonly string[] ErrorNames = Errors.Split(", ");
 
     internal static void Declare(WitInterface wit)
     {
         wit.Use("wasi:clocks/wall-clock", "datetime");
         wit.Type("error-code", $"enum {{ {Errors} }}");
-        wit.Type(
-            "descriptor-type",
-            "enum { unknown, block-device, character-device, directory, fifo, symbolic-link, "
-                + "regular-file, socket }"
-        );
+        wit.Type("descriptor-type", $"enum {{ unknown, {Kinds} }}");
+        DeclareCommon(wit);
+    }
+
+    internal static void DeclareAsync(WitInterface wit)
+    {
+        var errors = string.Join(", ", ErrorNames.Where(name => name != "would-block"));
+        wit.Use("wasi:clocks/system-clock@0.3", "instant as datetime");
+        wit.Type("error-code", $"variant {{ {errors}, other(option<string>) }}");
+        wit.Type("descriptor-type", $"variant {{ {Kinds}, other(option<string>) }}");
+        DeclareCommon(wit);
+    }
+
+    /// <summary>Converts an <c>error-code</c> or a <c>descriptor-type</c> to WASI 0.3.</summary>
+    /// <remarks>WASI 0.3 has removed one case before all the cases that the node returns.</remarks>
+    internal static WitValue Renumber(WitValue code) => WitValue.Variant(code.Case - 1);
+
+    private static void DeclareCommon(WitInterface wit)
+    {
         wit.Type(
             "descriptor-flags",
             "flags { read, write, file-integrity-sync, data-integrity-sync, requested-write-sync,"

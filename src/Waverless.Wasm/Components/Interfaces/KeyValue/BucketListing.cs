@@ -69,7 +69,7 @@ internal sealed class BucketListing : IGuestState
         for (KvKey? next = default(KvKey); next is { } from; )
         {
             (var keys, next) = ReadPage(guest, bucket, from);
-            bytes += keys.Sum(key => key.Span.Length + BytesPerKey);
+            bytes += SizeOf(keys);
             guest.Account.HoldScratch(bytes);
             all.AddRange(
                 bytes <= PlatformLimits.ResultBytesMax ? keys : throw GuestKeys.ResultTooLarge()
@@ -78,6 +78,9 @@ internal sealed class BucketListing : IGuestState
 
         return WitValue.List([.. all]);
     }
+
+    /// <summary>Returns the number of bytes that a list of keys counts for.</summary>
+    internal static int SizeOf(WitValue[] keys) => keys.Sum(key => key.Span.Length + BytesPerKey);
 
     public void Clear() => _latest = default;
 
