@@ -2,7 +2,7 @@ using Waverless.Wasm.Components.Model;
 
 namespace Waverless.Wasm.Components.Interfaces;
 
-/// <summary>Implements <c>wall-clock</c> and its successor <c>system-clock</c> with the node's clock.</summary>
+/// <summary>Implements <c>wall-clock</c> and <c>system-clock</c> with the node's clock.</summary>
 internal static class WallClockInterface
 {
     internal static void Declare(WitInterface wit)

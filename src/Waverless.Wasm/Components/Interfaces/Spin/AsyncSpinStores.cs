@@ -6,7 +6,7 @@ using Waverless.Wasm.Instances;
 
 namespace Waverless.Wasm.Components.Interfaces.Spin;
 
-/// <summary>Maps the third version of Spin's <c>key-value</c>, which is asynchronous, to the second.</summary>
+/// <summary>Maps the third, asynchronous version of Spin's <c>key-value</c> to the second.</summary>
 internal static class AsyncSpinStores
 {
     private const string Method = "[method]store.";
