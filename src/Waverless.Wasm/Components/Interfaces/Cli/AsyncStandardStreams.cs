@@ -48,7 +48,11 @@ internal static class AsyncStandardStreams
 
     private static WitValue Write(GuestContext guest, Channel stream, bool isError)
     {
-        var copy = HostStreams.ReceiveAsync(guest, stream, new StandardOutput(isError));
+        var copy = HostStreams.ReceiveAsync(
+            guest,
+            stream,
+            new StandardOutput(isError) { IsAsync = true }
+        );
         return HostStreams.Future(ResultOfAsync(copy));
     }
 

@@ -64,6 +64,11 @@ internal sealed class AsyncCommandEntry() : AsyncEntry("run", "async () -> resul
 
         // The guest can still write after it has returned its result.
         await EventLoop.Current.WhenIdle();
+        while (GuestResponse.Of(guest).Drain() is { } part)
+        {
+            await Task.WhenAny(part);
+        }
+
         return GuestResponse.Complete(guest);
     }
 }

@@ -32,15 +32,30 @@ internal sealed class StandardOutput(bool isError) : OutputStream
 {
     internal bool IsError => isError;
 
+    /// <summary>Whether the writer waits for a slow client without its thread.</summary>
+    internal bool IsAsync { get; init; }
+
     internal override void Write(GuestContext guest, ReadOnlySpan<byte> bytes)
     {
-        if (!isError && CommandEntry.IsRunning(guest))
-        {
-            GuestResponse.Of(guest).Write(bytes);
-        }
-        else
+        if (!IsResponse(guest))
         {
             guest.Output.AppendLog(guest.Host, bytes, isError);
         }
+        else if (IsAsync)
+        {
+            GuestResponse.Of(guest).Append(bytes);
+        }
+        else
+        {
+            GuestResponse.Of(guest).Write(bytes);
+        }
     }
+
+    internal override int CheckWrite(GuestContext guest) =>
+        WhenUsableAsync(guest).IsCompleted ? WriteBytesMax : 0;
+
+    protected override Task WhenUsableAsync(GuestContext guest) =>
+        IsAsync && IsResponse(guest) ? GuestResponse.Of(guest).Writable : Task.CompletedTask;
+
+    private bool IsResponse(GuestContext guest) => !isError && CommandEntry.IsRunning(guest);
 }
