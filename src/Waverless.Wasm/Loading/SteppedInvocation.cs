@@ -22,6 +22,10 @@ internal sealed class SteppedInvocation(
     private readonly INodeHost? _node = guest.Host as INodeHost;
     private readonly ThreadShare _share = guest.Call.ThreadShare;
     private readonly ExecutionContext? _context = ExecutionContext.Capture();
+
+    // Blocked callers can hold all threads, so their callees must not need another one.
+    private readonly bool _keepsThread =
+        guest.Host is INodeHost { IsAwaitedHere: true } && guest.App.Traits.HasStackRoom!();
     private TaskCompletionSource? _stepped;
     private HostTask<InvocationResult?>? _entry;
     private InvocationResult? _result;
@@ -42,12 +46,12 @@ internal sealed class SteppedInvocation(
         try
         {
             guest.ThrowIfInterrupted();
-            await admit(guest, function.MemoryBytesMax);
+            await WaitAsync(admit(guest, function.MemoryBytesMax));
             await StepAsync();
             while (_result is null)
             {
                 _node?.BeginWait();
-                await _run.Loop.WaitAsync(_response);
+                await WaitAsync(_run.Loop.WaitAsync(_response));
                 await StepAsync();
             }
         }
@@ -95,15 +99,18 @@ internal sealed class SteppedInvocation(
         }
     }
 
+    private ValueTask<bool> WaitAsync(ValueTask<bool> wait) =>
+        _keepsThread ? new(guest.Host.Wait(wait)) : wait;
+
     private Task StepAsync()
     {
-        if (_node is null)
+        if (_node is null || _keepsThread)
         {
             Step();
             return Task.CompletedTask;
         }
 
-        if (_entry is null && _node.TryRunInline(this))
+        if (_entry is null && guest.App.Traits.HasStackRoom!() && _node.TryRunInline(this))
         {
             return Task.CompletedTask;
         }

@@ -254,6 +254,11 @@ public sealed class Invocation : IStrand, IInvocationStart
     /// <summary>Whether further runs test their database connection with a round trip.</summary>
     internal bool TestsConnections { get; set; }
 
+    /// <summary>
+    /// Whether a module or component blocks its thread for its latest call. Null for other functions.
+    /// </summary>
+    internal bool? BlocksForCall { get; set; }
+
     /// <summary>Number of consecutive conflicts that have ended long runs.</summary>
     internal byte LongConflicts { get; set; }
 

@@ -18,19 +18,10 @@ internal sealed class ThreadWaiter(IGuestThreads threads)
     /// </summary>
     public IGuestThreads? CurrentPool => threads.IsGuestThread ? threads : null;
 
-    /// <summary>Runs a step of a guest on this thread if that holds up no other work.</summary>
-    /// <param name="step">The step.</param>
-    /// <param name="isShort">Whether the guest is known to end at once.</param>
-    /// <param name="isAwaitedHere">Whether the caller would block this thread until the guest ends.</param>
-    public bool TryRunInline(IThreadWork step, bool isShort, bool isAwaitedHere)
+    /// <summary>Runs a step of a short guest on this thread if that holds up no other work.</summary>
+    public bool TryRunInline(IThreadWork step)
     {
-        if (threads.IsGuestThread && isAwaitedHere)
-        {
-            step.Run();
-            return true;
-        }
-
-        if (!isShort || !threads.TryEnterInline())
+        if (!threads.TryEnterInline())
         {
             return false;
         }

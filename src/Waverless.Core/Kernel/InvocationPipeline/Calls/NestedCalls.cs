@@ -213,6 +213,12 @@ internal sealed class NestedCalls(
         CancellationToken ct
     )
     {
+        if (caller.Invocation is { BlocksForCall: false })
+        {
+            // The calling guest continues on this thread, which the call must neither block nor use.
+            await Task.Yield();
+        }
+
         var hasSlot = function.Gate.TryEnter();
         try
         {

@@ -63,6 +63,9 @@ internal interface INodeHost : IInvocationHost
         CancellationToken ct
     );
 
+    /// <summary>Whether the calling guest blocks this guest thread until the invocation ends.</summary>
+    bool IsAwaitedHere { get; }
+
     /// <summary>Runs the first step of an asynchronous guest on this thread, if it may block it.</summary>
     bool TryRunInline(IThreadWork step);
 

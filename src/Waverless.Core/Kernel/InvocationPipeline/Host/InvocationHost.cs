@@ -47,6 +47,10 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
 
     public bool HasUsedStore => run.Transaction is not null;
 
+    public bool IsAwaitedHere =>
+        run.Call.Parent is { BlocksForCall: true } or { App.Traits.RunsSynchronously: true }
+        && run.Waiter.CurrentPool is not null;
+
     public InvocationLog Logs => run.Log;
 
     /// <summary>Null unless code around the run needs the outcome of its commit.</summary>
@@ -304,11 +308,7 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
     }
 
     public bool TryRunInline(IThreadWork step) =>
-        run.Waiter.TryRunInline(
-            step,
-            CallStarter.IsShort(run.Function, run.Call),
-            isAwaitedHere: run.Call.Parent?.App?.Traits.RunsSynchronously == true
-        );
+        CallStarter.IsShort(run.Function, run.Call) && run.Waiter.TryRunInline(step);
 
     public bool TryQueue(IThreadWork step) => run.Waiter.TryQueue(step);
 
