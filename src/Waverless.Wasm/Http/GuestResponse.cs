@@ -106,6 +106,12 @@ internal sealed class GuestResponse : IGuestState
     /// <summary>Called before a guest sleeps or blocks in a poll. Sends what it has written.</summary>
     internal static void BeforeWait(GuestContext guest)
     {
+        if (HostQueue.IsBusy(guest))
+        {
+            WhileBusy(guest);
+            return;
+        }
+
         if (guest.States.Find<GuestResponse>() is not { } response)
         {
             return;

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Waverless.Invocations;
 using Waverless.Wasm.Instances;
+using Waverless.Wasm.Platform;
 
 namespace Waverless.Wasm.Http;
 
@@ -147,6 +148,7 @@ internal sealed class ResponseStream : IWaitReason, IDisposable
     {
         if (_guest.Host is INodeHost node)
         {
+            await HostQueue.WhenFree(_guest).WaitAsync(_ended.Token);
             await node.ConfirmAsync(_ended.Token);
         }
 

@@ -11,9 +11,14 @@ internal static class BlobValues
         value is { } bytes && BlobDescriptor.Decode(bytes.Span) is null ? value : default;
 
     /// <summary>Returns an entry with its blob's content. Null if the key has since been deleted.</summary>
-    internal static KvEntry? Resolve(
+    /// <param name="guest">The invocation.</param>
+    /// <param name="entry">The entry as it is stored.</param>
+    /// <param name="turn">Null for a synchronous read.</param>
+    /// <param name="room">Maximum size of the content.</param>
+    internal static async ValueTask<KvEntry?> ResolveAsync(
         GuestContext guest,
         KvEntry entry,
+        HostQueue.Turn? turn,
         long room = PlatformLimits.ResultBytesMax
     )
     {
@@ -22,13 +27,13 @@ internal static class BlobValues
             return entry;
         }
 
-        using var reader = GuestBlobs.Open(guest, entry.Key.Span);
+        using var reader = await GuestBlobs.OpenAsync(guest, entry.Key);
         if (reader is null)
         {
             return null;
         }
 
-        if (reader.Blob.Length > room)
+        if (reader.Length > room)
         {
             throw PlatformException.TooLarge(
                 $"With the blob '{entry.Key}', the result has more than {PlatformLimits.ResultBytesMax} "
@@ -36,13 +41,13 @@ internal static class BlobValues
             );
         }
 
-        guest.Account.HoldScratch(PlatformLimits.ResultBytesMax - room + reader.Blob.Length);
-        var (content, at) = (new byte[reader.Blob.Length], 0);
-        while (reader.Read(int.MaxValue) is { IsEmpty: false } part)
+        GuestKeys.Hold(guest, turn, PlatformLimits.ResultBytesMax - room + reader.Length);
+        var content = new byte[reader.Length];
+        for (var at = 0; at < content.Length; )
         {
+            var part = content.AsMemory(at, Math.Min(content.Length - at, BlobStore.ChunkBytes));
+            at += await GuestBlobs.WaitAsync(reader.ReadAsync(at, part, guest.Cancellation));
             guest.ThrowIfInterrupted();
-            part.CopyTo(content.AsMemory(at));
-            at += part.Length;
         }
 
         return entry with
@@ -51,13 +56,19 @@ internal static class BlobValues
         };
     }
 
-    internal static KvEntry?[] Resolve(GuestContext guest, IReadOnlyList<KvEntry?> entries)
+    internal static async ValueTask<KvEntry?[]> ResolveAsync(
+        GuestContext guest,
+        IReadOnlyList<KvEntry?> entries,
+        HostQueue.Turn? turn
+    )
     {
         long room = PlatformLimits.ResultBytesMax;
         var resolved = new KvEntry?[entries.Count];
         for (var at = 0; at < resolved.Length; at++)
         {
-            resolved[at] = entries[at] is { } entry ? Resolve(guest, entry, room) : null;
+            resolved[at] = entries[at] is { } entry
+                ? await ResolveAsync(guest, entry, turn, room)
+                : null;
             room -= resolved[at]?.Value.Length ?? 0;
         }
 
@@ -65,7 +76,11 @@ internal static class BlobValues
     }
 
     /// <summary>Ends a page early if its blobs would make it large.</summary>
-    internal static KvPage Resolve(GuestContext guest, KvPage page)
+    internal static async ValueTask<KvPage> ResolveAsync(
+        GuestContext guest,
+        KvPage page,
+        HostQueue.Turn? turn
+    )
     {
         var (entries, bytes) = (new List<KvEntry>(page.Entries.Count), 0L);
         foreach (var entry in page.Entries)
@@ -76,7 +91,7 @@ internal static class BlobValues
                 return new KvPage(entries, entry.Key);
             }
 
-            if (Resolve(guest, entry) is { } resolved)
+            if (await ResolveAsync(guest, entry, turn) is { } resolved)
             {
                 entries.Add(resolved);
             }

@@ -170,7 +170,8 @@ internal sealed class GuestBatch(GuestContext guest)
             return CommitResult.Committed(default);
         }
 
-        var result = HostWait.For(guest, guest.Host.CommitAsync(Content, guest.Cancellation));
+        var host = HostQueue.Enter(guest);
+        var result = HostWait.For(guest, host.CommitAsync(Content, guest.Cancellation));
         if (result is { IsCommitted: true, Revision.Number: 0 })
         {
             // The transaction now holds the payloads, and limits only their number.

@@ -27,21 +27,24 @@ internal sealed class GuestBlobs : IGuestState
     /// <summary>Returns null if the key is absent.</summary>
     internal static GuestBlobReader? Open(GuestContext guest, ReadOnlySpan<byte> key)
     {
+        HostQueue.Enter(guest);
+        return HostWait.For(guest, OpenAsync(guest, GuestArguments.Key(key))) is { } reader
+            ? new(guest, reader)
+            : null;
+    }
+
+    /// <inheritdoc cref="Open"/>
+    internal static async ValueTask<KvBlobReader?> OpenAsync(GuestContext guest, KvKey key)
+    {
         var blobs = WithRoom(guest);
-        if (
-            HostWait.For(
-                guest,
-                guest.Host.OpenBlobReadAsync(GuestArguments.Key(key), guest.Cancellation)
-            )
-            is not { } reader
-        )
+        if (await guest.Host.OpenBlobReadAsync(key, guest.Cancellation) is not { } reader)
         {
             return null;
         }
 
         // A reader holds one chunk of a blob, or all of a plain value.
         blobs._heldBytes += ReaderBytes + Math.Min(reader.Length, 4 * BlobStore.ChunkBytes);
-        return new GuestBlobReader(guest, reader);
+        return reader;
     }
 
     internal static GuestBlobWriter Create(
@@ -51,22 +54,26 @@ internal sealed class GuestBlobs : IGuestState
         string? fileName
     )
     {
+        var host = HostQueue.Enter(guest);
         var blobs = WithRoom(guest);
         var writer = Wait(
             guest,
-            guest.Host.OpenBlobWriteAsync(GuestArguments.Key(key), guest.Cancellation)
+            host.OpenBlobWriteAsync(GuestArguments.Key(key), guest.Cancellation)
         );
         blobs._heldBytes += BlobStore.ChunkBytes;
         (writer.ContentType, writer.FileName) = (contentType, fileName);
         return new GuestBlobWriter(guest, writer);
     }
 
+    internal static T Wait<T>(GuestContext guest, ValueTask<T> operation) =>
+        HostWait.For(guest, WaitAsync(operation));
+
     /// <summary>Waits for a reader or writer, and gives its failures the status of an invocation.</summary>
-    internal static T Wait<T>(GuestContext guest, ValueTask<T> operation)
+    internal static async ValueTask<T> WaitAsync<T>(ValueTask<T> operation)
     {
         try
         {
-            return HostWait.For(guest, operation);
+            return await operation;
         }
         catch (KvWriteException failure)
         {
@@ -114,6 +121,7 @@ internal sealed class GuestBlobReader(GuestContext guest, KvBlobReader reader) :
             guest,
             GuestArguments.InRange(count, 1, uint.MaxValue, "count")
         );
+        HostQueue.Enter(guest);
         var read = GuestBlobs.Wait(guest, reader.ReadAsync(_position, buffer, guest.Cancellation));
         _position += read;
         return buffer[..read];
@@ -161,6 +169,7 @@ internal sealed class GuestBlobWriter(GuestContext guest, KvBlobWriter writer)
         }
 
         _isUsable = false;
+        HostQueue.Enter(guest);
     }
 
     private async ValueTask<int> WriteAsync(ReadOnlyMemory<byte> part)

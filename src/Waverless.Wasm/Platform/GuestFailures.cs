@@ -21,6 +21,7 @@ internal sealed class GuestFailures : IGuestState
     private (PlatformFailure Failure, FailureImpact Impact, string Function)? _unhandled;
     private InvocationResult? _retry;
     private PlatformFailure? _ofDependency;
+    private Queue<PlatformFailure>? _concurrent;
 
     /// <summary>Null if the guest has received no error.</summary>
     internal PlatformFailure? Latest { get; private set; }
@@ -66,6 +67,19 @@ internal sealed class GuestFailures : IGuestState
         }
     }
 
+    /// <summary>Records an error that the guest can pass on after others have arrived.</summary>
+    internal void RecordConcurrent(PlatformFailure failure)
+    {
+        Record(failure);
+        _concurrent ??= [];
+        if (_concurrent.Count == PlatformLimits.ConcurrentMax)
+        {
+            _concurrent.Dequeue();
+        }
+
+        _concurrent.Enqueue(failure);
+    }
+
     internal void MarkLatestHandled()
     {
         if (ReferenceEquals(_unhandled?.Failure, Latest))
@@ -82,6 +96,14 @@ internal sealed class GuestFailures : IGuestState
     internal InvocationResult ToResult(PlatformError error, string message, long retryAfterMs)
     {
         message = message.Length > 0 ? message : "The function failed without a message.";
+        var passedOn = _concurrent?.LastOrDefault(failure =>
+            failure.Error == error && message.Contains(failure.Message, StringComparison.Ordinal)
+        );
+        if (passedOn is not null)
+        {
+            Record(passedOn);
+        }
+
         var status = new PlatformFailure(error, message).Status;
         if (status == InvocationStatus.Throttled)
         {
@@ -121,7 +143,14 @@ internal sealed class GuestFailures : IGuestState
         return new GuestFaultException(result.Status, result.Error!);
     }
 
-    public void Clear() => (_unhandled, _retry, _ofDependency, Latest) = (null, null, null, null);
+    public void Clear()
+    {
+        _unhandled = null;
+        _retry = null;
+        _ofDependency = null;
+        _concurrent = null;
+        Latest = null;
+    }
 
     private GuestFaultException Unhandled()
     {

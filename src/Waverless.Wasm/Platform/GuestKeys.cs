@@ -20,10 +20,13 @@ internal sealed class GuestKeys : IGuestState
             return read;
         }
 
-        var blob = BlobValues.Resolve(
-            guest,
-            new KvEntry(GuestArguments.Key(key), into.Memory[start..], read.Number, read.DeadlineMs)
+        var stored = new KvEntry(
+            GuestArguments.Key(key),
+            into.Memory[start..],
+            read.Number,
+            read.DeadlineMs
         );
+        var blob = HostWait.For(guest, BlobValues.ResolveAsync(guest, stored, turn: null));
         into.Truncate(start);
         if (blob is not { Value: var content })
         {
@@ -47,10 +50,25 @@ internal sealed class GuestKeys : IGuestState
             copy = GuestArguments.Bounded(key, "key").ToArray();
         }
 
+        var host = HostQueue.Enter(guest);
         return HostWait.For(
             guest,
-            guest.Host.GetAsync(new KvKey(copy.AsMemory(0, key.Length)), into, guest.Cancellation)
+            host.GetAsync(new KvKey(copy.AsMemory(0, key.Length)), into, guest.Cancellation)
         );
+    }
+
+    /// <summary>Returns null if the key is absent. The turn is null for a synchronous read.</summary>
+    internal static async ValueTask<KvEntry?> GetAsync(
+        GuestContext guest,
+        KvKey key,
+        HostQueue.Turn? turn
+    )
+    {
+        var value = new ArrayBufferWriter<byte>();
+        var read = await guest.Host.GetAsync(key, value, guest.Cancellation);
+        turn?.HoldResult(value.WrittenCount);
+        var stored = new KvEntry(key, value.WrittenMemory, read.Number, read.DeadlineMs);
+        return read.Found ? await BlobValues.ResolveAsync(guest, stored, turn) : null;
     }
 
     /// <summary>Adds a key to the argument of <see cref="GetMany"/>.</summary>
@@ -65,14 +83,21 @@ internal sealed class GuestKeys : IGuestState
 
     internal static IReadOnlyList<KvEntry?> GetMany(GuestContext guest, List<KvKey> keys)
     {
+        HostQueue.Enter(guest);
+        return HostWait.For(guest, GetManyAsync(guest, keys, turn: null));
+    }
+
+    internal static async ValueTask<KvEntry?[]> GetManyAsync(
+        GuestContext guest,
+        List<KvKey> keys,
+        HostQueue.Turn? turn
+    )
+    {
         long bytes = 0;
-        var entries = HostWait.For(
-            guest,
-            guest.Host is INodeHost node
-                ? node.GetManyAsync(keys, Count, guest.Cancellation)
-                : guest.Host.GetManyAsync(keys, guest.Cancellation)
-        );
-        return BlobValues.Resolve(guest, entries);
+        var entries = guest.Host is INodeHost node
+            ? await node.GetManyAsync(keys, Count, guest.Cancellation)
+            : await guest.Host.GetManyAsync(keys, guest.Cancellation);
+        return await BlobValues.ResolveAsync(guest, entries, turn);
 
         void Count(int length)
         {
@@ -83,12 +108,45 @@ internal sealed class GuestKeys : IGuestState
                 throw ResultTooLarge();
             }
 
-            guest.Account.HoldScratch(bytes);
+            Hold(guest, turn, bytes);
         }
     }
 
-    internal static KvPage Scan(GuestContext guest, in GuestScan scan) =>
-        BlobValues.Resolve(guest, PartitionedScan.Read(guest, scan.ToRange()));
+    internal static KvPage Scan(GuestContext guest, in GuestScan scan)
+    {
+        var page = PartitionedScan.Read(guest, scan.ToRange());
+        return HostWait.For(guest, BlobValues.ResolveAsync(guest, page, turn: null));
+    }
+
+    internal static async ValueTask<KvPage> ScanAsync(
+        GuestContext guest,
+        KvRange range,
+        HostQueue.Turn? turn
+    )
+    {
+        var page = await BlobValues.ResolveAsync(
+            guest,
+            await PartitionedScan.ReadAsync(guest, range),
+            turn
+        );
+        turn?.HoldResult(
+            page.Entries.Sum(entry => (long)entry.Key.Span.Length + entry.Value.Length)
+        );
+        return page;
+    }
+
+    /// <summary>Counts the size of a result so far.</summary>
+    internal static void Hold(GuestContext guest, HostQueue.Turn? turn, long bytes)
+    {
+        if (turn is null)
+        {
+            guest.Account.HoldScratch(bytes);
+        }
+        else
+        {
+            turn.HoldResult(bytes);
+        }
+    }
 
     internal static PlatformException ResultTooLarge() =>
         PlatformException.TooLarge(

@@ -13,13 +13,15 @@ internal sealed class GuestLock(LockGrant grant)
         new(
             HostWait.For(
                 guest,
-                guest.Host.LockAsync(
-                    GuestArguments.Key(key),
-                    isShared ? LockMode.Read : LockMode.Write,
-                    guest.Cancellation
-                )
+                HostQueue
+                    .Enter(guest)
+                    .LockAsync(
+                        GuestArguments.Key(key),
+                        isShared ? LockMode.Read : LockMode.Write,
+                        guest.Cancellation
+                    )
             )
         );
 
-    internal void Release(GuestContext guest) => guest.Host.Unlock(grant.Id);
+    internal void Release(GuestContext guest) => HostQueue.Enter(guest).Unlock(grant.Id);
 }

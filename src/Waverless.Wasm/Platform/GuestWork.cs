@@ -125,7 +125,8 @@ internal static class GuestWork
         }
     }
 
-    private static WorkflowSender SenderOf(GuestContext guest) => new(guest.Host, guest.Call);
+    private static WorkflowSender SenderOf(GuestContext guest) =>
+        new(HostQueue.Enter(guest), guest.Call);
 
     private static Message Address(GuestContext guest, Message message) =>
         HostWait.For(guest, SenderOf(guest).AddressAsync(message, () => guest.Cancellation));

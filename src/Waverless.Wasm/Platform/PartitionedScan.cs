@@ -1,5 +1,6 @@
 using System.Text;
 using Waverless.Apps;
+using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Wasm.Instances;
@@ -9,10 +10,16 @@ namespace Waverless.Wasm.Platform;
 /// <summary>Scans every partition that can have keys of a range, not only that of the invocation.</summary>
 internal static class PartitionedScan
 {
-    internal static KvPage Read(GuestContext guest, KvRange range) =>
+    internal static KvPage Read(GuestContext guest, KvRange range)
+    {
+        HostQueue.Enter(guest);
+        return HostWait.For(guest, ReadAsync(guest, range));
+    }
+
+    internal static ValueTask<KvPage> ReadAsync(GuestContext guest, KvRange range) =>
         guest.Host is INodeHost node && LayoutToMerge(node, range) is { } layout
-            ? Merge(guest, node, layout, range)
-            : HostWait.For(guest, guest.Host.ScanAsync(range, guest.Cancellation));
+            ? MergeAsync(guest, node, layout, range)
+            : guest.Host.ScanAsync(range, guest.Cancellation);
 
     /// <summary>Returns null if one scan of the host covers the range.</summary>
     internal static KeyPartitioner? LayoutToMerge(INodeHost node, KvRange range)
@@ -28,7 +35,7 @@ internal static class PartitionedScan
             : null;
     }
 
-    private static KvPage Merge(
+    private static ValueTask<KvPage> MergeAsync(
         GuestContext guest,
         INodeHost node,
         KeyPartitioner layout,
@@ -36,21 +43,24 @@ internal static class PartitionedScan
     )
     {
         var partitions = layout.PartitionsOf(range.From.Span, range.To.Span);
-        return HostWait.For(
-            guest,
-            MergedScan.ReadPageAsync(layout, partitions, range, new KvLimits(), ScanAsync)
-        );
 
-        // Completes before it returns, because a host allows one operation at a time.
-        ValueTask<KvPage> ScanAsync(int number, KvRange part)
+        // A host allows one operation at a time.
+        var gate = new Gate(concurrency: 1, queueMax: int.MaxValue);
+        return MergedScan.ReadPageAsync(layout, partitions, range, new KvLimits(), ScanAsync);
+
+        async ValueTask<KvPage> ScanAsync(int number, KvRange part)
         {
-            guest.ThrowIfInterrupted();
-            return new(
-                HostWait.For(
-                    guest,
-                    node.ScanAsync(layout.IdOf(number), part, isDetached: false, guest.Cancellation)
-                )
-            );
+            await gate.EnterAsync(CancellationToken.None);
+            try
+            {
+                guest.ThrowIfInterrupted();
+                var partition = layout.IdOf(number);
+                return await node.ScanAsync(partition, part, isDetached: false, guest.Cancellation);
+            }
+            finally
+            {
+                gate.Exit();
+            }
         }
     }
 

@@ -10,6 +10,12 @@ internal static class PlatformLimits
     internal const int KeysMax = 10_000;
     internal const int TextBytesMax = 64 << 10;
 
+    /// <summary>Maximum number of asynchronous calls and reads in progress.</summary>
+    internal const int ConcurrentMax = 1_000;
+
+    /// <summary>Maximum size of their arguments, and of the results that the guest has not taken.</summary>
+    internal const int ConcurrentBytesMax = 2 * ResultBytesMax;
+
     /// <summary>Memory per byte in a buffer that grows by doubling.</summary>
     internal const long BufferGrowth = 2;
 }

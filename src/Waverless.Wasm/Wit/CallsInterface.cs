@@ -1,12 +1,17 @@
+using Waverless.Invocations;
+using Waverless.Wasm.Components.Async;
 using Waverless.Wasm.Components.Model;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Platform;
 
 namespace Waverless.Wasm.Wit;
 
-/// <summary>Implements <c>waverless:platform/calls</c>.</summary>
+/// <summary>Implements <c>waverless:platform/calls</c> and its asynchronous form.</summary>
 internal static class CallsInterface
 {
+    private const string Signature =
+        "(target: string, payload: list<u8>, options: option<call-options>) -> result<response, failure>";
+
     internal static void Declare(WitInterface wit)
     {
         wit.Use(PlatformWorld.Types, "failure");
@@ -19,24 +24,50 @@ internal static class CallsInterface
             "record { body: list<u8>, status: u16, content-type: option<string>, headers: "
                 + "list<tuple<string, string>> }"
         );
-        wit.Function(
-            "call",
-            "(target: string, payload: list<u8>, options: option<call-options>) -> result<response,"
-                + " failure>",
-            Fallible.Function(Call)
-        );
+        wit.Function("call", Signature, Fallible.Function(Call));
     }
 
-    private static WitValue Call(GuestContext guest, ReadOnlySpan<WitValue> arguments)
+    internal static void DeclareAsync(WitInterface wit)
     {
-        var result = GuestCalls.Call(
-            guest,
-            arguments[0].ToText(),
-            arguments[1].Span,
-            idempotencyKey: arguments[2].OptionAt(0).TextOrNull(),
-            partitionKey: arguments[2].OptionAt(1).TextOrNull()
+        wit.Use(PlatformWorld.Types, "failure");
+        wit.Use(PlatformWorld.Calls, "call-options", "response");
+        wit.AsyncFunction("call", $"async {Signature}", Fallible.AsyncFunction(StartCall));
+    }
+
+    private static WitValue Call(GuestContext guest, ReadOnlySpan<WitValue> arguments) =>
+        ToValue(
+            GuestCalls.Call(
+                guest,
+                arguments[0].ToText(),
+                arguments[1].Span,
+                idempotencyKey: arguments[2].OptionAt(0).TextOrNull(),
+                partitionKey: arguments[2].OptionAt(1).TextOrNull()
+            )
         );
-        return result.IsCompleted
+
+    private static HostTask<WitValue> StartCall(
+        GuestContext guest,
+        ReadOnlySpan<WitValue> arguments,
+        CancellationToken ct
+    )
+    {
+        return ToValueAsync(
+            GuestCalls.CallAsync(
+                guest,
+                arguments[0].ToText(),
+                arguments[1].Span.ToArray(),
+                idempotencyKey: arguments[2].OptionAt(0).TextOrNull(),
+                partitionKey: arguments[2].OptionAt(1).TextOrNull(),
+                ct
+            )
+        );
+
+        static async HostTask<WitValue> ToValueAsync(HostTask<InvocationResult> call) =>
+            ToValue(await call);
+    }
+
+    private static WitValue ToValue(in InvocationResult result) =>
+        result.IsCompleted
             ? WitValue.Record(
                 WitValue.Bytes(result.Body),
                 result.HttpStatus,
@@ -44,5 +75,4 @@ internal static class CallsInterface
                 PlatformValues.Pairs(result.HttpHeaders)
             )
             : throw new PlatformException(GuestCalls.FailureOf(result));
-    }
 }

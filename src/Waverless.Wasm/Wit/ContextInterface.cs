@@ -46,7 +46,7 @@ internal static class ContextInterface
             Fallible.Function(
                 (guest, arguments) =>
                 {
-                    guest.Host.AppendOutput(arguments[0].ToText());
+                    HostQueue.Enter(guest).AppendOutput(arguments[0].ToText());
                     return default;
                 }
             )

@@ -1,4 +1,5 @@
 using Waverless.Invocations;
+using Waverless.Wasm.Components.Async;
 using Waverless.Wasm.Components.Model;
 using Waverless.Wasm.Instances;
 using Waverless.Wasm.Platform;
@@ -26,12 +27,21 @@ internal static class Fallible
             }
             catch (Exception e) when (PlatformFailure.From(e) is { } failure)
             {
-                // A component may reject its own payload with the words of the function that checked it.
-                var isRejection = failure.Status == InvocationStatus.BadPayload;
-                GuestFailures
-                    .Of(guest)
-                    .Record(isRejection ? failure with { IsOfDependency = false } : failure);
+                GuestFailures.Of(guest).Record(ToRecorded(failure));
                 return WitValue.Error(TypesInterface.ToValue(failure));
+            }
+        };
+
+    internal static WitAsyncCall AsyncFunction(WitAsyncCall body) =>
+        (guest, arguments, ct) =>
+        {
+            try
+            {
+                return ConcludeAsync(guest, body(guest, arguments, ct), ct);
+            }
+            catch (Exception e) when (PlatformFailure.From(e) is { } failure)
+            {
+                return ToError(guest, failure);
             }
         };
 
@@ -73,4 +83,36 @@ internal static class Fallible
             throw;
         }
     }
+
+    private static async HostTask<WitValue> ConcludeAsync(
+        GuestContext guest,
+        HostTask<WitValue> call,
+        CancellationToken ct
+    )
+    {
+        try
+        {
+            return WitValue.Ok(await call);
+        }
+        catch (Exception e) when (PlatformFailure.From(e) is { } failure)
+        {
+            ct.ThrowIfCancellationRequested();
+            return ToError(guest, failure);
+        }
+    }
+
+    private static WitValue ToError(GuestContext guest, PlatformFailure failure)
+    {
+        GuestFailures.Of(guest).RecordConcurrent(ToRecorded(failure));
+        return WitValue.Error(TypesInterface.ToValue(failure));
+    }
+
+    // A component may reject its own payload with the words of the function that checked it.
+    private static PlatformFailure ToRecorded(PlatformFailure failure) =>
+        failure.Status == InvocationStatus.BadPayload
+            ? failure with
+            {
+                IsOfDependency = false,
+            }
+            : failure;
 }

@@ -10,16 +10,57 @@ using Waverless.Wasm.Platform;
 namespace Waverless.Wasm.Wit;
 
 /// <summary>Runs invocations through the export <c>waverless:platform/handler</c>.</summary>
-internal sealed class HandlerEntry()
-    : ComponentEntry(
-        "handle",
-        "(name: string, input: list<u8>, event: option<event>) -> result<list<u8>, failure>"
-    )
+internal sealed class HandlerEntry() : ComponentEntry("handle", HandleSignature)
 {
+    internal const string HandleSignature =
+        "(name: string, input: list<u8>, event: option<event>) -> result<list<u8>, failure>";
+
     internal static void Declare(WitInterface wit)
     {
         wit.Use(PlatformWorld.Types, "event", "failure");
         wit.Export(new HandlerEntry());
+    }
+
+    internal static AppTraits AllowEvents(AppTraits traits) =>
+        traits with
+        {
+            SupportedSettings =
+                traits.SupportedSettings | RuntimeSettings.Batch | RuntimeSettings.ValueAtEvent,
+        };
+
+    /// <summary>Returns the arguments for an event.</summary>
+    internal static WitValue[] ArgumentsOf(GuestContext guest, FunctionEvent item) =>
+        [
+            guest.Call.Address.Function,
+            WitValue.Bytes(item.Key?.Utf8 ?? item.Payload),
+            WitValue.Some(TypesInterface.ToValue(item)),
+        ];
+
+    /// <summary>Returns the arguments for a call.</summary>
+    internal static WitValue[] ArgumentsOf(GuestContext guest, ReadOnlyMemory<byte> input) =>
+        [guest.Call.Address.Function, WitValue.Bytes(input), WitValue.None];
+
+    /// <summary>Takes the result of one call of the export.</summary>
+    internal static void Accept(GuestContext guest, WitValue result)
+    {
+        if (result.IsOk)
+        {
+            // A job runs alone, and keeps its response.
+            if (!guest.Call.IsBatch || guest.Call.Events.Count == 1)
+            {
+                GuestResponse.Of(guest).Write(result.Payload.Span);
+            }
+
+            return;
+        }
+
+        var failure = TypesInterface.ToResult(guest, result.Payload);
+        if (!guest.Call.IsBatch)
+        {
+            throw GuestFailures.Of(guest).Stop(failure);
+        }
+
+        GuestEvents.Fail(guest, failure);
     }
 
     internal override int Rank(TriggerKind trigger) => 2;
@@ -27,71 +68,39 @@ internal sealed class HandlerEntry()
     internal override AppTraits AddTraits(
         AppTraits traits,
         IReadOnlyList<FunctionManifest> functions
-    ) =>
-        traits with
-        {
-            SupportedSettings =
-                traits.SupportedSettings | RuntimeSettings.Batch | RuntimeSettings.ValueAtEvent,
-        };
+    ) => AllowEvents(traits);
 
     internal override InvocationResult? Run(GuestContext guest, IComponentExport export)
     {
-        if (guest.Call.IsBatch)
+        if (!guest.Call.IsBatch)
         {
-            return RunBatch(guest, export);
+            var arguments = GuestEvents.Current(guest) is { } only
+                ? ArgumentsOf(guest, only)
+                : ArgumentsOf(guest, ReadInput(guest));
+            return TryHandle(guest, export, arguments) ? GuestResponse.Complete(guest) : null;
         }
 
-        if (!TryHandle(guest, export, GuestEvents.Current(guest), out var result))
-        {
-            return null;
-        }
-
-        if (!result.IsOk)
-        {
-            throw GuestFailures.Of(guest).Stop(TypesInterface.ToResult(guest, result.Payload));
-        }
-
-        GuestResponse.Of(guest).Write(result.Payload.Span);
-        return GuestResponse.Complete(guest);
-    }
-
-    private static InvocationResult? RunBatch(GuestContext guest, IComponentExport export)
-    {
         while (GuestEvents.Next(guest) is { } item)
         {
-            if (!TryHandle(guest, export, item, out var result))
+            if (!TryHandle(guest, export, ArgumentsOf(guest, item)))
             {
                 return null;
             }
-
-            if (!result.IsOk)
-            {
-                GuestEvents.Fail(guest, TypesInterface.ToResult(guest, result.Payload));
-            }
-            else if (guest.Call.Events.Count == 1)
-            {
-                // A job runs alone, and keeps its response.
-                GuestResponse.Of(guest).Write(result.Payload.Span);
-            }
         }
 
         return GuestResponse.Complete(guest);
     }
 
-    private static bool TryHandle(
-        GuestContext guest,
-        IComponentExport export,
-        FunctionEvent? item,
-        out WitValue result
-    ) =>
-        export.TryCall(
-            [
-                guest.Call.Address.Function,
-                WitValue.Bytes(item is null ? ReadInput(guest) : item.Key?.Utf8 ?? item.Payload),
-                item is null ? WitValue.None : WitValue.Some(TypesInterface.ToValue(item)),
-            ],
-            out result
-        );
+    private static bool TryHandle(GuestContext guest, IComponentExport export, WitValue[] arguments)
+    {
+        if (!export.TryCall(arguments, out var result))
+        {
+            return false;
+        }
+
+        Accept(guest, result);
+        return true;
+    }
 
     private static ReadOnlyMemory<byte> ReadInput(GuestContext guest)
     {

@@ -1,7 +1,4 @@
-using System.Buffers;
-using Waverless.Kv;
 using Waverless.Wasm.Components.Model;
-using Waverless.Wasm.Instances;
 using Waverless.Wasm.Platform;
 
 namespace Waverless.Wasm.Wit;
@@ -44,26 +41,7 @@ internal static class StoreInterface
                 "() -> tuple<u64, u64>",
                 (_, held, _) => WitValue.Record(held.Token.Incarnation, held.Token.Number)
             );
-        wit.Function(
-            "get",
-            "(key: list<u8>) -> result<option<entry>, failure>",
-            Fallible.Function(Get)
-        );
-        wit.Function(
-            "get-many",
-            "(keys: list<list<u8>>) -> result<list<option<entry>>, failure>",
-            Fallible.Function(GetMany)
-        );
-        wit.Function(
-            "scan",
-            "(range: range) -> result<page, failure>",
-            Fallible.Function((guest, arguments) => Scan(guest, arguments[0], isKeysOnly: false))
-        );
-        wit.Function(
-            "scan-keys",
-            "(range: range) -> result<page, failure>",
-            Fallible.Function((guest, arguments) => Scan(guest, arguments[0], isKeysOnly: true))
-        );
+        StoreReads.Declare(wit);
         wit.Function(
             "set",
             "(key: list<u8>, value: list<u8>, expiry: option<expiry>, batch: option<borrow<batch>>)"
@@ -82,55 +60,6 @@ internal static class StoreInterface
                 (guest, arguments) =>
                     WitValue.Own(GuestLock.Acquire(guest, arguments[0].Span, arguments[1].Bool))
             )
-        );
-    }
-
-    private static WitValue Get(GuestContext guest, ReadOnlySpan<WitValue> arguments)
-    {
-        var key = GuestArguments.Key(arguments[0].Span);
-        var value = new ArrayBufferWriter<byte>();
-        var read = GuestKeys.GetStored(guest, key.Span, value);
-        return
-            read.Found
-            && BlobValues.Resolve(
-                guest,
-                new KvEntry(key, value.WrittenMemory, read.Number, read.DeadlineMs)
-            )
-                is { } entry
-            ? WitValue.Some(ToValue(entry))
-            : WitValue.None;
-    }
-
-    private static WitValue GetMany(GuestContext guest, ReadOnlySpan<WitValue> arguments)
-    {
-        List<KvKey> keys = [];
-        foreach (var key in arguments[0].Items)
-        {
-            GuestKeys.Collect(keys, key.Span);
-        }
-
-        var entries = GuestKeys.GetMany(guest, keys);
-        return WitValue.List([
-            .. entries.Select(found =>
-                found is { } entry ? WitValue.Some(ToValue(entry)) : WitValue.None
-            ),
-        ]);
-    }
-
-    private static WitValue Scan(GuestContext guest, WitValue range, bool isKeysOnly)
-    {
-        var scan = new GuestScan(
-            Prefix: range[0].KeyOrNull(),
-            From: range[1].KeyOrNull(),
-            To: range[2].KeyOrNull(),
-            Limit: range[3].IsSome ? range[3].Payload.U32 : null,
-            IsReverse: range[4].IsTrue(),
-            Cursor: range[5].KeyOrNull()
-        );
-        var page = GuestKeys.Scan(guest, scan with { IsKeysOnly = isKeysOnly });
-        return WitValue.Record(
-            WitValue.List([.. page.Entries.Select(ToValue)]),
-            PlatformValues.Option(page.Next?.Utf8)
         );
     }
 
@@ -174,12 +103,4 @@ internal static class StoreInterface
             ? result.Revision.Number
             : throw new PlatformException(GuestBatch.ConditionFailed(result));
     }
-
-    private static WitValue ToValue(KvEntry entry) =>
-        WitValue.Record(
-            WitValue.Bytes(entry.Key.Utf8),
-            WitValue.Bytes(entry.Value),
-            entry.Number,
-            entry.DeadlineMs == 0 ? WitValue.None : WitValue.Some(entry.DeadlineMs)
-        );
 }

@@ -203,7 +203,7 @@ internal sealed class Bucket(byte[] prefix)
     /// <summary>Returns false if a condition is not met.</summary>
     private static bool Commit(GuestContext guest, KvBatch batch) =>
         batch.Count == 0
-        || HostWait.For(guest, guest.Host.CommitAsync(batch, guest.Cancellation)) switch
+        || HostWait.For(guest, HostQueue.Enter(guest).CommitAsync(batch, guest.Cancellation)) switch
         {
             { Status: CommitStatus.Committed } => true,
             { Status: CommitStatus.ConditionFailed } => false,
