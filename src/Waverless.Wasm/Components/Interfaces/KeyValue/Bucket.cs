@@ -67,6 +67,18 @@ internal sealed class Bucket(byte[] prefix)
         );
     }
 
+    /// <summary>Returns false if a condition is not met. Throws after any other failure.</summary>
+    internal static bool IsCommitted(CommitResult result) =>
+        result switch
+        {
+            { Status: CommitStatus.Committed } => true,
+            { Status: CommitStatus.ConditionFailed } => false,
+            var failed => throw new GuestFaultException(
+                InvocationStatus.StorageFailed,
+                $"A write to a bucket was not committed: {failed.Reason ?? failed.Status.ToString()}"
+            ),
+        };
+
     /// <summary>Returns false if the function is denied the bucket. Each key is checked at its use.</summary>
     internal bool CanOpen(GuestContext guest)
     {
@@ -116,15 +128,19 @@ internal sealed class Bucket(byte[] prefix)
 
     internal WitValue Set(GuestContext guest, ReadOnlySpan<WitValue> pairs)
     {
-        var batch = NewBatch(guest);
+        Commit(guest, AddSets(guest, NewBatch(guest), pairs));
+        return default;
+    }
+
+    internal KvBatch AddSets(GuestContext guest, KvBatch batch, ReadOnlySpan<WitValue> pairs)
+    {
         foreach (var pair in pairs)
         {
             CheckSize(guest, (long)batch.Commit.EncodedBytes + pair[1].Span.Length);
             batch.Set(Locate(pair[0]), pair[1].Span);
         }
 
-        Commit(guest, batch);
-        return default;
+        return batch;
     }
 
     internal WitValue Delete(GuestContext guest, ReadOnlySpan<WitValue> keys)
@@ -203,15 +219,9 @@ internal sealed class Bucket(byte[] prefix)
     /// <summary>Returns false if a condition is not met.</summary>
     private static bool Commit(GuestContext guest, KvBatch batch) =>
         batch.Count == 0
-        || HostWait.For(guest, HostQueue.Enter(guest).CommitAsync(batch, guest.Cancellation)) switch
-        {
-            { Status: CommitStatus.Committed } => true,
-            { Status: CommitStatus.ConditionFailed } => false,
-            var failed => throw new GuestFaultException(
-                InvocationStatus.StorageFailed,
-                $"A write to a bucket was not committed: {failed.Reason ?? failed.Status.ToString()}"
-            ),
-        };
+        || IsCommitted(
+            HostWait.For(guest, HostQueue.Enter(guest).CommitAsync(batch, guest.Cancellation))
+        );
 
     private sealed class Buffers : IGuestState, IByteSource
     {

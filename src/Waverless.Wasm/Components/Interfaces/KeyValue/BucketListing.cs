@@ -64,13 +64,23 @@ internal sealed class BucketListing : IGuestState
 
     internal static WitValue ListAll(GuestContext guest, Bucket bucket)
     {
+        HostQueue.Enter(guest);
+        return HostWait.For(guest, ListAllAsync(guest, bucket, turn: null));
+    }
+
+    internal static async ValueTask<WitValue> ListAllAsync(
+        GuestContext guest,
+        Bucket bucket,
+        HostQueue.Turn? turn
+    )
+    {
         List<WitValue> all = [];
         long bytes = 0;
         for (KvKey? next = default(KvKey); next is { } from; )
         {
-            (var keys, next) = ReadPage(guest, bucket, from);
+            (var keys, next) = await ReadPageAsync(guest, bucket, from);
             bytes += SizeOf(keys);
-            guest.Account.HoldScratch(bytes);
+            GuestKeys.Hold(guest, turn, bytes);
             all.AddRange(
                 bytes <= PlatformLimits.ResultBytesMax ? keys : throw GuestKeys.ResultTooLarge()
             );
@@ -84,8 +94,18 @@ internal sealed class BucketListing : IGuestState
 
     public void Clear() => _latest = default;
 
-    /// <summary>Reads a page. Only the last page can be short, because many guests read only one.</summary>
     private static (WitValue[] Keys, KvKey? Next) ReadPage(
+        GuestContext guest,
+        Bucket bucket,
+        KvKey from
+    )
+    {
+        HostQueue.Enter(guest);
+        return HostWait.For(guest, ReadPageAsync(guest, bucket, from));
+    }
+
+    /// <summary>Reads a page. Only the last page can be short, because many guests read only one.</summary>
+    private static async ValueTask<(WitValue[] Keys, KvKey? Next)> ReadPageAsync(
         GuestContext guest,
         Bucket bucket,
         KvKey from
@@ -110,7 +130,7 @@ internal sealed class BucketListing : IGuestState
 
                 guest.ThrowIfInterrupted();
                 var rest = range with { From = start, Limit = KeysPerPage, IsKeysOnly = true };
-                var page = PartitionedScan.Read(guest, rest);
+                var page = await PartitionedScan.ReadAsync(guest, rest);
                 keys.AddRange(
                     page.Entries.Where(entry => Utf8.IsValid(entry.Key.Span))
                         .Select(entry =>

@@ -52,6 +52,9 @@ internal static class KeyValueInterfaces
         SpinStores.Declare(wit);
     }
 
+    internal static WitValue ToSpinError(GuestContext guest, PlatformFailure failure) =>
+        WitValue.Error(Spin.ToValue(guest, failure));
+
     internal static void DeclareAtomics(WitInterface wit)
     {
         wit.Use(Store, "bucket", "error");
