@@ -5,7 +5,8 @@ cd "$(dirname -- "$0")"
 work=$(mktemp -d)
 trap 'rm -r "$work"' EXIT
 mkdir "$work/wit"
-cp -r "$(dirname "$(realpath "$(command -v jco)")")/../lib/wit/builtin/0.2.12" "$work/wit/deps"
+builtin="$(dirname "$(realpath "$(command -v jco)")")/../lib/wit/builtin"
+cp -r "$builtin/0.2.12" "$work/wit/deps"
 
 component() {
   cp "$1/world.wit" "$work/wit"
@@ -13,9 +14,13 @@ component() {
   jco new "$work/embedded.wasm" -o "$1/app.wasm"
 }
 
-rustc --edition 2021 --target wasm32-unknown-unknown --crate-type cdylib -O -C panic=abort -C lto \
-  -C strip=symbols -C link-arg=-zstack-size=16384 -o "$work/core.wasm" http_component/http_component.rs
-component http_component
+rust() {
+  rustc --edition 2021 --target wasm32-unknown-unknown --crate-type cdylib -O -C panic=abort -C lto \
+    -C strip=symbols -C link-arg=-zstack-size=16384 -o "$work/core.wasm" "$1/$1.rs"
+  component "$1"
+}
+
+rust http_component
 
 for guest in http_candidate wasi_interfaces; do
   "${CLANG:-clang-19}" --target=wasm32 -nostdlib -ffreestanding -Oz -Wall -Wextra -Werror -Wno-unused-value \
@@ -31,3 +36,10 @@ cp ../../sdk/wit/waverless.wit "$work/wit/deps"
 "${CLANG:-clang-19}" --target=wasm32 -nostdlib -ffreestanding -Oz -mbulk-memory -Wall -Werror -Wno-unused-value \
   -fno-ident -Wl,--no-entry,--strip-all -o "$work/core.wasm" platform_component/platform_component.c
 component platform_component
+
+rm -r "$work/wit/deps"
+cp -r "$builtin/0.3.0" "$work/wit/deps"
+rust http_async_component
+"${CLANG:-clang-19}" --target=wasm32 -nostdlib -ffreestanding -Oz -Wall -Wextra -Werror -fno-ident \
+  -Wl,--no-entry,--strip-all -o "$work/core.wasm" http_async_checks/http_async_checks.c
+component http_async_checks

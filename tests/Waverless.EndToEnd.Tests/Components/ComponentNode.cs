@@ -7,6 +7,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Waverless.EndToEnd.Hosts;
+using Waverless.Hosting;
 using Waverless.Kv;
 using Waverless.Runtime;
 using Waverless.Wasm;
@@ -14,7 +15,8 @@ using Waverless.Wasm;
 namespace Waverless.EndToEnd.Components;
 
 /// <summary>A node with the guest <c>wasi_interfaces</c>, and a server that the guest may call.</summary>
-public abstract class ComponentNode(bool usesApi) : IAsyncLifetime
+public abstract class ComponentNode(bool usesApi, Action<WaverlessOptions>? configure = null)
+    : IAsyncLifetime
 {
     private const string Runtime = "Waverless.Wasm.WasmFunctionRuntime, Waverless.Wasm";
 
@@ -31,11 +33,13 @@ public abstract class ComponentNode(bool usesApi) : IAsyncLifetime
 
     internal IKvStore Store => Node.Services.GetRequiredKeyedService<IKvStore>("wasi");
 
-    public async ValueTask InitializeAsync()
+    public virtual async ValueTask InitializeAsync()
     {
         NodeLog.Expect(LogId.FunctionOutput);
         await StartServerAsync();
-        Node = await LiveNode.StartAsync();
+        Node = await LiveNode.StartAsync(waverless =>
+            waverless.Configure(options => configure?.Invoke(options))
+        );
         var runtime = Node
             .Services.GetServices<IFunctionRuntime>()
             .Single(Type.GetType(Runtime)!.IsInstanceOfType);

@@ -1,0 +1,3 @@
+fns:
+  web:
+    http.any: {}
