@@ -62,7 +62,12 @@ public sealed class SpinModuleTests(PooledComponentNode fixture)
 
     [Theory]
     [InlineData("wasi_unwrapped", "component-type", "component-none", "jco embed")]
-    [InlineData("wasi_unwrapped", "@0.2.12", "@0.3.12", "jco new")]
+    [InlineData(
+        "wasi_unwrapped",
+        "@0.2.12\u0013[constructor]",
+        "@0.3.12\u0013[constructor]",
+        "jco new"
+    )]
     [InlineData("spin_module", "handle-http-request", "spin:cron/cron#tick", "other than HTTP")]
     [InlineData("spin_module", "`\u0001\u007f\0", "`\u0001{\0", "imports key-value.close")]
     [InlineData("spin_module", "abi_realloc", "abi_missing", "cabi_realloc")]
