@@ -15,7 +15,7 @@ internal sealed class LoopTimers(GuestContext guest)
 
     /// <summary>Milliseconds until the first instant.</summary>
     internal double MillisecondsLeft =>
-        IsEmpty ? double.PositiveInfinity : ((double)First.Instant - Now) / 1e6;
+        IsEmpty ? double.PositiveInfinity : (double)((Int128)First.Instant - Now) / 1e6;
 
     private ulong Now => WasiClock.Now(guest, WasiClock.Monotonic)!.Value;
 
