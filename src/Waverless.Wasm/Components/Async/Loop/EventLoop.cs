@@ -4,6 +4,7 @@ using Waverless.Wasm.Engine;
 using Waverless.Wasm.Host;
 using Waverless.Wasm.Http;
 using Waverless.Wasm.Instances;
+using Waverless.Wasm.Platform;
 
 namespace Waverless.Wasm.Components.Async;
 
@@ -185,6 +186,12 @@ internal sealed class EventLoop(GuestContext guest)
                 return true;
             }
         }
+
+        // The test host moves its clock for this timer, so a guest can limit its wait for another function.
+        using var sleep =
+            _timers is { IsEmpty: false } && HostQueue.IsBusy(guest)
+                ? new CancellationTokenSource(delay, time)
+                : null;
 
         // The test host would take Task.Delay for a sleep, and move its clock past the operation's deadline.
         await using var cancellation = guest.Cancellation.UnsafeRegister(End, arrival);
