@@ -37,6 +37,10 @@ cp ../../sdk/wit/waverless.wit "$work/wit/deps"
   -fno-ident -Wl,--no-entry,--strip-all -o "$work/core.wasm" platform_component/platform_component.c
 component platform_component
 
+cp ../../sdk/wit/async/waverless-async.wit "$work/wit/deps"
+rust platform_blocking
+rust platform_async
+
 rm -r "$work/wit/deps"
 cp -r "$builtin/0.3.0" "$work/wit/deps"
 rust http_async_component

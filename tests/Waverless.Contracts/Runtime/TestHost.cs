@@ -40,6 +40,12 @@ public sealed class TestHost : IInvocationHost
     /// <summary>Returns the result of each lock request instead of the default.</summary>
     public Func<CancellationToken, ValueTask<LockGrant>>? OnLock { get; init; }
 
+    /// <summary>Returns a task for which a read of the given key waits.</summary>
+    public Func<string, Task>? OnGet { get; init; }
+
+    /// <summary>Called before the function blocks its thread.</summary>
+    public Action? Waiting { get; init; }
+
     public string? this[string key]
     {
         get => _values.TryGetValue(key, out var value) ? Encoding.UTF8.GetString(value) : null;
@@ -48,16 +54,21 @@ public sealed class TestHost : IInvocationHost
 
     public void InstanceReady() => Begun?.Invoke();
 
-    public ValueTask<KvRead> GetAsync(KvKey key, IBufferWriter<byte> into, CancellationToken ct)
+    public async ValueTask<KvRead> GetAsync(
+        KvKey key,
+        IBufferWriter<byte> into,
+        CancellationToken ct
+    )
     {
         Before?.Invoke("get");
+        await (OnGet?.Invoke(key.ToString()) ?? Task.CompletedTask);
         if (!_values.TryGetValue(key.ToString(), out var value))
         {
-            return new(KvRead.Absent);
+            return KvRead.Absent;
         }
 
         into.Write(value);
-        return new(new KvRead(true, 1, value.Length));
+        return new KvRead(true, 1, value.Length);
     }
 
     public ValueTask<KvPage> ScanAsync(KvRange range, CancellationToken ct) =>
@@ -123,5 +134,9 @@ public sealed class TestHost : IInvocationHost
 
     public void ReportProgress(double value, string? text) => Progress.Add((value, text));
 
-    public T Wait<T>(ValueTask<T> call) => call.AsTask().GetAwaiter().GetResult();
+    public T Wait<T>(ValueTask<T> call)
+    {
+        Waiting?.Invoke();
+        return call.AsTask().GetAwaiter().GetResult();
+    }
 }
