@@ -245,6 +245,10 @@ public sealed class CheckTests
     }
 
     [DeepRunFact]
+    public async Task ConcurrentCalls_runs_three_calls_of_one_guest_at_once() =>
+        Assert.Contains("\"total\":695", await CheckAsync("ConcurrentCalls"));
+
+    [DeepRunFact]
     public async Task PolyglotProcesses_call_each_other_in_the_installed_languages()
     {
         var output = await CheckAsync("PolyglotProcesses");

@@ -1,0 +1,4 @@
+fns:
+  quote:
+    http.post: {call: indirect}
+    calls: [prices/flight, prices/hotel, prices/car]
