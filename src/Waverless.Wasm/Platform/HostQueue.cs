@@ -1,5 +1,4 @@
 using Waverless.Invocations;
-using Waverless.Wasm.Components.Async;
 using Waverless.Wasm.Instances;
 
 namespace Waverless.Wasm.Platform;
@@ -37,19 +36,8 @@ internal sealed class HostQueue : IGuestState
         return guest.Host;
     }
 
-    /// <summary>Runs an asynchronous operation in its turn.</summary>
-    /// <param name="guest">The invocation.</param>
-    /// <param name="argumentBytes">Size of the arguments that the operation has copied.</param>
-    /// <param name="operation">
-    /// Can run on any thread while the guest runs, so it must not use the guest's memory or states.
-    /// </param>
-    /// <param name="ct">Skips the operation if its turn has not come.</param>
-    internal static async HostTask<T> RunAsync<T>(
-        GuestContext guest,
-        long argumentBytes,
-        Func<Turn, ValueTask<T>> operation,
-        CancellationToken ct
-    )
+    /// <summary>Queues a turn, which the caller must end and release.</summary>
+    internal static Turn Add(GuestContext guest, long argumentBytes)
     {
         var queue = guest.States.Get<HostQueue>();
         if (queue._count == PlatformLimits.ConcurrentMax)
@@ -60,36 +48,10 @@ internal sealed class HostQueue : IGuestState
             );
         }
 
-        // Any read can open a blob, and only the guest's thread may create a state.
-        guest.States.Get<GuestBlobs>();
         var turn = new Turn(queue, guest.Account, OperationBytes + argumentBytes);
-        var previous = queue._last;
         queue._last = turn.Ended;
         queue._count++;
-        try
-        {
-            return await HostCalls.Of(guest).Track(RunInTurnAsync());
-        }
-        finally
-        {
-            queue._count--;
-            turn.Release();
-        }
-
-        async Task<T> RunInTurnAsync()
-        {
-            try
-            {
-                await previous;
-                ct.ThrowIfCancellationRequested();
-                guest.ThrowIfInterrupted();
-                return await operation(turn);
-            }
-            finally
-            {
-                turn.End();
-            }
-        }
+        return turn;
     }
 
     public void Clear()
@@ -112,11 +74,14 @@ internal sealed class HostQueue : IGuestState
 
         internal Turn(HostQueue queue, GuestAccount account, long argumentBytes)
         {
+            Previous = queue._last;
             _queue = queue;
             _account = account;
             _argumentBytes = argumentBytes;
             HoldResult(0);
         }
+
+        internal Task Previous { get; }
 
         internal Task Ended => _ended.Task;
 
@@ -142,6 +107,7 @@ internal sealed class HostQueue : IGuestState
 
         internal void Release()
         {
+            _queue._count--;
             _account.Hold(-_heldBytes);
             Interlocked.Add(ref _queue._bytes, -_heldBytes);
         }

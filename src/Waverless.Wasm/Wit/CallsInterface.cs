@@ -52,7 +52,7 @@ internal static class CallsInterface
     )
     {
         return ToValueAsync(
-            GuestCalls.CallAsync(
+            AsyncOperations.CallAsync(
                 guest,
                 arguments[0].ToText(),
                 arguments[1].Span.ToArray(),

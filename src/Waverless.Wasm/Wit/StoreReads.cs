@@ -55,7 +55,7 @@ internal static class StoreReads
                     (guest, arguments, ct) =>
                     {
                         var read = decode(guest, arguments[0]);
-                        return HostQueue.RunAsync(guest, read.Bytes, read.RunAsync, ct);
+                        return AsyncOperations.RunAsync(guest, read.Bytes, read.RunAsync, ct);
                     }
                 )
             );

@@ -47,7 +47,7 @@ internal static class AsyncSpinStores
         {
             var operation = decode(guest, arguments[0].As<Bucket>(), arguments[1..]);
             return WitValue.Ok(
-                await HostQueue.RunAsync(guest, operation.Bytes, operation.RunAsync, ct)
+                await AsyncOperations.RunAsync(guest, operation.Bytes, operation.RunAsync, ct)
             );
         }
         catch (Exception exception) when (PlatformFailure.From(exception) is { } failure)
