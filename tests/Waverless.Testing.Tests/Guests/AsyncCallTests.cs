@@ -175,9 +175,9 @@ public sealed class AsyncCallTests
     }
 
     [Theory]
-    [InlineData("NotFound", InvocationStatus.Failed)]
-    [InlineData("BadPayload", InvocationStatus.BadPayload)]
-    [InlineData("Throttled", InvocationStatus.Throttled)]
+    [InlineData("fail:NotFound", InvocationStatus.Failed)]
+    [InlineData("fail:BadPayload", InvocationStatus.BadPayload)]
+    [InlineData("later", InvocationStatus.Throttled)]
     public async Task A_failure_is_passed_on_as_from_a_synchronous_call(
         string failure,
         InvocationStatus expected
@@ -185,10 +185,8 @@ public sealed class AsyncCallTests
     {
         await using var node = await AsyncNode.StartAsync();
 
-        var single = await node.TryAsync($"invoke:net/fail:{failure} pass");
-        var first = await node.TryAsync(
-            $"call:net/fail:{failure} wait call:net/fail:TooLarge pass"
-        );
+        var single = await node.TryAsync($"invoke:net/{failure} pass");
+        var first = await node.TryAsync($"call:net/{failure} wait call:net/fail:TooLarge pass");
 
         Assert.Equal(expected, single.Status);
         Assert.Equal(

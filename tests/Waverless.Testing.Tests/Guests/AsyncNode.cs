@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
+using Waverless.Flow;
 using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Kv;
@@ -89,6 +90,11 @@ internal sealed class AsyncNode : IAsyncDisposable
         waverless
             .AddFunction("net/gate", PassAsync, f => f.Rpc())
             .AddFunction("net/block", Block, f => f.Rpc())
+            .AddFunction(
+                "net/later",
+                string () => throw new RetryLaterException(TimeSpan.FromSeconds(7)),
+                f => f.Rpc()
+            )
             .AddFunction("net/echo", (byte[] input) => input, f => f.Rpc())
             .AddFunction(
                 "net/fail",
