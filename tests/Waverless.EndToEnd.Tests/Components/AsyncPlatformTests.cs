@@ -59,6 +59,31 @@ public sealed class AsyncPlatformTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_drain_waits_for_a_guest_and_admits_its_later_calls()
+    {
+        var wasm = TestApps.Wasm("platform_async");
+        await _node.DeployAsync("guest", Zip.App(Manifest + "drain: 30s", wasm));
+        var request = _node.TextAsync("guest/run", "call:net/gate:a wait call:run:set:k_a:1");
+        await UntilWaitingAsync(calls: 1);
+
+        var deployment = _node.DeployAsync("guest", Zip.App(Manifest, wasm));
+        Task<string> held;
+        do
+        {
+            // The drain has begun when a new request waits.
+            held = _node.TextAsync("guest/run", "get:k_b");
+        } while (await Task.WhenAny(held, Task.Delay(200)) == held);
+
+        Assert.False(deployment.IsCompleted);
+        _opened.SetResult();
+        await deployment;
+
+        Assert.Equal("a,", await request);
+        Assert.Equal("none", await held);
+        Assert.Equal("1", await _node.TextAsync("guest/run", "get:k_a"));
+    }
+
+    [Fact]
     public async Task A_disconnect_or_the_deadline_ends_the_calls_of_a_waiting_guest()
     {
         using var caller = new CancellationTokenSource();
