@@ -47,3 +47,7 @@ rust http_async_component
 "${CLANG:-clang-19}" --target=wasm32 -nostdlib -ffreestanding -Oz -Wall -Wextra -Werror -fno-ident \
   -Wl,--no-entry,--strip-all -o "$work/core.wasm" http_async_checks/http_async_checks.c
 component http_async_checks
+
+"${CLANG:-clang-19}" --target=wasm32 -nostdlib -ffreestanding -Oz -Wall -Wextra -Werror -Wno-unused-value \
+  -fno-ident -Wl,--no-entry,--strip-all -o "$work/core.wasm" wasi_async/wasi_async.c
+component wasi_async

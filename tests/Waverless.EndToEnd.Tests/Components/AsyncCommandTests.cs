@@ -6,8 +6,8 @@ using Waverless.Kv;
 namespace Waverless.EndToEnd.Components;
 
 /// <summary>Runs the checks of the guest <c>wasi_async</c>, each as an app with the check's name.</summary>
-[Collection(nameof(PooledComponentNode))]
-public sealed class AsyncCommandTests(PooledComponentNode fixture)
+[Collection(nameof(AsyncComponentNode))]
+public sealed class AsyncCommandTests(AsyncComponentNode fixture)
 {
     private const string AllKeys = "kvs: {'{*}': [get, set, delete]}";
 
@@ -44,6 +44,23 @@ public sealed class AsyncCommandTests(PooledComponentNode fixture)
         var input = string.Join(' ', Enumerable.Range(0, 500_000));
 
         Assert.Equal(input, await Node.TextAsync(function, input));
+    }
+
+    [Fact]
+    public async Task A_command_holds_no_thread_while_its_client_is_behind()
+    {
+        var function = await DeployAsync("blocks", isStreamed: true);
+        using var first = await OpenAsync();
+        using var second = await OpenAsync();
+
+        Assert.Equal(10_000 * 4096, (await second.Content.ReadAsByteArrayAsync()).Length);
+        Assert.Equal(10_000 * 4096, (await first.Content.ReadAsByteArrayAsync()).Length);
+
+        async Task<HttpResponseMessage> OpenAsync()
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, function);
+            return await Node.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        }
     }
 
     [Fact]
@@ -138,7 +155,7 @@ public sealed class AsyncCommandTests(PooledComponentNode fixture)
               run:
                 http.post: {call: indirect, stream: {{(isStreamed ? "true" : "false")}}}
                 wasi: {args: [{{check}}], temp: 4KiB}
-                limits: {memory: 64MiB}
+                limits: {memory: 64MiB, timeout: 2m}
                 {{setting}}
             """;
         string[] files = ["a", "b", "c", "d/a", "e"];

@@ -12,7 +12,8 @@ FROM("$root", "[waitable-join]") void join(int, int);
 FROM("[export]wasi:cli/run@0.3.0", "[task-return]run") void task_return(int);
 
 FROM("wasi:cli/stdout@0.2.0", "get-stdout") int older_stdout(void);
-FROM("wasi:io/streams@0.2.0", "[method]output-stream.blocking-write-and-flush") void older_write(int, TEXT, OUT);
+FROM("wasi:io/streams@0.2.0", "[method]output-stream.blocking-write-and-flush")
+void older_write(int, TEXT, OUT);
 
 #define STDOUT "wasi:cli/stdout@0.3.0"
 FROM(STDOUT, "write-via-stream") int stdout_from(int);
@@ -62,6 +63,7 @@ FROM("wasi:sockets/ip-name-lookup@0.3.0", "resolve-addresses") void resolve(TEXT
 FROM(KEYS, "[static]store.open") void store_open(TEXT, OUT);
 FROM(KEYS, "[async-lower][method]store.get") int store_get(int, TEXT, OUT);
 FROM(KEYS, "[method]store.set") void store_set(int, TEXT, TEXT, OUT);
+FROM(KEYS, "[async-lower][method]store.set") int store_start_set(void *, OUT);
 FROM(KEYS, "[method]store.delete") void store_delete(int, TEXT, OUT);
 FROM(KEYS, "[method]store.exists") void store_exists(int, TEXT, OUT);
 FROM(KEYS, "[method]store.get-keys") void store_keys(int, OUT);

@@ -29,6 +29,7 @@ typedef struct { int stream, future; } Source;
 
 static Result r;
 static int set, output;
+static int (*next)(void);
 static char buffer[4096];
 
 EXPORT("cabi_realloc") void *allocate(void *old, int old_size, int align, int size) {
@@ -71,7 +72,9 @@ static void fail(const char *line, int length) {
   __builtin_trap();
 }
 
-static void say(const char *bytes, int length) { CHECK(AWAIT(bytes_write, output, bytes, length) == length << 4); }
+static void say(const char *bytes, int length) {
+  CHECK(AWAIT(bytes_write, output, bytes, length) == length << 4);
+}
 
 // Copies a stream to standard output in reads of at most `size` bytes.
 static void copy(int stream, int size) {
@@ -142,7 +145,9 @@ static int root(void) {
   return *(int *)r.i[0];
 }
 
-static int open(const char *path, int length, int options) { return OK(file_open(root(), 0, path, length, options, 0, &r)); }
+static int open(const char *path, int length, int options) {
+  return OK(file_open(root(), 0, path, length, options, 0, &r));
+}
 
 // Writes at an offset, or at the end for -1. The result is in `r`.
 static void write(int file, i64 offset, const char *bytes, int length) {
@@ -282,6 +287,49 @@ static void variables(void) {
   FAILS(variable_get(S("-"), &r), INVALID_NAME);
 }
 
+// Returns to the host until a handle has an event.
+static int suspend(int handle, int (*continuation)(void)) {
+  join(handle, set);
+  next = continuation;
+  return WAIT | set << 4;
+}
+
+static int finish(void) {
+  task_return(0);
+  return EXIT;
+}
+
+static int write_rest(void) {
+  say(S(" after"));
+  return EXIT;
+}
+
+static int write_late(void) {
+  say(S("before"));
+  task_return(0);
+  return suspend(wait_for(50000000) >> 4, write_rest);
+}
+
+static int write_blocks(void) {
+  static int count;
+  while (count++ < 10000)
+    if (bytes_write(output, buffer, sizeof buffer) == BLOCKED) return suspend(output, write_blocks);
+  return finish();
+}
+
+static int report_value(void) {
+  say(T(text(r.i + 2)));
+  return finish();
+}
+
+// Reads a key while the store has not completed a write.
+static int use_slow_store(void) {
+  static Result written;
+  struct { int store; Text key, value; } pair = {OK(store_open(S("default"), &r)), {S("b")}, {S("2")}};
+  store_start_set(&pair, &written);
+  return suspend(store_get(pair.store, S("a"), &r) >> 4, report_value);
+}
+
 // The stub that Rust exports beside the function of WASI 0.3.
 EXPORT("wasi:cli/run@0.2.0#run") int older_run(void) { __builtin_trap(); }
 
@@ -310,12 +358,10 @@ EXPORT("[async-lift]wasi:cli/run@0.3.0#run") int run(void) {
   else if (IS(check, "deny-keys")) deny_keys();
   else if (IS(check, "variables")) variables();
   else if (IS(check, "redis")) redis_open(S(""), &r);
-  else if (IS(check, "late")) {
-    say(S("before"));
-    task_return(0);
-    join(wait_for(50000000) >> 4, set);
-    return WAIT | set << 4;
-  } else {
+  else if (IS(check, "late")) return write_late();
+  else if (IS(check, "blocks")) return write_blocks();
+  else if (IS(check, "slow-store")) return use_slow_store();
+  else {
     CHECK(IS(check, "fail"));
     int store = OK(store_open(S("failed"), &r));
     OK(store_set(store, S("a"), S("written"), &r));
@@ -323,12 +369,11 @@ EXPORT("[async-lift]wasi:cli/run@0.3.0#run") int run(void) {
     task_return(1);
     return EXIT;
   }
-  task_return(0);
-  return EXIT;
+  return finish();
 }
 
 EXPORT("[callback][async-lift]wasi:cli/run@0.3.0#run") int resume(int event, int handle, int status) {
-  (void)event, (void)handle, (void)status;
-  say(S(" after"));
-  return EXIT;
+  (void)event, (void)status;
+  join(handle, 0);
+  return next();
 }
