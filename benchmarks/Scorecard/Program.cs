@@ -127,6 +127,7 @@ IRow[] rows =
     new WaitingGuestsRow(),
     new ComponentRow(),
     new ComponentHttpRow(),
+    new AsyncComponentHttpRow(),
     new ComponentEchoRow(),
     GoSnapshotRow.Hello,
     GoSnapshotRow.Quote,

@@ -52,9 +52,9 @@ internal static class ChildServer
         {
             DelegateServer.Add(builder.Services, data);
         }
-        else if (kind == ComponentServer.Node)
+        else if (kind is ComponentServer.Node or ComponentServer.AsyncNode)
         {
-            ComponentServer.Add(builder.Services, data);
+            ComponentServer.Add(builder.Services, data, kind);
         }
         else if (kind == Rows.ScriptHttpRow.Server)
         {

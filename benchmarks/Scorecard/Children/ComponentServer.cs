@@ -13,15 +13,16 @@ namespace Scorecard.Children;
 internal static class ComponentServer
 {
     public const string Node = "component";
+    public const string AsyncNode = "async-component";
     public const string Endpoints = "component-endpoints";
     public const string Route = "/http_component/web";
     public const string EchoRoute = $"{Route}/echo";
 
-    public static void Add(IServiceCollection services, TemporaryFolder data) =>
+    public static void Add(IServiceCollection services, TemporaryFolder data, string kind) =>
         services.AddWaverless(waverless =>
             waverless
                 .UseDefaults("1.3")
-                .AddApps(GuestApps.Component)
+                .AddApps(kind == Node ? GuestApps.Component : GuestApps.AsyncComponent)
                 .Configure(options => options.DataFolder = data.At("node"))
         );
 
