@@ -126,7 +126,7 @@ internal sealed class GuestResponse : IGuestState
     /// <summary>Does the same as <see cref="BeforeWait"/> for a guest that gives up its thread.</summary>
     /// <param name="guest">The invocation.</param>
     /// <param name="isBusy">Whether the guest waits for the node, as in <see cref="WhileBusy"/>.</param>
-    /// <returns>A task after which to call again, even if the guest still waits. Null if there is none.</returns>
+    /// <returns>A task after which to call again. Null if there is none.</returns>
     [SuppressMessage("Usage", "VSTHRD114", Justification = "Returns a state, not an operation.")]
     internal static Task? BeforePark(GuestContext guest, bool isBusy)
     {

@@ -26,7 +26,10 @@ internal sealed class SteppedInvocation(
     // Blocked callers can hold all threads, so their callees must not need another one.
     private readonly bool _keepsThread =
         guest.Host is INodeHost { IsAwaitedHere: true } && guest.App.Traits.HasStackRoom!();
-    private TaskCompletionSource? _stepped;
+    private readonly TimeProvider _time = guest.App.Time;
+
+    // Receives the duration of a queued step.
+    private TaskCompletionSource<long>? _stepped;
     private HostTask<InvocationResult?>? _entry;
     private InvocationResult? _result;
     private Task _operations = Task.CompletedTask;
@@ -78,6 +81,7 @@ internal sealed class SteppedInvocation(
     {
         try
         {
+            var began = _stepped is null ? 0 : _time.GetTimestamp();
             if (_context is null)
             {
                 Step();
@@ -91,7 +95,7 @@ internal sealed class SteppedInvocation(
                 );
             }
 
-            _stepped?.SetResult();
+            _stepped?.SetResult(_time.GetTimestamp() - began);
         }
         catch (Exception e) when (_stepped is not null)
         {
@@ -115,13 +119,23 @@ internal sealed class SteppedInvocation(
             return Task.CompletedTask;
         }
 
-        var stepped = _stepped = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        return _node.TryQueue(this)
-            ? stepped.Task
-            : throw new GuestFaultException(
+        return QueueAsync(_node, guest.Call);
+    }
+
+    private async Task QueueAsync(INodeHost node, Invocation call)
+    {
+        var queued = _time.GetTimestamp();
+        _stepped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (!node.TryQueue(this))
+        {
+            throw new GuestFaultException(
                 InvocationStatus.Overloaded,
-                $"No thread is free for '{guest.Call.Address}'; try again later."
+                $"No thread is free for '{call.Address}'; try again later."
             );
+        }
+
+        var stepTicks = await _stepped.Task;
+        call.QueuedTicks += _time.GetTimestamp() - queued - stepTicks;
     }
 
     /// <summary>Runs the guest until it has ended or must wait.</summary>

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Waverless.EndToEnd.Components;
 
-/// <summary>The guest returns the response, or the error codes of <c>send</c> and of the transmission.</summary>
+/// <summary>The guest returns the response, or the error codes of the call and its outcome.</summary>
 [Collection(nameof(AsyncComponentNode))]
 public sealed class AsyncClientTests(AsyncComponentNode fixture)
 {

@@ -251,6 +251,9 @@ public sealed class Invocation : IStrand, IInvocationStart
     /// </summary>
     internal bool CanRunAgain { get; set; } = true;
 
+    /// <summary>Ticks for which the latest run waited for threads after its start.</summary>
+    internal long QueuedTicks { get; set; }
+
     /// <summary>Whether further runs test their database connection with a round trip.</summary>
     internal bool TestsConnections { get; set; }
 

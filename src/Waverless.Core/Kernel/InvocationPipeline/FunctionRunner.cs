@@ -156,6 +156,7 @@ internal sealed class FunctionRunner(
     )
     {
         call.Invocation.StartTimestamp = now;
+        call.Invocation.QueuedTicks = 0;
         var around = Activity.Current;
         var isCold = listeners.Began(function, call, out var activity);
         call.Invocation.Batch?.Restart();

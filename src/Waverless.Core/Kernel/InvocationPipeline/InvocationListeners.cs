@@ -115,7 +115,8 @@ internal sealed class InvocationListeners(
             ShardMeter!.Ended(end.Call.Home, end.At - end.Ticks, end.Micros);
         }
 
-        end.Function.Statistics.RecordRun(end.Ticks);
+        // Under load, the wait for a thread would keep a short function from ever running inline.
+        end.Function.Statistics.RecordRun(end.Ticks - end.Call.QueuedTicks);
         if (end.HasWaited)
         {
             end.Function.Statistics.RecordBlocked();
