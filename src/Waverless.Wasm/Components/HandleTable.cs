@@ -27,7 +27,7 @@ internal sealed class HandleTable : IGuestState
     internal int Count { get; private set; }
 
     /// <summary>The table's share of <see cref="HandlesMax"/>.</summary>
-    internal int CountMax { get; init; } = HandlesMax;
+    internal int CountMax { get; set; } = HandlesMax;
 
     /// <summary>The object of a handle that has outlived its resource in a snapshot.</summary>
     internal static object Expired { get; } = new();

@@ -10,6 +10,9 @@ namespace Waverless.Wasm.Components.Async;
 internal sealed class ComponentRun : IGuestState
 {
     private readonly List<CoreStore> _stores = [];
+
+    // Most components have one part, whose table the next invocation reuses.
+    private readonly HandleTable _firstHandles = new();
     private NativeFailure? _trap;
     private object? _entry;
 
@@ -58,7 +61,8 @@ internal sealed class ComponentRun : IGuestState
         var handlesMax = HandleTable.HandlesMax / component.HasOwnStack.Length;
         foreach (var hasOwnStack in component.HasOwnStack)
         {
-            var handles = new HandleTable { CountMax = handlesMax };
+            var handles = Parts.Count == 0 ? _firstHandles : new();
+            handles.CountMax = handlesMax;
             handles.Attach(Guest.Account);
             Parts.Add(
                 new(

@@ -45,12 +45,12 @@ internal sealed class Channel : IDisposable
         WriteAsync(new HostBuffer(items.Length, isSource: true) { Items = items });
 
     /// <summary>Reads a list of at least one value. Null at the end. A future has a list of one.</summary>
-    internal async HostTask<WitValue?> ReadAsync(int countMax)
+    internal HostTask<WitValue?> ReadAsync(int countMax)
     {
         var buffer = new HostBuffer(countMax, isSource: false);
+        var ended = buffer.Ended = new();
         Copy(buffer);
-        await buffer.Ended;
-        return buffer.Progress == 0 ? default(WitValue?) : buffer.Received;
+        return ended;
     }
 
     /// <summary>Starts a read or a write.</summary>
@@ -96,7 +96,7 @@ internal sealed class Channel : IDisposable
             await buffer.Ended;
         }
 
-        foreach (var item in buffer.Items.Skip(buffer.Progress))
+        foreach (var item in buffer.Items.AsSpan(Math.Min(buffer.Progress, buffer.Items.Length)))
         {
             item.Release();
         }

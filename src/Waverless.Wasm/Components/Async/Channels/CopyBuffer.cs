@@ -47,15 +47,15 @@ internal abstract class CopyBuffer(int length, bool isSource)
 /// <summary>A buffer of host code.</summary>
 internal sealed class HostBuffer(int length, bool isSource) : CopyBuffer(length, isSource)
 {
+    private WitValue? _received;
+
     /// <summary>The bytes to write. Null for other values.</summary>
     internal ReadOnlyMemory<byte>? Bytes { get; init; }
 
     internal WitValue[] Items { get; init; } = [];
 
-    /// <summary>The list that a read has received.</summary>
-    internal WitValue Received { get; private set; }
-
-    internal HostTask<CopyResult> Ended { get; set; } = new();
+    /// <summary>Receives the list of a read, or null. Must be set before each copy.</summary>
+    internal HostTask<WitValue?> Ended { get; set; } = null!;
 
     internal override WitValue Take(int count, bool isLasting)
     {
@@ -67,9 +67,9 @@ internal sealed class HostBuffer(int length, bool isSource) : CopyBuffer(length,
         return WitValue.Bytes(isLasting ? bytes.ToArray() : bytes);
     }
 
-    internal override void Put(in WitValue values) => Received = values;
+    internal override void Put(in WitValue values) => _received = values;
 
     internal override bool OnCopied() => IsSource && Remaining > 0;
 
-    internal override void End(CopyResult result) => Ended.SetResult(result);
+    internal override void End(CopyResult result) => Ended.SetResult(_received);
 }

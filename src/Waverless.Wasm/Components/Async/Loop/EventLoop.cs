@@ -24,6 +24,9 @@ internal sealed class EventLoop(GuestContext guest)
     /// <summary>Maximum number of operations of the node for which an invocation waits at one time.</summary>
     internal const int OperationsMax = HandleTable.HandlesMax;
 
+    // Reading the clock takes as long as a short turn.
+    private const int TurnsPerCheck = 16;
+
     [ThreadStatic]
     private static EventLoop? t_current;
 
@@ -36,6 +39,7 @@ internal sealed class EventLoop(GuestContext guest)
     private HostTask<bool>? _idle;
     private Func<bool>? _isHostBusy;
     private int _operations;
+    private uint _turns;
     private long _sliceStart;
 
     /// <summary>The loop that is running on this thread.</summary>
@@ -232,7 +236,10 @@ internal sealed class EventLoop(GuestContext guest)
     /// <summary>Wasmtime's checks do not cover a stream that the host both writes and reads.</summary>
     private void CheckSlice()
     {
-        if (Stopwatch.GetElapsedTime(_sliceStart) > EpochTicker.Period)
+        if (
+            ++_turns % TurnsPerCheck == 0
+            && Stopwatch.GetElapsedTime(_sliceStart) > EpochTicker.Period
+        )
         {
             HostEntry.EndSlice(guest);
             _sliceStart = Stopwatch.GetTimestamp();

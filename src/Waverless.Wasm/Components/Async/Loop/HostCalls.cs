@@ -58,7 +58,7 @@ internal sealed class HostCalls(GuestContext guest)
             cancellation.Cancel();
         }
 
-        return Task.WhenAll(_operations);
+        return _operations.Count == 0 ? Task.CompletedTask : Task.WhenAll(_operations);
     }
 
     private async HostTask<bool> FinishAsync(

@@ -111,7 +111,17 @@ internal readonly struct HostTaskBuilder<T>(HostTask<T> task)
     private Action ContinuationOf<TMachine>(ref TMachine machine, bool isInLoop)
         where TMachine : IAsyncStateMachine
     {
-        var resume = task.Resume ??= ((IAsyncStateMachine)machine).MoveNext;
+        var resume = task.Resume ??= new Box<TMachine>(machine).MoveNext;
         return isInLoop ? resume : EventLoop.Current.Expect(resume);
+    }
+
+    /// <summary>A delegate for the interface's method would need a slow lookup.</summary>
+    private sealed class Box<TMachine>(TMachine machine)
+        where TMachine : IAsyncStateMachine
+    {
+        [SuppressMessage("Style", "IDE0044", Justification = "MoveNext changes the struct.")]
+        private TMachine _machine = machine;
+
+        internal void MoveNext() => _machine.MoveNext();
     }
 }
