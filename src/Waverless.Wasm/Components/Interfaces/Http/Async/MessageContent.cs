@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Waverless.Wasm.Components.Async;
 using Waverless.Wasm.Components.Interfaces.Io;
 using Waverless.Wasm.Components.Model;
@@ -50,6 +51,7 @@ internal sealed class MessageContent : WasiResource
 
     internal bool HasStream => _stream is not null;
 
+    [SuppressMessage("Usage", "CA2215", Justification = "Report calls it.")]
     public override void Dispose() => End(Terminated);
 
     /// <summary>Drops the body and the trailers, and reports the outcome. Null means success.</summary>
