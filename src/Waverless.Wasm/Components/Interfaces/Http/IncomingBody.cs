@@ -62,7 +62,7 @@ internal abstract class IncomingBody : WasiResource
 
     private IncomingBody Release()
     {
-        HttpTypesInterface.DemandDropped(_stream, "incoming-body");
+        HttpValues.DemandDropped(_stream, "incoming-body");
         return this;
     }
 

@@ -22,16 +22,13 @@ internal sealed class IncomingRequestResource(GuestRequest request)
             .Method(
                 "method",
                 "() -> method",
-                (_, self, _) =>
-                    HttpTypesInterface.ToCase(HttpTypesInterface.Methods, self.Request.Method)
+                (_, self, _) => HttpValues.ToCase(HttpValues.Methods, self.Request.Method)
             )
             .Method(
                 "scheme",
                 "() -> option<scheme>",
                 (_, self, _) =>
-                    WitValue.Some(
-                        HttpTypesInterface.ToCase(HttpTypesInterface.Schemes, self.Request.Scheme)
-                    )
+                    WitValue.Some(HttpValues.ToCase(HttpValues.Schemes, self.Request.Scheme))
             )
             .Method(
                 "authority",

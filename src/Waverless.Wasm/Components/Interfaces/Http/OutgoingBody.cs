@@ -65,7 +65,7 @@ internal sealed class OutgoingBody(OutgoingMessage message)
 
     private void Release()
     {
-        HttpTypesInterface.DemandDropped(_stream, "outgoing-body");
+        HttpValues.DemandDropped(_stream, "outgoing-body");
         End();
     }
 

@@ -39,7 +39,7 @@ internal sealed class OutgoingRequest(HttpFields headers) : OutgoingMessage(head
 
     internal static void Declare(WitInterface wit)
     {
-        var (methods, schemes) = (HttpTypesInterface.Methods, HttpTypesInterface.Schemes);
+        var (methods, schemes) = (HttpValues.Methods, HttpValues.Schemes);
         DeclareParts(wit.Resource<OutgoingRequest>("outgoing-request"))
             .Constructor(
                 "(fields)",
@@ -48,7 +48,7 @@ internal sealed class OutgoingRequest(HttpFields headers) : OutgoingMessage(head
             .Method(
                 "method",
                 "() -> method",
-                (_, self, _) => HttpTypesInterface.ToCase(methods, self._method!)
+                (_, self, _) => HttpValues.ToCase(methods, self._method!)
             )
             .Method(
                 "set-method",
@@ -57,7 +57,7 @@ internal sealed class OutgoingRequest(HttpFields headers) : OutgoingMessage(head
                     self.Set(
                         guest,
                         ref self._method,
-                        WitValue.Some(HttpTypesInterface.FromCase(methods, arguments[0])),
+                        WitValue.Some(HttpValues.FromCase(methods, arguments[0])),
                         OutboundHeaders.IsToken
                     )
             )
@@ -66,7 +66,7 @@ internal sealed class OutgoingRequest(HttpFields headers) : OutgoingMessage(head
                 "() -> option<scheme>",
                 (_, self, _) =>
                     self._scheme is { } scheme
-                        ? WitValue.Some(HttpTypesInterface.ToCase(schemes, scheme))
+                        ? WitValue.Some(HttpValues.ToCase(schemes, scheme))
                         : WitValue.None
             )
             .Method(
@@ -99,9 +99,7 @@ internal sealed class OutgoingRequest(HttpFields headers) : OutgoingMessage(head
             );
 
         WitValue SchemeText(WitValue option) =>
-            option.IsSome
-                ? WitValue.Some(HttpTypesInterface.FromCase(schemes, option.Payload))
-                : option;
+            option.IsSome ? WitValue.Some(HttpValues.FromCase(schemes, option.Payload)) : option;
     }
 
     internal static void DeclareHandler(WitInterface wit)
