@@ -9,14 +9,16 @@ public sealed class CycleTests
     private static readonly Dictionary<string, int> Larger = new()
     {
         ["FunctionBuilder"] = 17,
+        ["ComponentParser"] = 17,
         ["Limiter"] = 18,
         ["SandboxEngine"] = 18,
         ["FunctionEndpoint"] = 21,
         ["ScriptContext"] = 22,
         ["DeployedApp"] = 27,
+        ["GuestTask"] = 27,
         ["FunctionContext"] = 28,
         ["FunctionQueue"] = 43,
-        ["GuestContext"] = 164,
+        ["GuestContext"] = 90,
     };
 
     [FullRunFact]
