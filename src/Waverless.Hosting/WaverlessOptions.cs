@@ -242,7 +242,7 @@ public sealed class WaverlessOptions
     /// <summary>
     /// Maximum number of WebAssembly instances. The node reserves address space for all of them.
     /// </summary>
-    /// <value>Default: 1,000. From 1 to 12,000.</value>
+    /// <value>Default: 1,000. From 1 to 10,000.</value>
     public int WasmInstancesMax { get; set; } = 1_000;
 
     /// <summary>

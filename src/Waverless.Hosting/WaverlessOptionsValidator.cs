@@ -41,7 +41,7 @@ internal sealed class WaverlessOptionsValidator : IValidateOptions<WaverlessOpti
             min: 0
         );
         Check(defects, nameof(options.EventThreadsMax), options.EventThreadsMax, 8_192);
-        Check(defects, nameof(options.WasmInstancesMax), options.WasmInstancesMax, 12_000);
+        Check(defects, nameof(options.WasmInstancesMax), options.WasmInstancesMax, 10_000);
         Check(defects, nameof(options.FairKeysMax), options.FairKeysMax, 1_000_000);
         if (options.JoinPort is { } port)
         {

@@ -11,7 +11,7 @@ public sealed class WasmOptions
 {
     /// <summary>Maximum number of instances of all apps in the process.</summary>
     /// <value>Default: 1,000. Lower if there is not enough address space.</value>
-    [Range(1, 12_000)]
+    [Range(1, 10_000)]
     public int InstancesMax { get; set; } = 1_000;
 
     /// <summary>

@@ -21,7 +21,7 @@ public sealed class OptionsTests
     [InlineData("DelayedMessagesMax", "1000000001", "expected 1 to 1000000000")]
     [InlineData("GuestThreadsMax", "0", "expected 1 to 4096")]
     [InlineData("GuestThreadsMax", "4097", "expected 1 to 4096")]
-    [InlineData("WasmInstancesMax", "12001", "expected 1 to 12000")]
+    [InlineData("WasmInstancesMax", "10001", "expected 1 to 10000")]
     [InlineData("DrainTimeout", "-00:00:01", "expected 00:00:00 to 01:00:00")]
     [InlineData("DrainTimeout", "01:00:01", "expected 00:00:00 to 01:00:00")]
     [InlineData("DeadLetterRetention", "00:00:59", "expected 00:01:00 to 3650.00:00:00")]

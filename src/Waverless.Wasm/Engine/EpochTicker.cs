@@ -22,6 +22,7 @@ internal sealed class EpochTicker : IDisposable
     private readonly AutoResetEvent _wake = new(initialState: false);
     private readonly Lock _gate = new();
     private readonly HashSet<GuestActivity> _activities = [];
+    private volatile nint _overflow;
     private long _lastSum;
     private volatile bool _parked;
     private volatile bool _stopping;
@@ -34,6 +35,13 @@ internal sealed class EpochTicker : IDisposable
     }
 
     internal bool IsParked => _parked;
+
+    /// <summary>A second engine whose guests use the same contexts. 0 if there is none.</summary>
+    internal nint Overflow
+    {
+        get => _overflow;
+        set => _overflow = value;
+    }
 
     internal void Add(GuestActivity activity)
     {
@@ -85,6 +93,10 @@ internal sealed class EpochTicker : IDisposable
 
             _wake.WaitOne(Period);
             EngineNative.IncrementEpoch(_engine);
+            if (Overflow != 0)
+            {
+                EngineNative.IncrementEpoch(Overflow);
+            }
         }
     }
 

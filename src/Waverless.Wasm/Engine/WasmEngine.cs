@@ -30,6 +30,7 @@ internal sealed class WasmEngine
 
     private readonly WasmOptions _options;
     private readonly bool _hasSignalTraps;
+    private readonly Lazy<nint> _overflow;
     private int _references;
 
     private WasmEngine(
@@ -53,7 +54,8 @@ internal sealed class WasmEngine
         Linker = HostLinker.Create(Pointer);
         Ticker = new EpochTicker(Pointer);
         Contexts = new GuestContextPool(Ticker);
-        WaitingSlots = new(plan.IsPooled ? plan.Slots : options.InstancesMax);
+        WaitingSlots = new(options.InstancesMax, plan);
+        _overflow = new(CreateOverflow);
     }
 
     internal nint Pointer { get; }
@@ -70,6 +72,9 @@ internal sealed class WasmEngine
     internal GuestContextPool Contexts { get; }
 
     internal WaitingSlots WaitingSlots { get; }
+
+    /// <summary>A native engine that runs the same machine code without a pool.</summary>
+    internal nint Overflow => _overflow.Value;
 
     /// <summary>
     /// Returns the shared engine, and creates it with the given options if there is none.
@@ -142,6 +147,10 @@ internal sealed class WasmEngine
             Ticker.Dispose();
             Linker.Dispose();
             EngineNative.Delete(Pointer);
+            if (_overflow.IsValueCreated)
+            {
+                EngineNative.Delete(Overflow);
+            }
         }
     }
 
@@ -159,6 +168,13 @@ internal sealed class WasmEngine
             // the faults of .NET threads and end the process.
             ConfigNative.SetMacosMachPorts(config, NativeBool.False);
         }
+    }
+
+    private nint CreateOverflow()
+    {
+        var engine = EngineNative.New(Configure(_options, Plan, _hasSignalTraps));
+        Ticker.Overflow = engine;
+        return engine;
     }
 
     private static nint Configure(WasmOptions options, PoolPlan plan, bool hasSignalTraps)

@@ -46,7 +46,8 @@ internal sealed class LoadedWasmApp : GuestApp, ILoadedApp
     private readonly InFlight _inFlight = new();
     private readonly long _memoryBytesMax;
     private readonly byte[]? _initializer;
-    private int _stepped;
+    private readonly SteppedModule? _stepped;
+    private int _steppedCount;
     private int _disposed;
 
     /// <summary>Links the compiled module and prepares its functions for calls.</summary>
@@ -75,6 +76,9 @@ internal sealed class LoadedWasmApp : GuestApp, ILoadedApp
         _linked = Component is ApiComponent api
             ? api.Link(engine, module)
             : PrelinkedModule.Link(engine, module, Component?.CreateLinker(engine.Pointer));
+        _stepped = Component is AsyncComponent stepped
+            ? new(engine, module, Prelinked, stepped)
+            : null;
         _reused =
         [
             .. version.Package.Manifest.Functions.Select(function =>
@@ -88,7 +92,7 @@ internal sealed class LoadedWasmApp : GuestApp, ILoadedApp
         _memoryBytesMax = binding.Functions.Max(function => function.MemoryBytesMax);
         Traits = OwnedTraits with
         {
-            RunsSynchronously = Component is not AsyncComponent,
+            RunsSynchronously = _stepped is null,
             Warnings = binding.Warnings,
             HasStackRoom = () => NativeStack.HasRoomFor(StackBytesMax + NativeStack.ReserveBytes),
             ReadsRequests = module.Shape.Imports.Any(import =>
@@ -174,7 +178,7 @@ internal sealed class LoadedWasmApp : GuestApp, ILoadedApp
             );
         }
 
-        if (Component is AsyncComponent)
+        if (_stepped is not null)
         {
             return RunAsync(call, host, ct);
         }
@@ -215,6 +219,7 @@ internal sealed class LoadedWasmApp : GuestApp, ILoadedApp
         }
 
         _engine.Contexts.CloseSpares();
+        _stepped?.Dispose();
         _linked.Dispose();
         _module.Dispose();
         _engine.Release();
@@ -228,7 +233,7 @@ internal sealed class LoadedWasmApp : GuestApp, ILoadedApp
     {
         // A call could wait for the slot of its own caller.
         var isQueued =
-            Interlocked.Increment(ref _stepped) > WaitingSlots.ReservedPerApp
+            Interlocked.Increment(ref _steppedCount) > WaitingSlots.UnqueuedPerApp
             && call.CallDepth == 0;
         var refusal = isQueued ? await _engine.WaitingSlots.EnterAsync(call, Time, ct) : null;
         var guest = _engine.Contexts.Rent();
@@ -241,7 +246,7 @@ internal sealed class LoadedWasmApp : GuestApp, ILoadedApp
 
             guest.Begin(this, call, host, ct);
             var function = _binding.Functions[call.FunctionIndex];
-            var invocation = new SteppedInvocation(guest, function, Prelinked, _engine.Ticker);
+            var invocation = new SteppedInvocation(guest, function, _stepped!);
             return await invocation.RunAsync(AdmitAsync);
         }
         finally
@@ -252,7 +257,7 @@ internal sealed class LoadedWasmApp : GuestApp, ILoadedApp
             }
 
             _engine.Contexts.Return(guest);
-            Interlocked.Decrement(ref _stepped);
+            Interlocked.Decrement(ref _steppedCount);
             _inFlight.Exit();
         }
     }

@@ -43,14 +43,25 @@ internal sealed unsafe class PrelinkedModule : SafeHandleZeroOrMinusOneIsInvalid
             ?? (
                 module.Shape.Is64Bit ? WideImports.CreateLinker(engine.Pointer, module.Shape) : null
             );
+        var mayHaveSpares = engine.Plan.IsPooled && own is null && !module.Shape.IsStartedByHost;
+        return Link(engine.Pointer, module, own ?? engine.Linker, mayHaveSpares);
+    }
+
+    internal static PrelinkedModule Link(
+        nint engine,
+        CompiledModule module,
+        HostLinker linker,
+        bool mayHaveSpares
+    )
+    {
         nint prelinked = 0;
         NativeWasmException.ThrowIfError(
-            LinkerNative.Prelink((own ?? engine.Linker).Pointer, module.Pointer, &prelinked)
+            LinkerNative.Prelink(linker.Pointer, module.Pointer, &prelinked)
         );
         return new PrelinkedModule(prelinked, module.Shape)
         {
-            Engine = engine.Pointer,
-            MayHaveSpares = engine.Plan.IsPooled && own is null && !module.Shape.IsStartedByHost,
+            Engine = engine,
+            MayHaveSpares = mayHaveSpares,
         };
     }
 

@@ -4,7 +4,6 @@ using Waverless.Invocations;
 using Waverless.Wasm.Components;
 using Waverless.Wasm.Components.Async;
 using Waverless.Wasm.Components.Model;
-using Waverless.Wasm.Engine;
 using Waverless.Wasm.Http;
 using Waverless.Wasm.Instances;
 
@@ -14,8 +13,7 @@ namespace Waverless.Wasm.Loading;
 internal sealed class SteppedInvocation(
     GuestContext guest,
     FunctionBinding function,
-    PrelinkedModule module,
-    EpochTicker ticker
+    SteppedModule module
 ) : IThreadWork
 {
     private readonly ComponentRun _run = ComponentRun.Begin(guest);
@@ -36,6 +34,9 @@ internal sealed class SteppedInvocation(
 
     // Completes when the response needs a step. Null if it needs none.
     private Task? _response;
+
+    // Null before the instance is created.
+    private bool? _isPooled;
     private bool _isClosed;
 
     public ThreadShare Share => _share;
@@ -143,7 +144,7 @@ internal sealed class SteppedInvocation(
     private void Step()
     {
         var former = _run.Loop.Enter();
-        ticker.Enter(guest.Activity);
+        module.Ticker.Enter(guest.Activity);
         try
         {
             guest.ThrowIfInterrupted();
@@ -178,10 +179,19 @@ internal sealed class SteppedInvocation(
 
     private HostTask<InvocationResult?> Start()
     {
-        var component = (AsyncComponent)guest.App.Component!;
-        return component.EntryFor(guest) is >= 0 and var entry
-            ? _run.Start(component, module, entry, function.MemoryBytesMax)
-            : LoadedComponent.NoEntry(guest);
+        var entry = module.Component.EntryFor(guest);
+        if (entry < 0)
+        {
+            return LoadedComponent.NoEntry(guest);
+        }
+
+        _isPooled = module.Place();
+        return _run.Start(
+            module.Component,
+            module.Get(_isPooled.Value),
+            entry,
+            function.MemoryBytesMax
+        );
     }
 
     /// <param name="result">Null if the guest has trapped, exited or been stopped.</param>
@@ -190,7 +200,7 @@ internal sealed class SteppedInvocation(
         _operations = _run.Calls.CancelAllAsync();
         if (result is null && guest.ExitCode == 0)
         {
-            var component = (AsyncComponent)guest.App.Component!;
+            var component = module.Component;
             var entry = component.Plan.Entries[component.EntryFor(guest)].Entry;
             result = (entry as AsyncEntry)?.OnExit(guest);
         }
@@ -209,6 +219,11 @@ internal sealed class SteppedInvocation(
         {
             _isClosed = true;
             _run.CloseStores();
+            if (_isPooled is { } isPooled)
+            {
+                module.Remove(isPooled);
+            }
+
             guest.InstanceMemory.Release();
             guest.End();
         }

@@ -45,9 +45,7 @@ internal sealed unsafe class CompiledModule : SafeHandleZeroOrMinusOneIsInvalid
         try
         {
             using var compiled = Compile(compiler, wasm, shape);
-            CompiledModule? loaded = null;
-            compiled.Serialize(code => loaded = Load(engine, code, shape));
-            return loaded!;
+            return compiled.CopyTo(engine.Pointer);
         }
         finally
         {
@@ -86,20 +84,25 @@ internal sealed unsafe class CompiledModule : SafeHandleZeroOrMinusOneIsInvalid
         WasmEngine engine,
         ReadOnlySpan<byte> code,
         ModuleShape shape
-    )
+    ) => Load(engine.Pointer, code, shape);
+
+    /// <summary>Loads the machine code into another engine with the same configuration.</summary>
+    internal CompiledModule CopyTo(nint engine)
+    {
+        CompiledModule? loaded = null;
+        Serialize(code => loaded = Load(engine, code, Shape));
+        return loaded!;
+    }
+
+    private static CompiledModule Load(nint engine, ReadOnlySpan<byte> code, ModuleShape shape)
     {
         nint module = 0;
         fixed (byte* bytes = code)
         {
             NativeWasmException.ThrowIfError(
                 shape.IsComponent
-                    ? ComponentNative.Deserialize(
-                        engine.Pointer,
-                        bytes,
-                        (nuint)code.Length,
-                        &module
-                    )
-                    : ModuleNative.Deserialize(engine.Pointer, bytes, (nuint)code.Length, &module)
+                    ? ComponentNative.Deserialize(engine, bytes, (nuint)code.Length, &module)
+                    : ModuleNative.Deserialize(engine, bytes, (nuint)code.Length, &module)
             );
         }
 

@@ -19,6 +19,7 @@ internal sealed class WaitingGuestsRow : IRow
             limits: {concurrency: 10000}
         """;
 
+    // The memory is small enough for all guests to fit into their app's share, so that all wait at once.
     private const string Guest = """
         (component
           (import "wasi:clocks/monotonic-clock@0.3.0"
@@ -32,10 +33,10 @@ internal sealed class WaitingGuestsRow : IRow
             (import "" "new" (func $new (result i32)))
             (import "" "join" (func $join (param i32 i32)))
             (import "" "return" (func $return (param i32)))
-            (memory 17)
-            (data (i32.const 1048576) "data")
+            (memory 4)
+            (data (i32.const 65536) "data")
             (func (export "run") (result i32) (local $set i32)
-              (i32.store (i32.const 1048572) (i32.const 1))
+              (i32.store (i32.const 65532) (i32.const 1))
               (call $join (i32.shr_u (call $wait (i64.const 1000000000)) (i32.const 4))
                 (local.tee $set (call $new)))
               (i32.or (i32.shl (local.get $set) (i32.const 4)) (i32.const 2)))
@@ -63,7 +64,7 @@ internal sealed class WaitingGuestsRow : IRow
         await using var node = await BenchmarkNode.StartAsync(
             Path.Combine(folder, "node"),
             waverless =>
-                waverless.AddApps(app).Configure(options => options.WasmInstancesMax = 12_000)
+                waverless.AddApps(app).Configure(options => options.WasmInstancesMax = 10_000)
         );
         var request = new InvocationRequest("sleeper/wait", default(Payload));
         async Task<bool> CallAsync() => (await node.Invoker.InvokeAsync(request)).IsCompleted;
@@ -114,7 +115,7 @@ internal sealed class WaitingGuestsRow : IRow
                 figures[2]
             )
             {
-                Settings = "WasmInstancesMax 12,000, concurrency 10,000",
+                Settings = "WasmInstancesMax and concurrency 10,000",
             },
         ];
     }

@@ -42,6 +42,7 @@ internal sealed unsafe class AsyncComponent : LoadedComponent
             ),
         ];
         StoreCount = 1 + HasOwnStack.Count(hasOwn => hasOwn);
+        MemoryCount = StoreCount * Math.Max(1, fuser.MemoryCount);
         ExportCount = fuser.ExportCount;
         module = fuser.Finish();
     }
@@ -57,6 +58,9 @@ internal sealed unsafe class AsyncComponent : LoadedComponent
 
     /// <summary>Number of instances of the module that an invocation needs.</summary>
     internal int StoreCount { get; }
+
+    /// <summary>Number of memories in all instances of an invocation, but at least 1.</summary>
+    internal int MemoryCount { get; }
 
     internal int ExportCount { get; }
 

@@ -97,6 +97,8 @@ internal sealed class ModuleFuser : ICoreExports
 
     internal int ExportCount => _exports.Count;
 
+    internal int MemoryCount => (int)_fused.CountOf(IndexKind.Memory);
+
     public FusedExport? Export(CoreExport? function, string signature)
     {
         if (function is null)

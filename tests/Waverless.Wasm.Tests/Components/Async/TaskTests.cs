@@ -221,7 +221,7 @@ public sealed class TaskTests
         await using var app = await guest.LoadAsync(time: time);
 
         // This thread starts all of them, so none can have kept it.
-        var waiting = Enumerable.Range(0, 50).Select(_ => app.InvokeAsync("f")).ToList();
+        var waiting = Enumerable.Range(0, 300).Select(_ => app.InvokeAsync("f")).ToList();
         Assert.DoesNotContain(waiting, call => call.IsCompleted);
         time.Advance(TimeSpan.FromSeconds(1));
 
@@ -276,13 +276,20 @@ public sealed class TaskTests
     [Theory]
     [InlineData(GuestTypes.CasesMax + 1, 1, "more than 254 cases")]
     [InlineData(1, GuestTypes.NestedCasesMax + 1, "nests more than 8 variants")]
-    public async Task A_type_that_the_node_cannot_represent_is_rejected(int cases, int depth, string reason)
+    public async Task A_type_that_the_node_cannot_represent_is_rejected(
+        int cases,
+        int depth,
+        string reason
+    )
     {
         var names = string.Concat(Enumerable.Range(0, cases).Select(index => $" \"c{index}\""));
-        var options = string.Concat(Enumerable.Range(0, depth - 1).Select(index => $"(type (option {index}))"));
+        var options = string.Concat(
+            Enumerable.Range(0, depth - 1).Select(index => $"(type (option {index}))")
+        );
         var script = await Script.RunAsync(
             $"""
-            (assert_invalid (component (type (enum{names})) {options} (type $future (future {depth - 1}))
+            (assert_invalid (component (type (enum{names})) {options} (type $future (future {depth
+                - 1}))
               (canon future.new $future (core func $new))
               (core module $m (import "" "" (func (result i64))))
               (core instance (instantiate $m (with "" (instance (export "" (func $new))))))) "")
