@@ -1,67 +1,101 @@
 using System.Diagnostics.CodeAnalysis;
-using Waverless.Concurrency;
 using Waverless.Invocations;
+using Waverless.Wasm.Instances;
 
 namespace Waverless.Wasm.Engine;
 
-/// <summary>Bounds the guests that wait without a thread, and their use of the pool. Thread-safe.</summary>
+/// <summary>Bounds the memories of guests that wait without a thread. Thread-safe.</summary>
 /// <remarks>The number of guest threads bounds all other guests.</remarks>
-[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
+[SuppressMessage("Design", "CA1001", Justification = "The semaphores have no wait handles.")]
 internal sealed class WaitingSlots(int instancesMax, PoolPlan plan)
 {
-    /// <summary>Maximum number of the pool's slots that such guests take while there is other room.</summary>
+    /// <summary>Maximum number of the pool's slots that such guests take.</summary>
     internal const int PooledMax = 64;
 
-    /// <summary>Number of invocations of an app that do not wait for a slot.</summary>
+    /// <summary>Number of invocations of an app that do not wait for slots.</summary>
     internal const int UnqueuedPerApp = 8;
 
+    /// <summary>Maximum number of further memories for the invocations that do not wait.</summary>
+    internal const int UnqueuedMax = 1_000;
+
+    private const string Advice = "Try again later, or raise WasmInstancesMax.";
+
     private readonly SemaphoreSlim _slots = new(instancesMax);
+
+    // Two invocations that each held a part of their slots could wait for each other.
+    private readonly SemaphoreSlim _turn = new(1);
     private readonly Lock _lock = new();
     private int _pooled;
     private int _unpooled;
 
-    /// <summary>Waits for a slot. Returns null, or the result of a call that did not get a slot.</summary>
+    /// <summary>Waits for a slot for each memory. Returns null, or the result of a refused call.</summary>
     internal async ValueTask<InvocationResult?> EnterAsync(
+        int memories,
         Invocation call,
         TimeProvider time,
         CancellationToken ct
     )
     {
-        if (_slots.Wait(0, CancellationToken.None))
+        if (memories == 1 && _turn.CurrentCount > 0 && _slots.Wait(0, CancellationToken.None))
         {
             return null;
         }
 
         using var bound = WaitCancellation.Of(call.Deadline, time, ct);
+        var taken = 0;
         try
         {
-            await _slots.WaitAsync(bound.Token);
-            return null;
+            await _turn.WaitAsync(bound.Token);
+            try
+            {
+                for (; taken < Math.Min(memories, instancesMax); taken++)
+                {
+                    await _slots.WaitAsync(bound.Token);
+                }
+
+                return null;
+            }
+            finally
+            {
+                _turn.Release();
+            }
         }
         catch (OperationCanceledException)
         {
+            Exit(taken);
             return InvocationResult.Fail(
                 ct.IsCancellationRequested
                     ? InvocationStatus.Cancelled
                     : InvocationStatus.Overloaded,
-                $"{call.Address} did not get an instance, because waiting guests hold them. Try again "
-                    + "later, or raise WasmInstancesMax."
+                $"{call.Address} did not get an instance, because waiting guests hold them. {Advice}"
             );
         }
     }
 
-    internal void Exit() => _slots.Release();
+    internal void Exit(int memories)
+    {
+        if (memories > 0)
+        {
+            _slots.Release(Math.Min(memories, instancesMax));
+        }
+    }
 
     /// <summary>Counts the memories of an invocation. Returns whether they belong into the pool.</summary>
     /// <remarks>A slot keeps memory after its use, and each memory outside the pool takes mappings.</remarks>
+    /// <exception cref="GuestFaultException">There is no room.</exception>
     internal bool Place(int memories)
     {
         lock (_lock)
         {
-            var isPooled =
-                !plan.IsPooled
-                || _pooled + memories <= Math.Min(PooledMax, plan.Slots / 4)
-                || _unpooled + memories > instancesMax;
+            var isPooled = _pooled + memories <= Math.Min(PooledMax, plan.Slots / 4);
+            if (!isPooled && _unpooled + memories > instancesMax + UnqueuedMax)
+            {
+                throw new GuestFaultException(
+                    InvocationStatus.Overloaded,
+                    $"Waiting guests hold all instances. {Advice}"
+                );
+            }
+
             CountOf(isPooled) += memories;
             return isPooled;
         }

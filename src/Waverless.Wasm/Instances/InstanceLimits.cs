@@ -118,7 +118,10 @@ internal static unsafe class InstanceLimits
         var guest = GuestContext.From(state);
         try
         {
-            guest.InstanceMemory.Raise(values->I64 * SizeLimits.PageBytes);
+            guest.InstanceMemory.Raise(
+                InstanceNative.CallerContext(caller),
+                values->I64 * SizeLimits.PageBytes
+            );
             return 0;
         }
         catch (Exception e)

@@ -12,8 +12,16 @@ internal sealed class InstanceMemory
     private string _app = "";
     private long _reservedBytes;
     private long _idleBytes;
+    private Dictionary<nint, long>? _storeBytes;
 
     internal bool IsCounted => _lease is not null;
+
+    /// <summary>Whether the invocation has further instances, whose sizes add up.</summary>
+    internal bool HasSeveralStores
+    {
+        get => _storeBytes is not null;
+        set => _storeBytes = value ? [] : null;
+    }
 
     /// <summary>Takes room for an invocation, if the app's instances are counted.</summary>
     /// <param name="guest">The invocation.</param>
@@ -55,8 +63,14 @@ internal sealed class InstanceMemory
         return default;
     }
 
-    /// <summary>Counts the new size of all memories, before the guest can write to them.</summary>
-    internal void Raise(long bytes)
+    /// <summary>Counts the new size of a store's memories, before the guest can write to them.</summary>
+    internal void Raise(nint store, long bytes)
+    {
+        _storeBytes?[store] = bytes;
+        Raise(_storeBytes?.Values.Sum() ?? bytes);
+    }
+
+    private void Raise(long bytes)
     {
         if (_lease is not null && !_budget!.TryRaise(_lease, _reservedBytes + bytes))
         {
@@ -87,6 +101,7 @@ internal sealed class InstanceMemory
         }
 
         (_budget, _lease, _idleBytes) = (null, null, 0);
+        _storeBytes = null;
     }
 
     private async ValueTask<bool> WaitAsync(

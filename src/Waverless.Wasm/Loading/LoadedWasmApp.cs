@@ -231,11 +231,15 @@ internal sealed class LoadedWasmApp : GuestApp, ILoadedApp
         CancellationToken ct
     )
     {
+        var memories = _stepped!.Component.MemoryCount;
+
         // A call could wait for the slot of its own caller.
         var isQueued =
             Interlocked.Increment(ref _steppedCount) > WaitingSlots.UnqueuedPerApp
             && call.CallDepth == 0;
-        var refusal = isQueued ? await _engine.WaitingSlots.EnterAsync(call, Time, ct) : null;
+        var refusal = isQueued
+            ? await _engine.WaitingSlots.EnterAsync(memories, call, Time, ct)
+            : null;
         var guest = _engine.Contexts.Rent();
         try
         {
@@ -246,14 +250,14 @@ internal sealed class LoadedWasmApp : GuestApp, ILoadedApp
 
             guest.Begin(this, call, host, ct);
             var function = _binding.Functions[call.FunctionIndex];
-            var invocation = new SteppedInvocation(guest, function, _stepped!);
+            var invocation = new SteppedInvocation(guest, function, _stepped);
             return await invocation.RunAsync(AdmitAsync);
         }
         finally
         {
             if (isQueued && refusal is null)
             {
-                _engine.WaitingSlots.Exit();
+                _engine.WaitingSlots.Exit(memories);
             }
 
             _engine.Contexts.Return(guest);
@@ -397,11 +401,7 @@ internal sealed class LoadedWasmApp : GuestApp, ILoadedApp
         var hiddenBytes = shape.IsComponent
             ? limit - shape.MemoryBytes
             : GuestMemoryBudget.Of(shape.Heap, limit).HeapBytes;
-        if (Component is AsyncComponent component)
-        {
-            hiddenBytes += limit - component.ShareOf(shape, limit);
-        }
-
+        hiddenBytes *= _stepped?.Component.StoreCount ?? 1;
         return guest.InstanceMemory.EnterAsync(guest, shape, hiddenBytes);
     }
 

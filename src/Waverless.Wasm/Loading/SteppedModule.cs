@@ -12,13 +12,8 @@ internal sealed class SteppedModule(
     AsyncComponent component
 ) : IDisposable
 {
-    private readonly Lazy<PrelinkedModule> _unpooled = new(() =>
-    {
-        // The linked module keeps its own reference to the code.
-        using var copy = compiled.CopyTo(engine.Overflow);
-        using var linker = component.CreateLinker(engine.Overflow);
-        return PrelinkedModule.Link(engine.Overflow, copy, linker, mayHaveSpares: false);
-    });
+    private readonly Lock _linking = new();
+    private PrelinkedModule? _unpooled;
 
     internal AsyncComponent Component => component;
 
@@ -28,16 +23,29 @@ internal sealed class SteppedModule(
     /// <returns>Whether the invocation runs in the pool.</returns>
     internal bool Place() => engine.WaitingSlots.Place(component.MemoryCount);
 
-    internal PrelinkedModule Get(bool isPooled) => isPooled ? pooled : _unpooled.Value;
+    internal PrelinkedModule Get(bool isPooled)
+    {
+        if (isPooled || !engine.Plan.IsPooled)
+        {
+            return pooled;
+        }
+
+        lock (_linking)
+        {
+            return _unpooled ??= LinkUnpooled();
+        }
+    }
 
     internal void Remove(bool isPooled) =>
         engine.WaitingSlots.Remove(component.MemoryCount, isPooled);
 
-    public void Dispose()
+    public void Dispose() => _unpooled?.Dispose();
+
+    private PrelinkedModule LinkUnpooled()
     {
-        if (_unpooled.IsValueCreated)
-        {
-            _unpooled.Value.Dispose();
-        }
+        // The linked module keeps its own reference to the code.
+        using var copy = compiled.CopyTo(engine.Overflow);
+        using var linker = component.CreateLinker(engine.Overflow);
+        return PrelinkedModule.Link(engine.Overflow, copy, linker, mayHaveSpares: false);
     }
 }

@@ -37,7 +37,13 @@ internal sealed class AsyncHandlerEntry()
             var arguments = GuestEvents.Current(guest) is { } only
                 ? HandlerEntry.ArgumentsOf(guest, only)
                 : HandlerEntry.ArgumentsOf(guest, await ReadInputAsync(guest));
-            HandlerEntry.Accept(guest, await export.CallAsync(arguments));
+            var response = await export.CallAsync(arguments);
+            if (response.IsOk)
+            {
+                await EventLoop.Current.WhenIdle();
+            }
+
+            HandlerEntry.Accept(guest, response);
             return GuestResponse.Complete(guest);
         }
 

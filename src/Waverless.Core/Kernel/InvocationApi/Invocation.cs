@@ -298,8 +298,13 @@ public sealed class Invocation : IStrand, IInvocationStart
 
     LimitPermit? IStrand.Permit => Permit;
 
+    /// <remarks>A guest can block for a call that it has passed to another thread.</remarks>
     internal ThreadShare ThreadShare =>
-        new(Address.App, Address.Function, Depth: Request?.Sender?.Depth ?? 0);
+        new(
+            Address.App,
+            Address.Function,
+            Depth: Parent is { BlocksForCall: false } ? CallDepth : Request?.Sender?.Depth ?? 0
+        );
 
     /// <summary>Whether the invocation shares the concurrency slot of one of its callers.</summary>
     internal bool SharesSlot { get; init; }

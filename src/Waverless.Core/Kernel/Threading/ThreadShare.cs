@@ -5,7 +5,7 @@ namespace Waverless.Concurrency;
 /// <param name="App">Name of the app.</param>
 /// <param name="Function">Name of the function.</param>
 /// <param name="IsEvents">Whether the work is a drain, which waits for its slot on the thread.</param>
-/// <param name="Depth">Number of guests on this node that wait for the work through HTTP requests.</param>
+/// <param name="Depth">Number of guests on this node that wait for the work on other threads.</param>
 internal readonly record struct ThreadShare(
     string App,
     string Function,

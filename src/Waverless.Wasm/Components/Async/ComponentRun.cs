@@ -29,6 +29,9 @@ internal sealed class ComponentRun : IGuestState
     /// <summary>The part whose core function is running. Null if there is none.</summary>
     internal Part? Current { get; set; }
 
+    /// <summary>Number of borrows in the arguments of unfinished calls.</summary>
+    internal int Lends { get; set; }
+
     /// <summary>The first trap of a core function, or the failure to create an instance.</summary>
     internal NativeFailure Trap => _trap ?? default;
 
@@ -57,6 +60,7 @@ internal sealed class ComponentRun : IGuestState
         var bound = component.Plan.Entries[entry];
         _entry = bound.Function;
         var share = component.ShareOf(module.Shape, memoryBytesMax);
+        Guest.InstanceMemory.HasSeveralStores = component.StoreCount > 1;
         var common = AddStore(component, module, share, isSeparate: false);
         var handlesMax = HandleTable.HandlesMax / component.HasOwnStack.Length;
         foreach (var hasOwnStack in component.HasOwnStack)
@@ -158,6 +162,7 @@ internal sealed class ComponentRun : IGuestState
         Loop = null!;
         Calls = null!;
         Current = null;
+        Lends = 0;
         _trap = null;
     }
 
@@ -172,11 +177,7 @@ internal sealed class ComponentRun : IGuestState
         _stores.Add(store);
         ref var instance = ref store.Instance;
         instance.Open(module.Engine, Guest, memoryBytesMax);
-
-        // The node has counted the whole share of a separate instance in advance.
-        var isCreated = isSeparate
-            ? instance.Create(module, Guest, out var failure) && instance.Start(out failure)
-            : instance.Instantiate(module, Guest, out failure);
+        var isCreated = instance.Instantiate(module, Guest, out var failure);
         if (isCreated && isSeparate)
         {
             StoreNative.OnEpochDeadline(instance.Store, &SideThread.OnEpoch, Guest.State, 0);

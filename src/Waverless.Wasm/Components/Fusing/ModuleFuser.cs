@@ -28,6 +28,9 @@ internal sealed class ModuleFuser : ICoreExports
     // Each instance gets a copy of its module's code, whereas the component API compiles a module once.
     private const int RepeatedBytesAccepted = 64 << 10;
 
+    // An asynchronous component has no other way to run.
+    private const int AsyncRepeatedBytesAccepted = 16 << 20;
+
     private readonly FusedSections _fused = new();
     private readonly Dictionary<CoreInstance, FusedPart> _parts = [];
     private readonly Dictionary<object, Entity> _imports = [];
@@ -44,10 +47,8 @@ internal sealed class ModuleFuser : ICoreExports
         var instances = StubComponents.Remove(graph);
         var modules = instances.ConvertAll(instance => instance.Module);
         FusedPart.Require(
-            _isAsync
-                || modules.Sum(module => module.Length)
-                    - modules.Distinct().Sum(module => module.Length)
-                    <= RepeatedBytesAccepted,
+            modules.Sum(module => module.Length) - modules.Distinct().Sum(module => module.Length)
+                <= (_isAsync ? AsyncRepeatedBytesAccepted : RepeatedBytesAccepted),
             "it has several instances of a large module"
         );
 

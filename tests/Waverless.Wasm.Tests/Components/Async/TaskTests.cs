@@ -298,4 +298,56 @@ public sealed class TaskTests
 
         Assert.Contains(reason, Assert.Single(script.Traps).Actual, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task The_borrows_of_unfinished_calls_are_bounded()
+    {
+        var script = await Script.RunAsync(
+            """
+            (component
+              (component $owner
+                (type $r (resource (rep i32)))
+                (canon resource.new $r (core func $new))
+                (core module $m (memory (export "m") 8) (func (export "use") (param i32 i32))
+                  (func (export "realloc") (param i32 i32 i32 i32) (result i32) (i32.const 0)))
+                (core instance $m (instantiate $m))
+                (export $e "r" (type $r))
+                (func (export "new") (param "rep" u32) (result (own $e)) (canon lift (core func $new)))
+                (func (export "use") (param "all" (list (borrow $e))) (canon lift (core func $m "use")
+                  (memory (core memory $m "m")) (realloc (core func $m "realloc")))))
+              (component $user
+                (import "owner" (instance $owner (export "r" (type $r (sub resource)))
+                  (export "new" (func (param "rep" u32) (result (own $r))))
+                  (export "use" (func (param "all" (list (borrow $r)))))))
+                (core module $libc (memory (export "m") 8))
+                (core instance $libc (instantiate $libc))
+                (canon lower (func $owner "new") (core func $new))
+                (canon lower (func $owner "use") (memory (core memory $libc "m")) (core func $use))
+                (core module $m (import "libc" "m" (memory 8))
+                  (import "" "new" (func $new (param i32) (result i32)))
+                  (import "" "use" (func $use (param i32 i32)))
+                  (func (export "run") (param $count i32) (local $at i32)
+                    (drop (call $new (i32.const 0)))
+                    (loop (i32.store (local.get $at) (i32.const 1))
+                      (br_if 0 (i32.lt_u (local.tee $at (i32.add (local.get $at) (i32.const 4)))
+                        (i32.const 300000))))
+                    (call $use (i32.const 0) (local.get $count))))
+                (core instance $m (instantiate $m (with "libc" (instance $libc))
+                  (with "" (instance (export "new" (func $new)) (export "use" (func $use))))))
+                (func (export "run") (param "count" u32) (canon lift (core func $m "run"))))
+              (instance $owner (instantiate $owner))
+              (instance $user (instantiate $user (with "owner" (instance $owner))))
+              (export "run" (func $user "run")))
+            (assert_return (invoke "run" (u32.const 65535)))
+            (assert_return (invoke "run" (u32.const 65535)))
+            (assert_trap (invoke "run" (u32.const 65536)) "")
+            """
+        );
+
+        Assert.Contains(
+            "borrow more than 65535",
+            Assert.Single(script.Traps).Actual,
+            StringComparison.Ordinal
+        );
+    }
 }

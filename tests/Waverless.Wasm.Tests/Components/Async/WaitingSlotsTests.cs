@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
 using Waverless.Invocations;
 using Waverless.Wasm.Engine;
+using Waverless.Wasm.Instances;
 
 namespace Waverless.Wasm.Components.Async;
 
@@ -12,13 +13,15 @@ public sealed class WaitingSlotsTests
     public void Guests_beyond_a_share_of_the_pool_run_outside_it(int instances, int share)
     {
         var slots = new WaitingSlots(instances, new(instances, PoolPlan.SlotBytesFull));
+        var unpooled = instances + WaitingSlots.UnqueuedMax;
 
         var places = Enumerable
-            .Range(0, share + instances + 1)
+            .Range(0, share + unpooled)
             .Select(_ => slots.Place(memories: 1))
             .ToList();
 
-        Assert.Equal([.. Enumerable.Repeat(true, share), .. new bool[instances], true], places);
+        Assert.Equal([.. Enumerable.Repeat(true, share), .. new bool[unpooled]], places);
+        Assert.Throws<GuestFaultException>(() => slots.Place(memories: 1));
     }
 
     [Fact]
@@ -51,8 +54,10 @@ public sealed class WaitingSlotsTests
         );
     }
 
-    [Fact]
-    public async Task Guests_beyond_the_limit_wait_for_a_slot_until_their_deadline()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(4)]
+    public async Task Guests_beyond_the_limit_wait_for_a_slot_until_their_deadline(int memories)
     {
         const int Instances = 16;
         var time = new FakeTimeProvider();
@@ -61,11 +66,11 @@ public sealed class WaitingSlotsTests
         var call = app.Call("f", timeout: TimeSpan.FromSeconds(1));
 
         var entering = Enumerable
-            .Range(0, Instances + 2)
-            .Select(_ => slots.EnterAsync(call, time, default).AsTask())
+            .Range(0, (Instances / memories) + 2)
+            .Select(_ => slots.EnterAsync(memories, call, time, default).AsTask())
             .ToList();
-        Assert.Equal(Instances, entering.Count(task => task.IsCompleted));
-        slots.Exit();
+        Assert.Equal(Instances / memories, entering.Count(task => task.IsCompleted));
+        slots.Exit(memories);
         Assert.Null(await entering[^2]);
         time.Advance(TimeSpan.FromSeconds(1));
 

@@ -31,6 +31,7 @@ internal static class HostStreams
     )
     {
         var state = IoState.Of(guest);
+        state.Hold(HostCalls.OverheadBytes);
         while (!source.IsClosed)
         {
             var demand = await stream.WhenDemanded();
@@ -55,6 +56,7 @@ internal static class HostStreams
             state.Hold(-held);
         }
 
+        state.Hold(-HostCalls.OverheadBytes);
         source.Dispose();
         stream.Dispose();
         return source.Error;
@@ -68,6 +70,7 @@ internal static class HostStreams
         OutputStream target
     )
     {
+        IoState.Of(guest).Hold(HostCalls.OverheadBytes);
         while (!target.IsClosed)
         {
             if (target.WhenReadyAsync(guest) is { IsCompleted: false } ready)
@@ -89,6 +92,7 @@ internal static class HostStreams
             target.Write(guest, bytes.Span);
         }
 
+        IoState.Of(guest).Hold(-HostCalls.OverheadBytes);
         target.Dispose();
         stream.Dispose();
         return target.Error;

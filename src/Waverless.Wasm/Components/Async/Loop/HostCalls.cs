@@ -6,6 +6,9 @@ namespace Waverless.Wasm.Components.Async;
 /// <summary>The <c>async</c> host functions that a guest has started.</summary>
 internal sealed class HostCalls(GuestContext guest)
 {
+    /// <summary>Estimated memory of the tasks of one host function or stream that waits.</summary>
+    internal const int OverheadBytes = 1 << 10;
+
     private readonly HashSet<CancellationTokenSource> _running = [];
     private readonly HashSet<Task> _operations = [];
     private int _operationsKept;
@@ -13,8 +16,9 @@ internal sealed class HostCalls(GuestContext guest)
     /// <summary>Number of calls that are waiting for another server.</summary>
     internal int RemoteCount { get; set; }
 
-    /// <summary>Whether a call is waiting for something other than a time or another server.</summary>
-    internal bool IsWaitingForNode => _running.Count > RemoteCount + EventLoop.Current.TimerCount;
+    /// <summary>Whether calls are running, and none waits for a time or another server.</summary>
+    internal bool IsWaitingForNode =>
+        _running.Count > 0 && RemoteCount + EventLoop.Current.TimerCount == 0;
 
     /// <summary>Returns the calls of an invocation.</summary>
     internal static HostCalls Of(GuestContext guest) => guest.States.Get<ComponentRun>().Calls;
@@ -36,6 +40,7 @@ internal sealed class HostCalls(GuestContext guest)
 
     internal void Start(Subtask subtask, WitAsyncCall call)
     {
+        guest.Account.Hold(OverheadBytes);
         var cancellation = new CancellationTokenSource();
         _running.Add(cancellation);
         subtask.Cancel = () =>
@@ -78,6 +83,7 @@ internal sealed class HostCalls(GuestContext guest)
         }
 
         _running.Remove(cancellation);
+        guest.Account.Hold(-OverheadBytes);
         if (subtask.IsResolved)
         {
             result.Release();

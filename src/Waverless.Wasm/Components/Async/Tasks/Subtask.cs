@@ -102,6 +102,13 @@ internal sealed class Subtask : Waitable, ITaskCaller
 
     internal void Lend(ResourceHandle handle)
     {
+        if (++_values.Part.Run.Lends > HandleTable.HandlesMax)
+        {
+            throw new AbiException(
+                $"unfinished calls borrow more than {HandleTable.HandlesMax} handles"
+            );
+        }
+
         handle.Lends++;
         (_lent ??= []).Add(handle);
     }
@@ -179,6 +186,8 @@ internal sealed class Subtask : Waitable, ITaskCaller
     {
         _isDelivered = true;
         _lent?.ForEach(handle => handle.Lends--);
+        _values.Part.Run.Lends -= _lent?.Count ?? 0;
+        _lent = null;
         return _isAsync ? (long)State.Returned : _result;
     }
 }
