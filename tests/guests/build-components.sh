@@ -43,6 +43,7 @@ rust platform_async
 
 rm -r "$work/wit/deps"
 cp -r "$builtin/0.3.0" "$work/wit/deps"
+cp ../../sdk/wit/waverless.wit ../../sdk/wit/async/waverless-async.wit "$work/wit/deps"
 rust http_async_component
 "${CLANG:-clang-19}" --target=wasm32 -nostdlib -ffreestanding -Oz -Wall -Wextra -Werror -fno-ident \
   -Wl,--no-entry,--strip-all -o "$work/core.wasm" http_async_checks/http_async_checks.c

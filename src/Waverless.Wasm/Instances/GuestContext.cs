@@ -213,7 +213,7 @@ internal sealed unsafe class GuestContext : IDisposable
         else if (Cancellation.IsCancellationRequested)
         {
             status = InvocationStatus.Cancelled;
-            message = $"The caller of {Call.Address} has disconnected.";
+            message = $"The caller of {Call.Address} has disconnected, or the node is stopping.";
         }
 
         return status != InvocationStatus.Completed;

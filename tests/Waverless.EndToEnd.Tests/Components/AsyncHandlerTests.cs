@@ -139,6 +139,7 @@ public sealed class AsyncHandlerTests(AsyncComponentNode fixture)
 
     [Theory]
     [InlineData("event?first")]
+    [InlineData("event?calling")]
     [InlineData("blocks?99999")]
     public async Task A_client_that_disconnects_ends_the_invocation_without_its_writes(string path)
     {
@@ -146,6 +147,7 @@ public sealed class AsyncHandlerTests(AsyncComponentNode fixture)
         var manifest = """
             fns:
               web: {http.any: {}, kvs: {"web{*}": [set]}, limits: {timeout: 5m, concurrency: 1}}
+              called: {rpc: , limits: {timeout: 5m, concurrency: 1}}
             """;
         await Node.DeployAsync(name, Zip.App(manifest, TestApps.Wasm("http_async_checks")));
 

@@ -130,6 +130,18 @@ public sealed class AsyncCallTests
     }
 
     [Fact]
+    public async Task Work_after_the_result_belongs_to_the_transaction()
+    {
+        await using var node = await AsyncNode.StartAsync();
+
+        var running = node.RunAsync("respond call:net/gate:a wait set:k_a:1 exit");
+        await node.OpenAfterAsync(calls: 1);
+        await running;
+
+        Assert.Equal("1", await node.RunAsync("get:k_a"));
+    }
+
+    [Fact]
     public async Task An_invocation_ends_after_the_calls_that_it_has_left_behind()
     {
         await using var node = await AsyncNode.StartAsync();

@@ -105,10 +105,12 @@ static int run(void) {
   switch (line) {
   case 0:
     if (is(route, "/")) {
-      // A call without HTTP. The payload is the status.
+      // A call without HTTP. The payload is the status, or 000 for an endless wait.
       request_consume(request, (int)outcome_new(), &r), input = r.i[0];
       AWAIT(input, stream_read(input, block, 3))
-      status = number((Text){block, 3}), respond(build());
+      status = number((Text){block, 3});
+      if (!status) CALL(wait_for(-1))
+      respond(build());
       WRITE(S("page"))
     }
     ROUTE("/echo") {
@@ -180,6 +182,8 @@ static int run(void) {
     }
     else if (is(route, "/event") || is(route, "/sleep")) {
       if (is(route, "/event")) {
+        static const Text endless[6] = {{S("called")}, {S("000")}};
+        if (is(query, "calling")) invoke(endless, block);
         store(), respond(build());
         WRITE(T(query))
       }

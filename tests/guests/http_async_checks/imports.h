@@ -39,6 +39,7 @@ FROM(HTTP, "[async-lower][future-write-2]" NEW) int outcome_write(int, void *);
 
 FROM("wasi:http/client@0.3.0", "[async-lower]send") int send(int, OUT);
 FROM("wasi:clocks/monotonic-clock@0.3.0", "[async-lower]wait-for") int wait_for(i64);
+FROM("waverless:platform-async/calls@1.0.0", "[async-lower]call") int invoke(const void *, OUT);
 FROM("wasi:cli/exit@0.3.0", "exit") void exit_with(int);
 FROM("[export]wasi:http/handler@0.3.0", "[task-return]handle")
 void task_return(int, int, int, i64, int, int, int, int);

@@ -5,7 +5,8 @@
 //! - `invoke:TARGET:PAYLOAD`, `read:KEY` and `set:KEY:VALUE` are synchronous.
 //! - `flood:COUNT:BYTES:TARGET` starts many calls. `recurse` calls `run` with the same input.
 //! - `wait` waits for all subtasks, as the end of the input does. `cancel` cancels the latest one.
-//! - `return` responds at once. `fail` fails. `pass` fails with the first error.
+//! - `return` responds at once. `respond` does too, and continues until `exit`.
+//! - `fail` fails. `pass` fails with the first error.
 //!
 //! The result of an error is `!CODE`.
 #![allow(static_mut_refs)]
@@ -169,6 +170,11 @@ impl Task {
                     let response = shown.collect::<Vec<_>>().join(",");
                     task_return(0, at(&response), response.len(), 0, 0, 0);
                 }
+                ("respond", _) => {
+                    task_return(0, 0, 0, 0, 0, 0);
+                    continue;
+                }
+                ("exit", _) => {}
                 ("fail", _) => task_return(1, FAILED, at(self.input), self.input.len(), 0, 0),
                 ("pass", _) => {
                     let (_, error) = self.results.iter().find(|(_, result)| result[0] as u8 == 1).unwrap();
