@@ -268,9 +268,17 @@ internal sealed class RemoteCalls(
         }
         catch (Exception broken) when (hasStarted && broken is IOException or InvalidDataException)
         {
+            stream.Abort(TransportErrorCode.Cancelled);
+
             // Another attempt would repeat the parts.
             var message = $"'{request.Function}': {broken.Message}";
             return (InvocationResult.Fail(InvocationStatus.NodeLost, message), false);
+        }
+        catch (OperationCanceledException)
+        {
+            // A TCP stream that is only disposed keeps taking parts, so that the function continues.
+            stream.Abort(TransportErrorCode.Cancelled);
+            throw;
         }
     }
 
