@@ -173,7 +173,11 @@ internal sealed class TestGuest
     }
 
     /// <summary>The longest sleep stands for an operation that ignores its cancellation.</summary>
-    private static async HostTask<WitValue> SleepAsync(GuestContext guest, uint milliseconds, CancellationToken ct)
+    private static async HostTask<WitValue> SleepAsync(
+        GuestContext guest,
+        uint milliseconds,
+        CancellationToken ct
+    )
     {
         var instant = Interfaces.MonotonicClockInterface.Now(guest) + (milliseconds * 1_000_000UL);
         return milliseconds == uint.MaxValue
