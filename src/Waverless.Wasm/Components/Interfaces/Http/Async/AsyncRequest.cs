@@ -109,7 +109,7 @@ internal sealed class AsyncRequest : AsyncMessage
         return WitValue.Record(WitValue.Own(request), outcome);
     }
 
-    /// <summary>WASI 0.3 refuses more characters, and reads an empty path as the root.</summary>
+    /// <summary>WASI 0.3 refuses relative paths and more characters, and reads no text as the root.</summary>
     private static WitValue SetPath(
         GuestContext guest,
         WitCall set,
@@ -117,7 +117,8 @@ internal sealed class AsyncRequest : AsyncMessage
     )
     {
         var target = arguments[1].IsSome ? arguments[1].Payload.Span : "/"u8;
-        if (target.IndexOfAny("<>`?"u8) is >= 0 and var at && target[at] != '?')
+        var isRelative = target is not ([] or [(byte)'/' or (byte)'?', ..]);
+        if (isRelative || (target.IndexOfAny("<>`?"u8) is >= 0 and var at && target[at] != '?'))
         {
             return WitValue.Error();
         }
