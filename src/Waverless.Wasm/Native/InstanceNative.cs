@@ -7,13 +7,18 @@ internal static unsafe partial class InstanceNative
 {
     private const string Library = NativeLibraryName.Wasmtime;
 
-    [LibraryImport(Library, EntryPoint = "wasmtime_instance_pre_instantiate")]
-    internal static partial nint Instantiate(
+    internal static nint Instantiate(
         nint prelinked,
         nint context,
         InstanceHandle* instance,
         nint* trap
-    );
+    )
+    {
+        var signalStack = SignalStack.Remember();
+        var error = InstantiateNative(prelinked, context, instance, trap);
+        signalStack.FreeIfReplaced();
+        return error;
+    }
 
     [LibraryImport(Library, EntryPoint = "wasmtime_instance_export_get")]
     internal static partial NativeBool Export(
@@ -34,14 +39,19 @@ internal static unsafe partial class InstanceNative
         ExternHandle* export
     );
 
-    [LibraryImport(Library, EntryPoint = "wasmtime_func_call_unchecked")]
-    internal static partial nint Call(
+    internal static nint Call(
         nint context,
         FunctionHandle* function,
         RawValue* argumentsAndResults,
         nuint length,
         nint* trap
-    );
+    )
+    {
+        var signalStack = SignalStack.Remember();
+        var error = CallNative(context, function, argumentsAndResults, length, trap);
+        signalStack.FreeIfReplaced();
+        return error;
+    }
 
     [LibraryImport(Library, EntryPoint = "wasmtime_memory_data")]
     [SuppressGCTransition]
@@ -81,4 +91,21 @@ internal static unsafe partial class InstanceNative
 
     [LibraryImport(Library, EntryPoint = "wasmtime_func_to_raw")]
     internal static partial nint FunctionToRaw(nint context, FunctionHandle* function);
+
+    [LibraryImport(Library, EntryPoint = "wasmtime_instance_pre_instantiate")]
+    private static partial nint InstantiateNative(
+        nint prelinked,
+        nint context,
+        InstanceHandle* instance,
+        nint* trap
+    );
+
+    [LibraryImport(Library, EntryPoint = "wasmtime_func_call_unchecked")]
+    private static partial nint CallNative(
+        nint context,
+        FunctionHandle* function,
+        RawValue* argumentsAndResults,
+        nuint length,
+        nint* trap
+    );
 }

@@ -129,13 +129,18 @@ internal static unsafe partial class ComponentNative
         delegate* unmanaged<nint, void> finalizer
     );
 
-    [LibraryImport(Library, EntryPoint = "wasmtime_component_linker_instantiate")]
-    internal static partial nint Instantiate(
+    internal static nint Instantiate(
         nint linker,
         nint context,
         nint component,
         ComponentHandle* instance
-    );
+    )
+    {
+        var signalStack = SignalStack.Remember();
+        var error = InstantiateNative(linker, context, component, instance);
+        signalStack.FreeIfReplaced();
+        return error;
+    }
 
     [LibraryImport(Library, EntryPoint = "wasmtime_component_instance_get_func")]
     internal static partial NativeBool GetFunction(
@@ -145,15 +150,20 @@ internal static unsafe partial class ComponentNative
         ComponentHandle* function
     );
 
-    [LibraryImport(Library, EntryPoint = "wasmtime_component_func_call")]
-    internal static partial nint Call(
+    internal static nint Call(
         ComponentHandle* function,
         nint context,
         NativeValue* arguments,
         nuint argumentCount,
         NativeValue* results,
         nuint resultCount
-    );
+    )
+    {
+        var signalStack = SignalStack.Remember();
+        var error = CallNative(function, context, arguments, argumentCount, results, resultCount);
+        signalStack.FreeIfReplaced();
+        return error;
+    }
 
     [LibraryImport(Library, EntryPoint = "wasmtime_component_resource_type_new_host")]
     internal static partial nint NewResourceType(uint id);
@@ -196,4 +206,22 @@ internal static unsafe partial class ComponentNative
 
     [LibraryImport(Library, EntryPoint = "wasm_byte_vec_new")]
     internal static partial void NewText(ByteVector* into, nuint length, byte* text);
+
+    [LibraryImport(Library, EntryPoint = "wasmtime_component_linker_instantiate")]
+    private static partial nint InstantiateNative(
+        nint linker,
+        nint context,
+        nint component,
+        ComponentHandle* instance
+    );
+
+    [LibraryImport(Library, EntryPoint = "wasmtime_component_func_call")]
+    private static partial nint CallNative(
+        ComponentHandle* function,
+        nint context,
+        NativeValue* arguments,
+        nuint argumentCount,
+        NativeValue* results,
+        nuint resultCount
+    );
 }
