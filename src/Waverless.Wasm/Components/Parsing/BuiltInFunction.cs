@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Waverless.Wasm.Components.Model;
 
 namespace Waverless.Wasm.Components.Parsing;
 
@@ -33,6 +34,8 @@ internal enum BuiltIn
     WaitableJoin = 0x23,
     BackpressureInc = 0x24,
     BackpressureDec = 0x25,
+    StreamForward = 0x2e,
+    FutureForward = 0x2f,
 }
 
 /// <summary>A core function that the asynchronous ABI provides.</summary>
@@ -45,6 +48,17 @@ internal sealed record BuiltInFunction(BuiltIn Kind, CanonicalOptions Options)
 
     /// <summary>Index of the context slot.</summary>
     internal uint Slot { get; init; }
+
+    /// <summary>Whether the built-in is for a stream or a future. Null for the others.</summary>
+    internal WitKind? ChannelKind =>
+        Kind switch
+        {
+            (>= BuiltIn.StreamNew and < BuiltIn.FutureNew) or BuiltIn.StreamForward =>
+                WitKind.Stream,
+            (>= BuiltIn.FutureNew and <= BuiltIn.FutureDropWritable) or BuiltIn.FutureForward =>
+                WitKind.Future,
+            _ => null,
+        };
 
     /// <summary>The name in the specification, such as <c>stream.cancel-read</c>.</summary>
     internal string Name

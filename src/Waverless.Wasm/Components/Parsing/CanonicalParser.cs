@@ -1,5 +1,4 @@
 using Waverless.Wasm.Binary;
-using Waverless.Wasm.Components.Model;
 
 namespace Waverless.Wasm.Components.Parsing;
 
@@ -195,11 +194,11 @@ internal readonly struct CanonicalParser(
     private BuiltInFunction ReadBuiltIn(BuiltIn kind, ref WasmReader reader)
     {
         var function = new BuiltInFunction(kind, Defaults);
-        if (kind is >= BuiltIn.StreamNew and <= BuiltIn.FutureDropWritable)
+        if (function.ChannelKind is { } channel)
         {
             var type = scope.Get<GuestType>(Sort.Type, reader.ReadU32());
             function =
-                type.Kind == (kind < BuiltIn.FutureNew ? WitKind.Stream : WitKind.Future)
+                type.Kind == channel
                     ? function with
                     {
                         Type = type,
@@ -213,7 +212,16 @@ internal readonly struct CanonicalParser(
         {
             case BuiltIn.TaskReturn:
                 var result = new TypeParser(parser, scope, 0).ReadResult(ref reader);
-                return function with { Type = result, Options = ReadOptions(ref reader) };
+                if (result is { HasBorrows: true })
+                {
+                    throw new InvalidDataException("the result of 'task.return' contains a borrow");
+                }
+
+                return function with
+                {
+                    Type = result,
+                    Options = ReadOptions(ref reader),
+                };
             case BuiltIn.ContextGet or BuiltIn.ContextSet:
                 ComponentParser.Expect(ref reader, 0x7f, "type of a context slot");
                 return reader.ReadU32() is < ContextSlots and var slot

@@ -194,7 +194,7 @@ internal sealed class ComponentParser
             throw new InvalidDataException("its binary format is not version 13");
         }
 
-        var spaces = new IndexSpaces(component.Outer) { Parent = parent?.Scope };
+        var spaces = new IndexSpaces(component.Outer);
         var frame = new Frame(spaces, arguments, [], depth);
         while (!reader.IsAtEnd)
         {

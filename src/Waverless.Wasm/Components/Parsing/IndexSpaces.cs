@@ -21,9 +21,6 @@ internal sealed class IndexSpaces(IndexSpaces? outer)
 {
     private readonly List<object>?[] _spaces = new List<object>?[(int)Sort.Instance + 1];
 
-    /// <summary>The instance that has instantiated this one. Null for the outermost and for types.</summary>
-    internal IndexSpaces? Parent { get; init; }
-
     private IndexSpaces? Outer => outer;
 
     internal static Sort ReadSort(ref WasmReader reader) =>
@@ -40,10 +37,6 @@ internal sealed class IndexSpaces(IndexSpaces? outer)
             (<= Sort.CoreTag or Sort.CoreModule or Sort.CoreInstance) and var sort => sort,
             var code => throw ComponentParser.Unknown("core sort", (int)code),
         };
-
-    /// <summary>Returns whether an instance is this one, or is nested in this one.</summary>
-    internal bool Contains(IndexSpaces? inner) =>
-        inner is not null && (inner == this || Contains(inner.Parent));
 
     /// <remarks>Items in the wrong space could form chains that are too long for recursion.</remarks>
     internal void Add(Sort sort, object item)

@@ -91,6 +91,9 @@ internal readonly struct TypeParser(ComponentParser parser, IndexSpaces scope, i
         {
             >= LastPrimitive and <= FirstPrimitive => new((WitKind)(FirstPrimitive - code), [], []),
             0x64 => throw CanonicalParser.ErrorContexts(),
+            0x62 => throw new NotSupportedException(
+                "it uses unions, which WASI 0.3.0 lacks. Use a variant instead."
+            ),
             0x63 or 0x67 => throw new NotSupportedException(
                 "it uses maps or lists of a fixed length, which WASI 0.3.0 lacks. Use list<T> instead."
             ),

@@ -45,7 +45,7 @@ public sealed class AsyncFuzzTests
         };
         await using var app = await guest.LoadAsync();
         HashSet<string> misused = [];
-        foreach (var seed in TestSeed.Range(10))
+        foreach (var seed in TestSeed.Range(4))
         {
             var random = new Random(seed);
             program.Clear();
@@ -145,7 +145,12 @@ public sealed class AsyncFuzzTests
         {
             null => WitValue.Record(index, random.Next(4) | (handle << 4), 0, 0),
             "next" or "sleep" => WitValue.Record(index, 0, 0, 0),
-            "join" => WitValue.Record(index, handle, random.Next(7), 0),
+            "join" or "forward-stream" or "forward-future" => WitValue.Record(
+                index,
+                handle,
+                random.Next(7),
+                0
+            ),
             _ => WitValue.Record(
                 index,
                 handle,

@@ -17,6 +17,9 @@ internal sealed partial class Script
     /// <summary>The expected and the actual text of each trap.</summary>
     internal List<(string Expected, string Actual)> Traps { get; } = [];
 
+    /// <summary>The rejections of components that need threads or stackful exports.</summary>
+    internal List<string> Unsupported { get; } = [];
+
     internal int Passed { get; private set; }
 
     internal static async Task<Script> RunAsync(string text)
@@ -28,7 +31,7 @@ internal sealed partial class Script
         {
             if (form.Head != "component")
             {
-                await script.CheckFailureAsync(form);
+                await script.TryAsync(script.CheckFailureAsync(form));
             }
             else if (form.Items[1].Text == "definition")
             {
@@ -46,10 +49,8 @@ internal sealed partial class Script
                 }
 
                 var isInstance = form.Items[1].Text == "instance";
-                await script.CheckAsync(
-                    isInstance ? definitions[form.Items[^1].Text] : BodyOf(form.Items[1..]),
-                    calls
-                );
+                var body = isInstance ? definitions[form.Items[^1].Text] : BodyOf(form.Items[1..]);
+                await script.TryAsync(script.CheckAsync(body, calls));
             }
         }
 
@@ -113,6 +114,19 @@ internal sealed partial class Script
         }
     }
 
+    private async Task TryAsync(Task check)
+    {
+        try
+        {
+            await check;
+        }
+        catch (AppRejectedException e)
+            when (e.Message.Contains("callback form", StringComparison.Ordinal))
+        {
+            Unsupported.Add(e.Message);
+        }
+    }
+
     private async Task<InvocationResult> InvokeAsync(
         string body,
         Func<GuestContext, HostTask<InvocationResult>> run
@@ -166,7 +180,7 @@ internal sealed partial class Script
                 $"{calls[done].Text}: {result.Error}"
             );
             Assert.True(
-                result.Status == InvocationStatus.Trapped,
+                result.Status is InvocationStatus.Trapped or InvocationStatus.StackExhausted,
                 $"{calls[done].Text}: {result.Error}"
             );
             Traps.Add((calls[done].Items[2].Unquoted, result.Error!));

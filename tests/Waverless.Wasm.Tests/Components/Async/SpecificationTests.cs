@@ -1,5 +1,3 @@
-using Waverless.Apps;
-
 namespace Waverless.Wasm.Components.Async;
 
 /// <summary>Runs the scripts of <c>test/async</c> in a checkout of WebAssembly/component-model.</summary>
@@ -23,21 +21,17 @@ public sealed class SpecificationTests
                 TestContext.Current.CancellationToken
             );
             var running = Script.RunAsync(text);
-            switch (await Record.ExceptionAsync(() => running))
+            if (await Record.ExceptionAsync(() => running) is { } failure)
             {
-                case null:
-                    var script = await running;
-                    output.WriteLine($"{file.Name}: {script.Passed} assertions passed");
-                    script.Traps.ForEach(trap => output.WriteLine($"  {trap}"));
-                    break;
-                case AppRejectedException rejected
-                    when rejected.Message.Contains("callback form", StringComparison.Ordinal):
-                    output.WriteLine($"{file.Name}: {rejected.Message}");
-                    break;
-                case var failure:
-                    failures.Add($"{file.Name}: {failure.Message}");
-                    break;
+                failures.Add($"{file.Name}: {failure.Message}");
+                continue;
             }
+
+            var script = await running;
+            output.WriteLine(
+                $"{file.Name}: {script.Passed} passed, {script.Unsupported.Count} instances rejected"
+            );
+            script.Traps.ForEach(trap => output.WriteLine($"  {trap}"));
         }
 
         Assert.True(failures.Count == 0, string.Join('\n', failures));

@@ -58,6 +58,91 @@ public sealed class TaskTests
         Assert.Equal("1234", (await guest.RunAsync()).Text);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_forwarded_stream_passes_from_the_host_to_the_host(bool isReadFirst)
+    {
+        const string Forward = "(call $forward-stream (local.get $bytes) (i32.const 3))";
+        const string Count = "(local.set $n (call $call (i32.const 2) (i32.const 64)))";
+        var guest = new TestGuest
+        {
+            Outer = $"(call $return (call $call-now (local.get $bytes))) {Exit}",
+            Inner = isReadFirst
+                ? $"{NewStream} {Count} {Forward} {WaitFor(HandleOf("(local.get $n)"))}"
+                : $"{NewStream} {Forward} (call $return (call $call-now (i32.const 2))) {Exit}",
+            InnerCallback = ReturnStored,
+        };
+
+        Assert.Equal("3", (await guest.RunAsync()).Text);
+    }
+
+    [Fact]
+    public async Task An_idle_end_learns_that_the_other_was_dropped()
+    {
+        const int WriteEvent = 3;
+        const int Dropped = 1;
+        var guest = new TestGuest
+        {
+            Outer =
+                $"{NewStream} (call $drop-reader-stream (i32.const 2)) {WaitFor("(i32.const 3)")}",
+            OuterCallback = $"""
+                (call $return (i32.add (i32.mul (local.get $event) (i32.const 10)) (local.get $payload)))
+                {Exit}
+                """,
+        };
+
+        Assert.Equal($"{WriteEvent}{Dropped}", (await guest.RunAsync()).Text);
+    }
+
+    [Fact]
+    public async Task A_part_may_exit_without_a_result_that_nobody_awaits()
+    {
+        var guest = new TestGuest
+        {
+            Outer = $"(drop {CallInner}) (call $return (i32.const 5)) {Exit}",
+            Inner = Exit,
+        };
+
+        Assert.Equal("5", (await guest.RunAsync()).Text);
+    }
+
+    [Theory]
+    [InlineData("""(assert_return (invoke "down" (u32.const 20)) (u32.const 20))""")]
+    [InlineData("""(assert_trap (invoke "down" (u32.const 1000000)) "")""")]
+    public async Task A_component_and_its_child_call_each_other_to_a_bounded_depth(string assertion)
+    {
+        var running = Script.RunAsync(
+            $"""
+            (component
+              (core module $parent (table (export "child") 1 funcref)
+                (func (export "down") (param $n i32) (result i32)
+                  (if (i32.eqz (local.get $n)) (then (return (i32.const 0))))
+                  (call_indirect (param i32) (result i32) (local.get $n) (i32.const 0))))
+              (core instance $parent (instantiate $parent))
+              (func $down (export "down") (param "n" u32) (result u32)
+                (canon lift (core func $parent "down")))
+              (component $child
+                (import "down" (func $down (param "n" u32) (result u32)))
+                (canon lower (func $down) (core func $up))
+                (core module $m (import "" "" (func $up (param i32) (result i32)))
+                  (func (export "step") (param $n i32) (result i32)
+                    (i32.add (call $up (i32.sub (local.get $n) (i32.const 1))) (i32.const 1))))
+                (core instance $m (instantiate $m (with "" (instance (export "" (func $up))))))
+                (func (export "step") (param "n" u32) (result u32) (canon lift (core func $m "step"))))
+              (instance $child (instantiate $child (with "down" (func $down))))
+              (canon lower (func $child "step") (core func $step))
+              (core module $link (import "p" "child" (table 1 funcref))
+                (import "" "" (func $step (param i32) (result i32))) (elem (i32.const 0) $step))
+              (core instance (instantiate $link
+                (with "p" (instance $parent)) (with "" (instance (export "" (func $step)))))))
+            {assertion}
+            """
+        );
+
+        Assert.Equal(1, (await running).Passed);
+    }
+
     [Fact]
     public async Task A_future_copies_a_string_between_the_memories_of_the_parts()
     {
@@ -158,6 +243,14 @@ public sealed class TaskTests
     [InlineData(
         "(drop (call $new-future)) (call $drop-writer-future (i32.const 3))",
         "must get its value"
+    )]
+    [InlineData(
+        "(call $read-now (local.get $bytes) (i32.const 65537) (i32.const 0))",
+        "outside the guest's"
+    )]
+    [InlineData(
+        "(call $forward-stream (local.get $bytes) (local.get $bytes))",
+        "stream.forward: 1 is not an open handle"
     )]
     [InlineData($"{CallInner} {CallInner}", "run: handle 1 is not the readable end")]
     public async Task A_misuse_ends_the_call_and_is_named(string body, string error)

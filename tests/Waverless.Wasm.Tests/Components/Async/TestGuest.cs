@@ -136,6 +136,7 @@ internal sealed class TestGuest
             ($"cancel-write-{kind}", $"{kind}.cancel-write ${kind} async", 1, "i32"),
             ($"drop-reader-{kind}", $"{kind}.drop-readable ${kind}", 1, ""),
             ($"drop-writer-{kind}", $"{kind}.drop-writable ${kind}", 1, ""),
+            ($"forward-{kind}", $"{kind}.forward ${kind}", 2, ""),
         ];
 
     private static WitValue Source(uint length)

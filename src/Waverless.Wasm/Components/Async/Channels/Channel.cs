@@ -9,27 +9,70 @@ namespace Waverless.Wasm.Components.Async;
 /// </remarks>
 internal sealed class Channel : IDisposable
 {
-    private CopyBuffer? _waiting;
+    private Link _link;
     private HostTask<int>? _demand;
     private TaskCompletionSource? _dropped;
+    private Action? _tellReader;
+    private Action? _tellWriter;
 
-    internal bool IsDropped { get; private set; }
+    internal Channel() => _link = new() { Writer = this, Reader = this };
+
+    internal bool IsDropped => _link.IsDropped;
 
     /// <summary>Completes when an end has been dropped.</summary>
     internal Task Dropped => IsDropped ? Task.CompletedTask : (_dropped ??= new()).Task;
 
     /// <summary>Number of values for which a read is waiting. Null if no read can take a write.</summary>
-    internal int? Demand =>
-        _waiting is { IsSource: false } read && (read.Remaining > 0 || read.Length == 0)
-            ? read.Remaining
-            : null;
+    internal int? Demand => _link.Open is { IsSource: false } read ? read.Remaining : null;
+
+    /// <summary>Connects the writer of one channel with the reader of another.</summary>
+    internal static void Forward(Channel source, Channel target)
+    {
+        var (from, to) = (source._link, target._link);
+        if (from == to || from.IsDropped || to.IsDropped)
+        {
+            source.Dispose();
+            target.Dispose();
+            return;
+        }
+
+        from.Writer._link = to;
+        to.Writer = from.Writer;
+
+        // As in the specification, the larger buffer is the one that was there first.
+        var (write, read) = (from.Open, to.Open);
+        var (first, second) = read?.Remaining < write?.Remaining ? (write, read) : (read, write);
+        to.Waiting = first;
+        if (second is not null)
+        {
+            target.Copy(second);
+        }
+
+        if (target.Demand is not null)
+        {
+            target.OnDemand();
+        }
+    }
 
     public void Dispose()
     {
-        IsDropped = true;
-        EndWaiting(CopyResult.Dropped);
+        _link.IsDropped = true;
+        EndWaiting();
         OnDemand();
-        _dropped?.TrySetResult();
+        _link.Writer._tellWriter?.Invoke();
+        _link.Reader._tellReader?.Invoke();
+        _link.Writer._dropped?.TrySetResult();
+        _link.Reader._dropped?.TrySetResult();
+    }
+
+    /// <summary>Sets the action that tells a guest's end of a drop. Null if no guest has the end.</summary>
+    internal void Watch(Action? onDropped, bool isWriter)
+    {
+        (isWriter ? ref _tellWriter : ref _tellReader) = onDropped;
+        if (IsDropped)
+        {
+            onDropped?.Invoke();
+        }
     }
 
     /// <summary>Waits for a read or a drop. Returns <see cref="Demand"/>, or 0.</summary>
@@ -58,34 +101,40 @@ internal sealed class Channel : IDisposable
     {
         if (IsDropped)
         {
-            buffer.End(CopyResult.Dropped);
+            buffer.End();
             return;
         }
 
-        if (_waiting is { Part: { } part, IsPlain: false } && part == buffer.Part)
+        if (_link.Waiting is { Part: { } part, IsPlain: false } && part == buffer.Part)
         {
             throw new AbiException("a component can read only numbers that it writes itself");
         }
 
-        if (_waiting is { Remaining: > 0 } other)
+        if (_link.Waiting is { Remaining: > 0 } other)
         {
             Transfer(buffer.IsSource ? buffer : other, buffer.IsSource ? other : buffer);
-            buffer.End(CopyResult.Completed);
+            buffer.End();
         }
-        else if (_waiting is { Length: 0 } && buffer is { IsSource: true, Length: 0 })
+        else if (_link.Waiting is { Length: 0 } && buffer is { IsSource: true, Length: 0 })
         {
-            buffer.End(CopyResult.Completed);
+            buffer.End();
         }
         else
         {
-            EndWaiting(CopyResult.Completed);
-            _waiting = buffer;
+            EndWaiting();
+            _link.Waiting = buffer;
             OnDemand();
         }
     }
 
     /// <summary>Takes back a buffer, so that no further copy uses it.</summary>
-    internal void Withdraw(CopyBuffer buffer) => _waiting = _waiting == buffer ? null : _waiting;
+    internal void Withdraw(CopyBuffer? buffer)
+    {
+        if (_link.Waiting == buffer)
+        {
+            _link.Waiting = null;
+        }
+    }
 
     private async HostTask<bool> WriteAsync(HostBuffer buffer)
     {
@@ -115,22 +164,39 @@ internal sealed class Channel : IDisposable
         target.Put(source.Take(count, isLasting: target.Part is null));
         source.Progress += count;
         target.Progress += count;
-        if (_waiting?.OnCopied() == false)
+        if (_link.Waiting?.OnCopied() == false)
         {
-            EndWaiting(CopyResult.Completed);
+            EndWaiting();
         }
     }
 
-    private void EndWaiting(CopyResult result)
+    private void EndWaiting()
     {
-        var waiting = _waiting;
-        _waiting = null;
-        waiting?.End(result);
+        var waiting = _link.Waiting;
+        _link.Waiting = null;
+        waiting?.End();
     }
 
     private void OnDemand()
     {
-        _demand?.SetResult(Demand ?? 0);
-        _demand = null;
+        _link.Writer._demand?.SetResult(Demand ?? 0);
+        _link.Writer._demand = null;
+    }
+
+    /// <summary>What a writer and a reader share. They hold different channels after a forward.</summary>
+    private sealed class Link
+    {
+        internal required Channel Writer { get; set; }
+
+        internal required Channel Reader { get; init; }
+
+        /// <summary>The buffer that came first. Null if there is none.</summary>
+        internal CopyBuffer? Waiting { get; set; }
+
+        /// <summary>The waiting buffer, unless copies have used it up.</summary>
+        internal CopyBuffer? Open =>
+            Waiting is { Remaining: > 0 } or { Length: 0 } ? Waiting : null;
+
+        internal bool IsDropped { get; set; }
     }
 }

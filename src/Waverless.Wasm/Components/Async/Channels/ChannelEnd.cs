@@ -3,23 +3,41 @@ using Waverless.Wasm.Components.Model;
 namespace Waverless.Wasm.Components.Async;
 
 /// <summary>The readable or writable end of a stream or future, in the hands of a guest.</summary>
-internal sealed class ChannelEnd(Channel channel, WitType type, bool isWritable)
-    : Waitable,
-        IDisposable
+internal sealed class ChannelEnd : Waitable, IDisposable
 {
     private const uint LengthMax = (1 << 28) - 1;
 
+    private readonly Channel _channel;
+    private readonly WitType _type;
+    private readonly bool _isWritable;
     private GuestBuffer? _copying;
-    private CopyResult _result;
+    private bool _isCancelling;
     private bool _isDone;
 
-    private bool IsFuture => type.Kind == WitKind.Future;
+    internal ChannelEnd(Channel channel, WitType type, bool isWritable)
+    {
+        _channel = channel;
+        _type = type;
+        _isWritable = isWritable;
+        channel.Watch(OnDropped, isWritable);
+    }
+
+    /// <summary>How a read or write has ended, numbered as in the canonical ABI.</summary>
+    private enum Result : uint
+    {
+        Completed,
+        Dropped,
+        Cancelled,
+    }
+
+    private bool IsFuture => _type.Kind == WitKind.Future;
 
     private string Name => $"{(IsFuture ? "future" : "stream")} {Handle}";
 
-    internal bool Is(WitType expected, bool isWriter) => type == expected && isWritable == isWriter;
+    internal bool Is(WitType expected, bool isWriter) =>
+        _type == expected && _isWritable == isWriter;
 
-    public void Dispose() => channel.Dispose();
+    public void Dispose() => _channel.Dispose();
 
     /// <summary>Implements the built-ins that read and write.</summary>
     internal Outcome Copy(PartValues values, uint address, uint length, bool isAsync)
@@ -31,13 +49,13 @@ internal sealed class ChannelEnd(Channel channel, WitType type, bool isWritable)
             throw new AbiException($"a buffer has {length} values; expected at most {LengthMax}");
         }
 
-        if (length > 0 && type.Items[0] is { } element)
+        if (_type.Items[0] is { } element)
         {
             values.Check(address, element, length);
         }
 
-        _copying = new GuestBuffer(this, type, values, address, (int)length, isWritable);
-        channel.Copy(_copying);
+        _copying = new GuestBuffer(this, _type, values, address, (int)length, _isWritable);
+        _channel.Copy(_copying);
         values.Part.Run.Loop.RunHost();
         return Await(isAsync);
     }
@@ -46,17 +64,14 @@ internal sealed class ChannelEnd(Channel channel, WitType type, bool isWritable)
     internal Outcome Cancel(bool isAsync)
     {
         // To wake its tasks, wit-bindgen 0.58 uses a stream without values, and cancels it within a set.
-        CheckUse(isAsync || type is { Kind: WitKind.Stream, Items: [null] });
+        CheckUse(isAsync || _type is { Kind: WitKind.Stream, Items: [null] });
         if (_copying is null)
         {
             throw new AbiException($"{Name} has no read or write to cancel");
         }
 
-        if (!HasEvent || (!IsFuture && _result == CopyResult.Completed))
-        {
-            _copying.End(CopyResult.Cancelled);
-        }
-
+        _isCancelling = true;
+        Signal();
         return Await(isAsync);
     }
 
@@ -67,7 +82,7 @@ internal sealed class ChannelEnd(Channel channel, WitType type, bool isWritable)
             throw Busy();
         }
 
-        if (IsFuture && isWritable && !_isDone)
+        if (IsFuture && _isWritable && !_isDone)
         {
             throw new AbiException($"{Name} must get its value before its writable end is dropped");
         }
@@ -76,24 +91,47 @@ internal sealed class ChannelEnd(Channel channel, WitType type, bool isWritable)
         Dispose();
     }
 
-    /// <summary>Gives up a readable end that the guest passes on.</summary>
+    /// <summary>Gives up an end that the guest passes on or forwards.</summary>
     internal Channel Release()
     {
         CheckIdle();
-        return Set is null
-            ? channel
-            : throw new AbiException($"{Name} is passed on while it is in a waitable set");
+        if (Set is not null)
+        {
+            throw new AbiException($"{Name} is passed on while it is in a waitable set");
+        }
+
+        _channel.Watch(null, _isWritable);
+        return _channel;
     }
 
     protected override GuestEvent Deliver()
     {
-        var buffer = _copying!;
+        var count = (uint)(_copying?.Progress ?? 0);
+        var hasValue = IsFuture && count > 0;
+        var result =
+            hasValue ? Result.Completed
+            : _channel.IsDropped ? Result.Dropped
+            : _isCancelling ? Result.Cancelled
+            : Result.Completed;
+        _channel.Withdraw(_copying);
         _copying = null;
-        channel.Withdraw(buffer);
-        _isDone = _result == CopyResult.Dropped || (IsFuture && _result == CopyResult.Completed);
+        _isCancelling = false;
+        _isDone = hasValue || result == Result.Dropped;
         var read = IsFuture ? EventCode.FutureRead : EventCode.StreamRead;
-        var count = IsFuture ? 0 : (uint)buffer.Progress;
-        return new(isWritable ? read + 1 : read, Handle, (uint)_result | (count << 4));
+        return new(
+            _isWritable ? read + 1 : read,
+            Handle,
+            (uint)result | (IsFuture ? 0 : count << 4)
+        );
+    }
+
+    /// <summary>An end also learns of a drop while it neither reads nor writes.</summary>
+    private void OnDropped()
+    {
+        if (!_isDone)
+        {
+            Signal();
+        }
     }
 
     private void CheckIdle()
@@ -159,14 +197,10 @@ internal sealed class ChannelEnd(Channel channel, WitType type, bool isWritable)
 
         internal override bool OnCopied()
         {
-            End(CopyResult.Completed);
+            End();
             return !end.IsFuture;
         }
 
-        internal override void End(CopyResult result)
-        {
-            end._result = result;
-            end.Signal();
-        }
+        internal override void End() => end.Signal();
     }
 }

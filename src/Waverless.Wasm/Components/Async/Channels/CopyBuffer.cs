@@ -2,14 +2,6 @@ using Waverless.Wasm.Components.Model;
 
 namespace Waverless.Wasm.Components.Async;
 
-/// <summary>How a read or write has ended, numbered as in the canonical ABI.</summary>
-internal enum CopyResult
-{
-    Completed,
-    Dropped,
-    Cancelled,
-}
-
 /// <summary>The values of one write, or the room of one read.</summary>
 internal abstract class CopyBuffer(int length, bool isSource)
 {
@@ -41,7 +33,7 @@ internal abstract class CopyBuffer(int length, bool isSource)
     /// <summary>Reports a copy to a waiting buffer. Returns whether the buffer keeps waiting.</summary>
     internal abstract bool OnCopied();
 
-    internal abstract void End(CopyResult result);
+    internal abstract void End();
 }
 
 /// <summary>A buffer of host code.</summary>
@@ -71,5 +63,5 @@ internal sealed class HostBuffer(int length, bool isSource) : CopyBuffer(length,
 
     internal override bool OnCopied() => IsSource && Remaining > 0;
 
-    internal override void End(CopyResult result) => Ended.SetResult(_received);
+    internal override void End() => Ended.SetResult(_received);
 }

@@ -22,6 +22,7 @@ internal static class BuiltIns
                 type!,
                 options
             ),
+            BuiltIn.StreamForward or BuiltIn.FutureForward => ("ii:", BindForward(type!)),
             >= BuiltIn.WaitableSetNew and <= BuiltIn.WaitableJoin => BindSet(function, options),
             _ => BindTask(function, type, options),
         };
@@ -159,6 +160,15 @@ internal static class BuiltIns
             return default;
         }
     }
+
+    private static PartCall BindForward(WitType type) =>
+        (part, slots) =>
+        {
+            var source = part.TakeEnd(type, isWritable: false, (uint)slots[0].I32);
+            var target = part.TakeEnd(type, isWritable: true, (uint)slots[1].I32);
+            Channel.Forward(source, target);
+            return default;
+        };
 
     private static (string, PartCall) BindChannel(BuiltIn kind, WitType type, PartOptions options)
     {

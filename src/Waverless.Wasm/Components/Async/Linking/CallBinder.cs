@@ -145,15 +145,7 @@ internal sealed class CallBinder
         }
 
         var callee = BindExport(lifted);
-        var (from, to) = (function.Options.Scope!, lifted.Options.Scope!);
-        var call =
-            from.Contains(to) || to.Contains(from)
-                ? (_, _) =>
-                    throw new AbiException(
-                        "a part cannot call a part that it contains or is contained in"
-                    )
-                : CallPart(callee, options);
-        return new(name, options.Part, CoreTypeOf(callee.Signature), call);
+        return new(name, options.Part, CoreTypeOf(callee.Signature), CallPart(callee, options));
 
         string CoreTypeOf(WitSignature signature)
         {

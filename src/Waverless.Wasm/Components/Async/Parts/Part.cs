@@ -58,6 +58,14 @@ internal sealed class Part(ComponentRun run, int index, CoreStore store, HandleT
                     + $"{(type.Kind == WitKind.Stream ? "stream" : "future")} of the declared type"
             );
 
+    /// <summary>Removes the handle of an idle end without dropping the end.</summary>
+    internal Channel TakeEnd(WitType type, bool isWritable, uint handle)
+    {
+        var channel = GetEnd(type, isWritable, handle).Release();
+        handles.Remove(Waitable.HandleType, handle);
+        return channel;
+    }
+
     /// <summary>Runs a core function for a task.</summary>
     /// <param name="task">Null for an allocator, which belongs to no task.</param>
     /// <param name="function">The function.</param>

@@ -42,7 +42,8 @@ internal sealed class GuestTask(Part part, PartExport export, ITaskCaller caller
 
     private EventLoop Loop => part.Run.Loop;
 
-    private bool CanEnter => part.Frames == 0 && (part.Exclusive is null || part.Exclusive == this);
+    // A blocked task can continue only when the calls above it on the stack have returned.
+    private bool CanEnter => part.Exclusive is null || (part.Exclusive == this && part.Frames == 0);
 
     private LinkedListNode<IWaitingTask> Node => field ??= new(this);
 
@@ -56,16 +57,6 @@ internal sealed class GuestTask(Part part, PartExport export, ITaskCaller caller
                 InvocationStatus.Failed,
                 $"The component runs more than {TasksMax} calls between its parts. Await some of them first."
             );
-        }
-
-        // A task that is blocked in the part would hold this one back, but may already be able to end.
-        if (
-            !isDeferred
-            && export.Signature.IsAsync
-            && part.Exclusive is { _wait: not null, IsReady: true } holder
-        )
-        {
-            holder.Resume();
         }
 
         var isHeld =
@@ -258,11 +249,12 @@ internal sealed class GuestTask(Part part, PartExport export, ITaskCaller caller
     {
         switch (request)
         {
-            case Request.Exit when _state == State.Resolved:
+            // Only the host is certain to wait for the result.
+            case Request.Exit when _state != State.Resolved && caller is HostCaller:
+                throw new AbiException("a task has exited without calling 'task.return'");
+            case Request.Exit:
                 Loop.TaskCount--;
                 break;
-            case Request.Exit:
-                throw new AbiException("a task has exited without calling 'task.return'");
             case Request.Yield:
                 Park(
                     new(

@@ -147,7 +147,9 @@ internal sealed class Subtask : Waitable, ITaskCaller
             }
 
             _isCancelling = true;
+            IsAwaited = true;
             Cancel!();
+            IsAwaited = false;
         }
 
         return Await(isAsync);

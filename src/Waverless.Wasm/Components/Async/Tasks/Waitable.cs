@@ -33,7 +33,7 @@ internal abstract class Waitable
     internal bool HasEvent { get; private set; }
 
     /// <summary>Whether a task is waiting for the next event in a synchronous built-in.</summary>
-    internal bool IsAwaited { get; private set; }
+    internal bool IsAwaited { get; private protected set; }
 
     private LinkedListNode<Waitable> Node => field ??= new(this);
 
