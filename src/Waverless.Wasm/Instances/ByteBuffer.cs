@@ -15,6 +15,17 @@ internal sealed class ByteBuffer(int bytesMax, Func<Exception> refuse) : IBuffer
 
     private const int PooledBytesMax = 2 << 20;
 
+    // The shared pool would keep 4 MiB for each guest thread. This one keeps a sixteenth of the heap at most.
+    private static readonly ArrayPool<byte> Pool = ArrayPool<byte>.Create(
+        PooledBytesMax,
+        (int)
+            Math.Clamp(
+                GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16 / (2 * PooledBytesMax),
+                1,
+                4 * Environment.ProcessorCount
+            )
+    );
+
     private byte[] _bytes = [];
     private int _heldBytes;
 
@@ -87,7 +98,7 @@ internal sealed class ByteBuffer(int bytesMax, Func<Exception> refuse) : IBuffer
         var held = capacity > BytesKept ? (int)capacity : 0;
         Account?.Hold(held);
         var larger = IsPooled((int)capacity)
-            ? ArrayPool<byte>.Shared.Rent((int)capacity)
+            ? Pool.Rent((int)capacity)
             : GC.AllocateUninitializedArray<byte>((int)capacity);
         Written.CopyTo(larger);
         Replace(larger);
@@ -98,7 +109,7 @@ internal sealed class ByteBuffer(int bytesMax, Func<Exception> refuse) : IBuffer
     {
         if (IsPooled(_bytes.Length))
         {
-            ArrayPool<byte>.Shared.Return(_bytes);
+            Pool.Return(_bytes);
         }
 
         Account?.Hold(-_heldBytes);
