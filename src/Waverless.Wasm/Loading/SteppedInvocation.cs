@@ -150,7 +150,7 @@ internal sealed class SteppedInvocation(
             guest.ThrowIfInterrupted();
             _run.Rearm();
             var entry = _entry ??= Start();
-            if (entry.IsCompleted || _run.Loop.RunUntil(() => entry.IsCompleted))
+            if (entry.IsCompleted || RunUntil(() => entry.IsCompleted))
             {
                 End(entry.GetResult());
             }
@@ -175,6 +175,22 @@ internal sealed class SteppedInvocation(
         {
             Close();
         }
+    }
+
+    private bool RunUntil(Func<bool> hasEnded)
+    {
+        while (!_run.Loop.RunUntil(hasEnded))
+        {
+            // Guests that wait for this one can hold all threads, so it must not need another one.
+            if (_node is not { HoldsOthersBack: true })
+            {
+                return false;
+            }
+
+            _run.Loop.BlockOnce();
+        }
+
+        return true;
     }
 
     private HostTask<InvocationResult?> Start()

@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.EndToEnd.Hosts;
+using Waverless.Hosting;
 using Waverless.Runtime;
 
 namespace Waverless.EndToEnd.Components;
@@ -98,6 +99,27 @@ public sealed class AsyncPlatformTests : IAsyncLifetime
         await UntilWaitingAsync(calls: 0);
         Assert.Equal(HttpStatusCode.GatewayTimeout, late.StatusCode);
         Assert.Equal("none", await _node.TextAsync("guest/run", "get:k_a"));
+    }
+
+    [Fact]
+    public async Task The_holder_of_a_lock_continues_while_its_waiters_occupy_all_threads()
+    {
+        await using var node = await LiveNode.StartAsync(waverless =>
+            waverless.Services.Configure<WaverlessOptions>(options =>
+            {
+                options.GuestThreadsMax = 1;
+                options.SpareGuestThreadsMax = 0;
+            })
+        );
+        await node.DeployAsync("guest", Zip.App(Manifest, TestApps.Wasm("platform_async")));
+
+        var responses = await Task.WhenAll(
+            Enumerable
+                .Range(0, Environment.ProcessorCount + 10)
+                .Select(_ => node.TextAsync("guest/run", "lock:k_a sleep:20 wait get:k_a"))
+        );
+
+        Assert.All(responses, response => Assert.Equal("none", response));
     }
 
     [Fact]

@@ -2,7 +2,7 @@
 //! An input that begins with `e_` is a key whose value has the commands.
 //!
 //! - `call:TARGET:PAYLOAD`, `get:KEY`, `many:KEY:KEY`, `scan:PREFIX` and `sleep:MS` start a subtask.
-//! - `invoke:TARGET:PAYLOAD`, `read:KEY` and `set:KEY:VALUE` are synchronous.
+//! - `invoke:TARGET:PAYLOAD`, `read:KEY`, `lock:KEY` and `set:KEY:VALUE` are synchronous.
 //! - `flood:COUNT:BYTES:TARGET` starts many calls. `recurse` calls `run` with the same input.
 //! - `wait` waits for all subtasks, as the end of the input does. `cancel` cancels the latest one.
 //! - `return` responds at once. `respond` does too, and continues until `exit`.
@@ -36,6 +36,7 @@ import! {
     "waverless:platform/calls@1.0.0" "call"
         call(usize, usize, usize, usize, u32, u32, u32, u32, u32, u32, u32, usize);
     "waverless:platform/store@1.0.0" "get" get(usize, usize, usize);
+    "waverless:platform/store@1.0.0" "acquire" acquire(usize, usize, u32, usize);
     "waverless:platform/store@1.0.0" "set" set(usize, usize, usize, usize, u32, u32, u64, u32, u32, usize);
     "[export]waverless:platform-async/async-handler@1.0.0" "[task-return]handle"
         task_return(u32, usize, usize, usize, usize, u64);
@@ -143,6 +144,7 @@ impl Task {
                 return call(key, length, at(second), second.len(), 0, 0, 0, 0, 0, 0, 0, self.area(command));
             }
             "read" => return get(key, length, self.area(command)),
+            "lock" => return acquire(key, length, 0, self.area(command)),
             "set" => return set(key, length, at(second), second.len(), 0, 0, 0, 0, 0, self.area(command)),
             "cancel" => {
                 let subtask = self.running.pop().unwrap();

@@ -66,6 +66,9 @@ internal interface INodeHost : IInvocationHost
     /// <summary>Whether the calling guest blocks this guest thread until the invocation ends.</summary>
     bool IsAwaitedHere { get; }
 
+    /// <summary>Whether the run holds a lock or its turn on a hot key, for which others can wait.</summary>
+    bool HoldsOthersBack { get; }
+
     /// <summary>Runs the first step of an asynchronous guest on this thread, if it may block it.</summary>
     bool TryRunInline(IThreadWork step);
 

@@ -51,6 +51,9 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
         run.Call.Parent is { BlocksForCall: true } or { App.Traits.RunsSynchronously: true }
         && run.Waiter.CurrentPool is not null;
 
+    public bool HoldsOthersBack =>
+        run.Locks is { IsEmpty: false } || run.Holds is { HasYielded: false, Awaited: null };
+
     public InvocationLog Logs => run.Log;
 
     /// <summary>Null unless code around the run needs the outcome of its commit.</summary>

@@ -152,10 +152,16 @@ internal sealed class EventLoop(GuestContext guest)
     {
         while (!RunUntil(condition))
         {
-            GuestResponse.BeforeWait(guest);
-            HostWait.For(guest, WaitAsync());
-            guest.ThrowIfInterrupted();
+            BlockOnce();
         }
+    }
+
+    /// <summary>Keeps the thread until <see cref="WaitAsync"/> ends.</summary>
+    internal void BlockOnce()
+    {
+        GuestResponse.BeforeWait(guest);
+        HostWait.For(guest, WaitAsync());
+        guest.ThrowIfInterrupted();
     }
 
     /// <summary>Gives the host and one other task a turn.</summary>
