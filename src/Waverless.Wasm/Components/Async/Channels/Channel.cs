@@ -2,6 +2,11 @@ using Waverless.Wasm.Components.Model;
 
 namespace Waverless.Wasm.Components.Async;
 
+internal interface IChannelWatcher
+{
+    void OnDropped();
+}
+
 /// <summary>A stream or future. It has no buffer: a write and a read wait for each other.</summary>
 /// <remarks>
 /// As a <see cref="WitValue"/>, the channel is its readable end. Disposing it drops an end, after which the
@@ -12,8 +17,8 @@ internal sealed class Channel : IDisposable
     private Link _link;
     private HostTask<int>? _demand;
     private TaskCompletionSource? _dropped;
-    private Action? _tellReader;
-    private Action? _tellWriter;
+    private IChannelWatcher? _reader;
+    private IChannelWatcher? _writer;
 
     internal Channel() => _link = new() { Writer = this, Reader = this };
 
@@ -59,19 +64,19 @@ internal sealed class Channel : IDisposable
         _link.IsDropped = true;
         EndWaiting();
         OnDemand();
-        _link.Writer._tellWriter?.Invoke();
-        _link.Reader._tellReader?.Invoke();
+        _link.Writer._writer?.OnDropped();
+        _link.Reader._reader?.OnDropped();
         _link.Writer._dropped?.TrySetResult();
         _link.Reader._dropped?.TrySetResult();
     }
 
-    /// <summary>Sets the action that tells a guest's end of a drop. Null if no guest has the end.</summary>
-    internal void Watch(Action? onDropped, bool isWriter)
+    /// <summary>Sets the guest's end that learns of a drop. Null if no guest has the end.</summary>
+    internal void Watch(IChannelWatcher? end, bool isWriter)
     {
-        (isWriter ? ref _tellWriter : ref _tellReader) = onDropped;
+        (isWriter ? ref _writer : ref _reader) = end;
         if (IsDropped)
         {
-            onDropped?.Invoke();
+            end?.OnDropped();
         }
     }
 

@@ -3,7 +3,7 @@ using Waverless.Wasm.Components.Model;
 namespace Waverless.Wasm.Components.Async;
 
 /// <summary>The readable or writable end of a stream or future, in the hands of a guest.</summary>
-internal sealed class ChannelEnd : Waitable, IDisposable
+internal sealed class ChannelEnd : Waitable, IChannelWatcher, IDisposable
 {
     private const uint LengthMax = (1 << 28) - 1;
 
@@ -19,7 +19,7 @@ internal sealed class ChannelEnd : Waitable, IDisposable
         _channel = channel;
         _type = type;
         _isWritable = isWritable;
-        channel.Watch(OnDropped, isWritable);
+        channel.Watch(this, isWritable);
     }
 
     /// <summary>How a read or write has ended, numbered as in the canonical ABI.</summary>
@@ -38,6 +38,15 @@ internal sealed class ChannelEnd : Waitable, IDisposable
         _type == expected && _isWritable == isWriter;
 
     public void Dispose() => _channel.Dispose();
+
+    /// <summary>An end also learns of a drop while it neither reads nor writes.</summary>
+    public void OnDropped()
+    {
+        if (!_isDone)
+        {
+            Signal();
+        }
+    }
 
     /// <summary>Implements the built-ins that read and write.</summary>
     internal Outcome Copy(PartValues values, uint address, uint length, bool isAsync)
@@ -123,15 +132,6 @@ internal sealed class ChannelEnd : Waitable, IDisposable
             Handle,
             (uint)result | (IsFuture ? 0 : count << 4)
         );
-    }
-
-    /// <summary>An end also learns of a drop while it neither reads nor writes.</summary>
-    private void OnDropped()
-    {
-        if (!_isDone)
-        {
-            Signal();
-        }
     }
 
     private void CheckIdle()
