@@ -112,7 +112,8 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
             var keyspace = new RocksKeyspace(
                 database,
                 options.Folder,
-                new DiskGuard(reserve, () => DiskSpace.FreeBytes(options.Folder), ballast)
+                new DiskGuard(reserve, () => DiskSpace.FreeBytes(options.Folder), ballast),
+                new RecentRecords(StoreMemory.RecentBytesMax)
             );
             _reclaimer = keyspace.Reclaimer;
             _backup = new EngineBackup(database, options.Folder, time);

@@ -15,6 +15,9 @@ internal static class StoreMemory
 
     /// <summary>Limit for the keys that all partitions together keep on the .NET heap.</summary>
     public static long KeyBytesMax => Bytes / 8;
+
+    /// <summary>Limit for the values that the store keeps on the .NET heap.</summary>
+    public static long RecentBytesMax => Bytes / 8;
 }
 
 /// <summary>Memory that the partitions of an engine share. Thread-safe.</summary>

@@ -8,10 +8,14 @@ namespace Waverless.Storage.Keyspaces;
 /// Keyspace of the RocksDB engine. Converts native errors to results or exceptions of the storage
 /// API.
 /// </summary>
-internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskGuard? guard = null)
-    : IKeyspace
+internal sealed class RocksKeyspace(
+    RocksDatabase database,
+    string folder,
+    DiskGuard? guard = null,
+    RecentRecords? recent = null
+) : IKeyspace
 {
-    private readonly RocksView _currentView = new(database, snapshot: null);
+    private readonly RocksView _currentView = new(database, snapshot: null, recent);
 
     // Whether RocksDB itself has rejected the last write.
     private volatile bool _hasFailed;
@@ -40,7 +44,8 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
     {
         try
         {
-            return new RocksView(database, database.OpenSnapshot());
+            var openedAt = recent?.Clock ?? 0;
+            return new RocksView(database, database.OpenSnapshot(), recent, openedAt);
         }
         catch (ObjectDisposedException e)
         {
@@ -82,6 +87,24 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
         return room.IsWritten ? WriteAdmitted(batch, sync, room) : room;
     }
 
+    /// <inheritdoc />
+    public WriteOutcome Sync()
+    {
+        try
+        {
+            database.SyncLog();
+            return WriteOutcome.Written;
+        }
+        catch (Exception e) when (e is RocksDbException or ObjectDisposedException)
+        {
+            return new WriteOutcome(
+                CommitStatus.Unknown,
+                CommitRejection.StorageFailed,
+                $"storage: syncing failed: {e.Message}"
+            );
+        }
+    }
+
     private WriteOutcome UseReserve(string reason, bool isAllowed)
     {
         Reclaimer.Start();
@@ -99,6 +122,7 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
         RocksDbException? failure;
         var (tails, isWritten) = (Tails, false);
         tails?.BeginWrite(batch);
+        recent?.BeginWrite(batch);
         try
         {
             failure = database.Write(batch.Encoded, sync);
@@ -114,6 +138,7 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
         }
         finally
         {
+            recent?.EndWrite(batch, isWritten);
             tails?.EndWrite(batch, isWritten);
         }
 
@@ -141,11 +166,13 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
     }
 
     /// <inheritdoc />
-    public TableLoad BeginLoad() => new(database, TableLoad.FolderIn(folder), guard);
+    public TableLoad BeginLoad() =>
+        new(database, TableLoad.FolderIn(folder), guard) { Recent = recent };
 
     /// <inheritdoc />
     public void Drop(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool wasVisible)
     {
+        recent?.BeginWideWrite();
         try
         {
             if (!wasVisible || GetIntProperty("rocksdb.num-snapshots") == 0)
@@ -156,6 +183,10 @@ internal sealed class RocksKeyspace(RocksDatabase database, string folder, DiskG
         catch (Exception e) when (e is RocksDbException or ObjectDisposedException)
         {
             // Ignore the error. Later compactions free the space of the files that were not deleted.
+        }
+        finally
+        {
+            recent?.EndWideWrite();
         }
     }
 

@@ -38,6 +38,9 @@ internal sealed class TableLoad(
     private volatile RocksDbException? _failure;
     private RocksTableFile? _file;
 
+    /// <summary>The table that must learn of the load. Null if the database has none.</summary>
+    public RecentRecords? Recent { get; init; }
+
     /// <summary>Adds a record. Its key must be higher than all previous ones.</summary>
     /// <exception cref="StorageException">
     /// The disk is full or has failed, or the keys are not in order.
@@ -80,7 +83,7 @@ internal sealed class TableLoad(
             ThrowIfFailed();
             if (_paths.Count > 0)
             {
-                database.Tables.Ingest(_paths);
+                Ingest();
             }
         }
         catch (RocksDbException e)
@@ -146,6 +149,19 @@ internal sealed class TableLoad(
                 : $"storage: writing failed: {e.Message}",
             e
         );
+
+    private void Ingest()
+    {
+        Recent?.BeginWideWrite();
+        try
+        {
+            database.Tables.Ingest(_paths);
+        }
+        finally
+        {
+            Recent?.EndWideWrite();
+        }
+    }
 
     private RocksTableFile Create()
     {
