@@ -152,9 +152,9 @@ internal sealed class FunctionQueue : ILimitWaiter
         change.State?.Return(first, rest);
     }
 
-    public bool Untrack(FunctionLane lane, ReadOnlySpan<PendingEvent> events)
+    public bool Untrack(FunctionLane lane, ReadOnlySpan<PendingEvent> events, bool isByDrain)
     {
-        using var change = Change(lane);
+        using var change = Change(lane, isByDrain);
         return change.State?.Untrack(events) == true;
     }
 
@@ -612,7 +612,7 @@ internal sealed class FunctionQueue : ILimitWaiter
                     queue.SetRoomForKeys(lane.State.Index.Room.HasRoomForManyKeys);
                 }
 
-                drain = !isByDrain && queue.NeedsDrain();
+                drain = !isByDrain && !EndingDrain.TryDefer(queue) && queue.NeedsDrain();
                 read = State?.TryBeginReads() == true;
             }
             finally

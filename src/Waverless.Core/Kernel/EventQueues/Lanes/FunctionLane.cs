@@ -174,9 +174,13 @@ internal sealed class FunctionLane : IDisposable
         Queue.Return(this, first, rest);
 
     /// <summary>Removes events whose records were deleted from the lane and the backlog.</summary>
-    public void Ended(ReadOnlySpan<PendingEvent> events, bool failed = false)
+    public void Ended(
+        ReadOnlySpan<PendingEvent> events,
+        bool failed = false,
+        bool isByDrain = false
+    )
     {
-        var isCursorDue = Queue.Untrack(this, events);
+        var isCursorDue = Queue.Untrack(this, events, isByDrain);
         for (var index = 0; index < events.Length; index++)
         {
             _delays.Untrack(events[index]);
@@ -207,7 +211,7 @@ internal sealed class FunctionLane : IDisposable
     {
         if (isCommitted)
         {
-            Ended([pending]);
+            Ended([pending], isByDrain: pending.Stage == EventStage.Running);
         }
         else
         {

@@ -1,4 +1,5 @@
 using Waverless.Diagnostics;
+using Waverless.Events;
 using Waverless.Kv;
 using Waverless.Transactions;
 
@@ -58,6 +59,32 @@ internal readonly struct FinalCommit(InvocationRun run, ICommitCoordinator? coor
         {
             await pause;
             return outcome;
+        }
+    }
+
+    /// <summary>Like <see cref="FinishAsync"/>, for a run without a coordinator or key holds.</summary>
+    public ValueTask<FunctionOutcome> FinishAloneAsync(InvocationResult result)
+    {
+        if (run.Attempt.Lane is not { } lane || run.Call.HasMiddleware)
+        {
+            return FinishAsync(result);
+        }
+
+        var isOver = false;
+        EndingDrain.Begin(lane.Queue);
+        try
+        {
+            var finishing = FinishAsync(result);
+            isOver =
+                finishing is { IsCompletedSuccessfully: true, Result.CompletionCommitted: true };
+            return finishing;
+        }
+        finally
+        {
+            if (EndingDrain.End() && !isOver)
+            {
+                lane.Queue.Reconsider(lane);
+            }
         }
     }
 

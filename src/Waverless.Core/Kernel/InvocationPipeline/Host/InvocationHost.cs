@@ -422,7 +422,7 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
         }
 
         return coordinator is null
-            ? new FinalCommit(run).FinishAsync(result)
+            ? new FinalCommit(run).FinishAloneAsync(result)
             : coordinator.FinishAsync(result);
     }
 
