@@ -11,6 +11,15 @@ internal sealed class FaultyKeyspace(IKeyspace inner) : IKeyspace
     /// <summary>Called at the start of each write.</summary>
     public Action? BeforeWrite { get; set; }
 
+    /// <summary>Replaces each sync that is not part of a write.</summary>
+    public Func<WriteOutcome>? OnSync { get; set; }
+
+    /// <summary>Called after each successful write that includes a sync.</summary>
+    public Action? AfterSyncedWrite { get; set; }
+
+    /// <summary>Held during a write and its <see cref="AfterSyncedWrite"/>.</summary>
+    public Lock Writing { get; } = new();
+
     public bool FailReads { get; set; }
 
     public int Get(ReadOnlySpan<byte> key, Span<byte> buffer)
@@ -46,8 +55,17 @@ internal sealed class FaultyKeyspace(IKeyspace inner) : IKeyspace
             return outcome;
         }
 
-        return inner.Write(batch, sync);
+        using var writing = Writing.EnterScope();
+        var written = inner.Write(batch, sync);
+        if (sync && written.IsWritten)
+        {
+            AfterSyncedWrite?.Invoke();
+        }
+
+        return written;
     }
+
+    public WriteOutcome Sync() => OnSync?.Invoke() ?? inner.Sync();
 
     public long ApproximateBytes(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) =>
         inner.ApproximateBytes(from, to);

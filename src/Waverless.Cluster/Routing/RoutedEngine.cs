@@ -48,6 +48,8 @@ internal sealed class RoutedEngine(
 
     public bool AnnouncesEarly => inner is IEarlyEvents { AnnouncesEarly: true };
 
+    public bool SharesSyncs => inner is IEarlyEvents { SharesSyncs: true };
+
     public ValueTask ConfirmAsync(PartitionId partition, ulong revision, CancellationToken ct) =>
         inner is IEarlyEvents early ? early.ConfirmAsync(partition, revision, ct) : default;
 

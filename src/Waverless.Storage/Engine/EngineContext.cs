@@ -12,7 +12,8 @@ namespace Waverless.Storage.Engine;
 /// <summary>Settings and state that all partitions of an engine share.</summary>
 internal sealed class EngineContext
 {
-    private static readonly WriteOutcome Stopped = new(
+    /// <summary>Outcome of each write after a disk failure.</summary>
+    public static readonly WriteOutcome Stopped = new(
         Kv.CommitStatus.Rejected,
         Kv.CommitRejection.StorageFailed,
         "storage: the store stopped after a disk failure; restart the node"
@@ -22,7 +23,14 @@ internal sealed class EngineContext
     private volatile bool _triggersPaused;
     private int _writes;
 
-    public EngineContext() => SharedSync = new SharedSync(this);
+    public EngineContext()
+    {
+        SharedSync = new SharedSync(this);
+        LogSync = new LogSync(this);
+    }
+
+    /// <summary>Syncs the commits of <see cref="WriteUnsynced"/>.</summary>
+    public LogSync LogSync { get; }
 
     /// <summary>Writes the groups of commits of all partitions.</summary>
     public SharedSync SharedSync { get; }
@@ -129,6 +137,15 @@ internal sealed class EngineContext
         return outcome;
     }
 
+    /// <summary>Writes a group of commits that are durable only after the next sync.</summary>
+    public WriteOutcome WriteUnsynced(RecordBatch batch)
+    {
+        var began = Metrics?.Begin() ?? 0;
+        var outcome = WriteTracked(batch, sync: false);
+        Metrics?.RecordWrite(began, batch.Bytes, outcome.IsWritten);
+        return outcome;
+    }
+
     /// <summary>
     /// Returns whether the local copy has room for commits that the shared log is about to receive.
     /// </summary>
@@ -197,24 +214,8 @@ internal sealed class EngineContext
         }
     }
 
-    private WriteOutcome WriteCounted(RecordBatch batch)
-    {
-        Interlocked.Increment(ref _writes);
-        try
-        {
-            return WriteTracked(batch, Sync);
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _writes);
-        }
-    }
-
-    private WriteOutcome WriteTracked(RecordBatch batch, bool sync) =>
-        _health == StorageHealth.Stopped ? Stopped : Track(Keyspace.Write(batch, sync));
-
     /// <summary>Updates the store's health from an outcome, and returns the outcome.</summary>
-    private WriteOutcome Track(in WriteOutcome outcome)
+    public WriteOutcome Track(in WriteOutcome outcome)
     {
         if (outcome.IsFatal)
         {
@@ -237,6 +238,22 @@ internal sealed class EngineContext
 
         return outcome;
     }
+
+    private WriteOutcome WriteCounted(RecordBatch batch)
+    {
+        Interlocked.Increment(ref _writes);
+        try
+        {
+            return WriteTracked(batch, Sync);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _writes);
+        }
+    }
+
+    private WriteOutcome WriteTracked(RecordBatch batch, bool sync) =>
+        _health == StorageHealth.Stopped ? Stopped : Track(Keyspace.Write(batch, sync));
 
     private bool TryChange(StorageHealth from, StorageHealth to) =>
         _health == from && Interlocked.CompareExchange(ref _health, to, from) == from;

@@ -147,7 +147,7 @@ internal sealed class EngineReader(
         {
             context.ThrowIfStale();
             ThrowIfDeleted(partition, how);
-            snapshot.Unconfirmed = how.IncludesUnconfirmed
+            snapshot.Unconfirmed = partition.IsEarly(how)
                 ? partition.Queue?.GetUnconfirmed()
                 : null;
             if (fence is { IsMoving: true } || partition.Fence != fence)
@@ -243,6 +243,9 @@ internal sealed class EngineReader(
     /// <summary>See <see cref="IEarlyEvents.AnnouncesEarly"/>.</summary>
     public bool AnnouncesEarly => logged is not null;
 
+    /// <summary>See <see cref="IEarlyEvents.SharesSyncs"/>.</summary>
+    public bool SharesSyncs => context.Sync;
+
     /// <summary>See <see cref="IEarlyEvents.ConfirmAsync"/>.</summary>
     public ValueTask ConfirmAsync(PartitionId p, ulong revision, CancellationToken ct)
     {
@@ -285,7 +288,7 @@ internal sealed class EngineReader(
     {
         var time = ReadTime.Of(context, partition);
         var read =
-            partition.Queue is { } queue && !how.IncludesUnconfirmed
+            partition.Queue is { } queue && !partition.IsEarly(how)
                 ? ValueReader.GetConfirmed(
                     context.Keyspace,
                     queue,

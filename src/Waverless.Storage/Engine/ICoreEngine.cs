@@ -59,6 +59,8 @@ internal interface ICoreEngine
 
     bool IEarlyEvents.AnnouncesEarly => Core.Reader.AnnouncesEarly;
 
+    bool IEarlyEvents.SharesSyncs => Core.Reader.SharesSyncs;
+
     ValueTask IEarlyEvents.ConfirmAsync(
         PartitionId partition,
         ulong revision,

@@ -13,15 +13,17 @@ internal sealed partial class Partition
     /// </summary>
     public bool HasReached(ReadOptions how) =>
         Progress.Last >= how.AtLeast
-        || (how.IncludesUnconfirmed && Queue is { } queue && queue.Applied >= how.AtLeast);
+        || (IsEarly(how) && Queue is { } queue && queue.Applied >= how.AtLeast);
+
+    /// <summary>Returns whether a read may see commits that are not durable yet.</summary>
+    public bool IsEarly(in ReadOptions how) =>
+        Log is null ? how.IncludesUnsynced : how.IncludesUnconfirmed;
 
     /// <summary>
     /// Returns the revision up to which a read with the given options sees all commits.
     /// </summary>
     public ulong LastFor(ReadOptions how) =>
-        how.IncludesUnconfirmed && Queue is { } queue
-            ? Math.Max(Progress.Last, queue.Applied)
-            : Progress.Last;
+        IsEarly(how) && Queue is { } queue ? Math.Max(Progress.Last, queue.Applied) : Progress.Last;
 
     /// <summary>
     /// Opens a snapshot that contains only the commits that the shared log has confirmed. Returns
@@ -29,23 +31,24 @@ internal sealed partial class Partition
     /// </summary>
     /// <exception cref="StorageException">The local copy of the partition is no longer valid.</exception>
     public IKeyspaceView? OpenConfirmed(ReadOptions how) =>
-        how.IncludesUnconfirmed ? null : Queue?.OpenConfirmed();
+        IsEarly(how) ? null : Queue?.OpenConfirmed();
 
     /// <summary>
     /// Opens a snapshot that contains only the events that the shared log has confirmed. Returns null
-    /// if the read can use the newest state instead. Always returns null for <c>Ready</c> events,
-    /// because readers are allowed to see them before the confirmation.
+    /// if the read can use the newest state instead. With a shared log, readers may see
+    /// <c>Ready</c> events before the confirmation.
     /// </summary>
     /// <exception cref="StorageException">The local copy of the partition is no longer valid.</exception>
     public IKeyspaceView? OpenConfirmed(EventState state) =>
-        state == EventState.Ready ? null : Queue?.OpenConfirmed();
+        state == EventState.Ready && Log is not null ? null : Queue?.OpenConfirmed();
 
     /// <summary>
-    /// Applies a group of commits to a partition that has a shared log. The callers receive their
+    /// Applies a group of commits through the queue. The callers receive their
     /// results when the log has confirmed the commits, which can happen after this method completes.
     /// </summary>
-    public async Task CommitGroupAsync(List<PendingCommit> group, PartitionLog log, LogQueue queue)
+    public async Task CommitGroupAsync(List<PendingCommit> group, LogQueue queue)
     {
+        var log = queue.Log;
         for (var first = 0; first < group.Count; )
         {
             await queue.WaitAsync(untilEmpty: false).ConfigureAwait(log.KeepsScheduler);
@@ -72,7 +75,7 @@ internal sealed partial class Partition
                     .ConfigureAwait(log.KeepsScheduler);
                 OnWritten(outcome);
                 Complete(group, first, end, outcome);
-                log.CheckpointIfDue(Progress.Last, queue.OpenConfirmed);
+                Log?.CheckpointIfDue(Progress.Last, queue.OpenConfirmed);
             }
             else if (end > first)
             {
@@ -86,6 +89,11 @@ internal sealed partial class Partition
     private void Add(LoggedGroup group, LogQueue queue)
     {
         group.Commits.ForEach(static pending => pending.IsLogged = true);
+        if (queue.Log is DiskLog disk && group.Commits.Exists(static one => !one.Commit.SharesSync))
+        {
+            disk.Hurry(group.Revision);
+        }
+
         if (_batch.Count == 0)
         {
             queue.Add(group);

@@ -43,6 +43,10 @@ internal sealed partial class Partition
             Log = new PartitionLog(context, context.SharedLog!, head, Keys);
             Queue = new LogQueue(context, Log, AnnounceEarly, CompleteLogged);
         }
+        else if (context.Sync)
+        {
+            Queue = new LogQueue(context, new DiskLog(context), AnnounceEarly, CompleteLogged);
+        }
 
         _headers = head is null ? new ValueHeaderCache(context.KeyBytes) : null;
         Identity = new PartitionIdentity(id, unchecked(context.Incarnation + offset));
@@ -102,7 +106,7 @@ internal sealed partial class Partition
     public PartitionLog? Log { get; }
 
     /// <summary>
-    /// Commits that the shared log has not confirmed yet. Null without a shared log.
+    /// Commits that are applied but not durable yet. Null if commits are never synced.
     /// </summary>
     public LogQueue? Queue { get; }
 
@@ -121,7 +125,7 @@ internal sealed partial class Partition
 
         Failpoints.Hit(Failpoint.CommitDecided);
         Trim();
-        var outcome = CommitRows(commit) ?? _context.Write(_batch);
+        var outcome = CommitRows(commit.Transaction) ?? _context.Write(_batch);
         OnWritten(outcome);
         if (!outcome.IsWritten)
         {
@@ -148,7 +152,7 @@ internal sealed partial class Partition
             _write.Commits = (first, Apply(group, first));
             _write.Outcome = WriteOutcome.Written;
             Trim();
-            if (_batch.Count > 0 && CommitRows(group[first].Commit) is { } failed)
+            if (_batch.Count > 0 && CommitRows(group[first].Commit.Transaction) is { } failed)
             {
                 _write.Outcome = failed;
             }
@@ -200,10 +204,10 @@ internal sealed partial class Partition
     public void DiscardState() => _state = null;
 
     /// <summary>Commits the SQL of a decided commit in a test host. Returns null on success.</summary>
-    private static WriteOutcome? CommitRows(Commit commit)
+    public static WriteOutcome? CommitRows(IExternalTransaction? transaction)
     {
-        commit.Transaction?.CommitWithoutLog();
-        return commit.Transaction?.Failure is { } failure
+        transaction?.CommitWithoutLog();
+        return transaction?.Failure is { } failure
             ? new(CommitStatus.Rejected, CommitRejection.TransactionFailed, failure.Reason)
             : null;
     }

@@ -10,6 +10,7 @@ namespace Waverless.Storage.Engine;
 /// If the partition is idle, a commit runs on the caller's thread. Otherwise, the commit is queued
 /// and written as part of a group. Commits to a shared log are always queued. Commits that need an
 /// fsync are queued unless the caller may block: a WebAssembly guest, or a workflow while the disk is idle.
+/// From a commit that shares its sync until the partition is idle, commits pass its <see cref="LogQueue"/>.
 /// Without fsync, the commits of asynchronous functions are queued while another partition is writing.
 /// </remarks>
 internal sealed class PartitionSequencer(Partition partition, EngineContext context)
@@ -49,6 +50,7 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
         }
 
         PendingCommit? pending = null;
+        bool isLogged;
         lock (_gate)
         {
             if (_closed)
@@ -61,9 +63,10 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
                 return new(Fenced(partition.Id));
             }
 
+            isLogged = !_busy && IsLogged(commit);
             if (
                 _busy
-                || context.SharedLog is not null
+                || isLogged
                 || (
                     commit is { IsAwaited: true, GuestThreads: null }
                     && context.SharedSync.IsContended
@@ -96,10 +99,10 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
             return new(CommitInline(commit));
         }
 
-        if (partition is { Log: { } log, Queue: { } queue })
+        if (isLogged)
         {
-            // Applies the commit on the caller's thread, and sends it to the database.
-            _ = RunLoggedAsync(log, queue);
+            // Applies the commit on the caller's thread, and sends it to the log.
+            _ = RunLoggedAsync();
         }
         else
         {
@@ -139,7 +142,7 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
             _busy = true;
         }
 
-        _ = RunLoggedAsync(partition.Log!, partition.Queue!);
+        _ = RunLoggedAsync();
     }
 
     /// <summary>Rejects new commits and waits for the accepted ones.</summary>
@@ -183,12 +186,32 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
     /// <inheritdoc />
     public void Execute()
     {
-        while (partition.HasQueuedWrite || TakeGroup())
+        while (partition.HasQueuedWrite || !IsNextLogged())
         {
-            if (!RunGroup())
+            if (!(partition.HasQueuedWrite || TakeGroup()) || !RunGroup())
             {
                 return;
             }
+        }
+
+        _ = RunLoggedAsync();
+    }
+
+    /// <summary>Returns whether a commit must pass the queue. No other commit may be running.</summary>
+    private bool IsLogged(Commit commit) =>
+        context.SharedLog is not null
+        || (partition.Queue is { } queue && (commit.SharesSync || !queue.IsIdle));
+
+    private bool IsNextLogged()
+    {
+        if (!context.Sync)
+        {
+            return false;
+        }
+
+        lock (_gate)
+        {
+            return _queue.TryPeek(out var next) && IsLogged(next.Commit);
         }
     }
 
@@ -254,15 +277,15 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
         return _idle.Task;
     }
 
-    /// <summary>Waits until the shared log has confirmed the applied commits.</summary>
+    /// <summary>Waits until the log has confirmed the applied commits.</summary>
     private Task ConfirmAsync(Task applied)
     {
-        return partition is { Log: { } log, Queue: { } queue } ? WaitAsync() : applied;
+        return partition.Queue is { } queue ? WaitAsync() : applied;
 
         async Task WaitAsync()
         {
-            await applied.ConfigureAwait(log.KeepsScheduler);
-            await queue.WaitAsync(untilEmpty: true).ConfigureAwait(log.KeepsScheduler);
+            await applied.ConfigureAwait(queue.Log.KeepsScheduler);
+            await queue.WaitAsync(untilEmpty: true).ConfigureAwait(queue.Log.KeepsScheduler);
         }
     }
 
@@ -313,8 +336,10 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
         }
     }
 
-    private async Task RunLoggedAsync(PartitionLog log, LogQueue queue)
+    private async Task RunLoggedAsync()
     {
+        var queue = partition.Queue!;
+        var log = queue.Log;
         WatchedRun.Detach();
         for (var groups = 0; TakeGroup(); groups++)
         {
@@ -327,9 +352,7 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
 
             try
             {
-                await partition
-                    .CommitGroupAsync(_group, log, queue)
-                    .ConfigureAwait(log.KeepsScheduler);
+                await partition.CommitGroupAsync(_group, queue).ConfigureAwait(log.KeepsScheduler);
                 if (log.IsLost)
                 {
                     CompleteRemaining(log.LostResult());

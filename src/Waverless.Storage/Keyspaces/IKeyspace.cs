@@ -14,6 +14,9 @@ internal interface IKeyspace : IKeyspaceView
     /// <param name="sync">Whether to sync the records to disk before returning.</param>
     WriteOutcome Write(RecordBatch batch, bool sync);
 
+    /// <summary>Makes all completed writes durable, and lets others proceed. A failure is fatal.</summary>
+    WriteOutcome Sync() => WriteOutcome.Written;
+
     /// <summary>Whether the disk has been so full that a write may soon be rejected.</summary>
     bool WasNearlyFull => false;
 

@@ -7,7 +7,7 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Logs;
 
 /// <summary>
-/// Queues a partition's commits until the shared log confirms them. Queued commits are already
+/// Queues a partition's commits until its log confirms them. Queued commits are already
 /// applied locally, but normal reads do not see them. The queue sends one log entry at a time and
 /// collects new commits for the next entry.
 /// </summary>
@@ -25,7 +25,7 @@ namespace Waverless.Storage.Logs;
 /// </param>
 internal sealed class LogQueue(
     EngineContext context,
-    PartitionLog log,
+    ICommitLog log,
     Action<LoggedGroup> announce,
     Action<LoggedGroup, WriteOutcome> settle
 )
@@ -44,6 +44,20 @@ internal sealed class LogQueue(
     private ulong _applied;
     private ulong _visible;
     private TaskCompletionSource? _changed;
+
+    public ICommitLog Log => log;
+
+    /// <summary>Whether all commits have received their results.</summary>
+    public bool IsIdle
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return !_isSending;
+            }
+        }
+    }
 
     /// <summary>
     /// Revision of the newest commit that this queue has applied to the local copy of the partition.
@@ -112,7 +126,7 @@ internal sealed class LogQueue(
         // Send the commits to the shared log first, so that the database writes them while this node
         // writes its local copy.
         var sending = isFirst ? SendAsync([group]) : default;
-        var written = context.WriteCopy(batch);
+        var written = log.Apply(batch);
         if (!written.IsWritten)
         {
             if (!isFirst && written.Status == CommitStatus.Rejected && TicketsOf([group]) is null)
@@ -223,8 +237,8 @@ internal sealed class LogQueue(
     }
 
     /// <summary>
-    /// Prepares to write a commit group to the local copy of the partition. Returns true if the queue
-    /// was idle, in which case the caller must send the group immediately.
+    /// Prepares to write a commit group to the local copy of the partition. Returns true if the caller
+    /// must send the group immediately, because the log is shared and the queue was idle.
     /// </summary>
     private bool Begin(LoggedGroup group)
     {
@@ -237,8 +251,8 @@ internal sealed class LogQueue(
             // detect that they may have read unconfirmed records.
             Volatile.Write(ref _written, _written + 1);
             Volatile.Write(ref _visible, group.Revision);
-            var isFirst = !_isSending;
-            _isSending = true;
+            var isFirst = log.IsShared && !_isSending;
+            _isSending |= isFirst;
             return isFirst;
         }
     }
@@ -263,7 +277,7 @@ internal sealed class LogQueue(
     /// </summary>
     private void AnnounceIfPossible(LoggedGroup group)
     {
-        var mayAnnounce = group.CanAnnounceEarly;
+        var mayAnnounce = log.IsShared && group.CanAnnounceEarly;
         lock (_gate)
         {
             if (!mayAnnounce || _unannounced > 0 || log.IsLost)
@@ -307,7 +321,7 @@ internal sealed class LogQueue(
 
                 if (log.IsLost)
                 {
-                    CompleteGroups(next, log.Unavailable());
+                    CompleteGroups(next, log.UnsentOutcome);
                     (sending, next) = (new ValueTask<LogOutcome>(LogOutcome.Written), []);
                 }
                 else
@@ -411,7 +425,7 @@ internal sealed class LogQueue(
             if (group.Before is { } before)
             {
                 before.Dispose();
-                log.MarkChanged(group.Records);
+                (log as PartitionLog)?.MarkChanged(group.Records);
                 if (!group.IsAnnounced)
                 {
                     lock (_gate)
@@ -424,7 +438,7 @@ internal sealed class LogQueue(
 
         if (hasRecords && outcome.IsWritten)
         {
-            log.CheckpointIfDue(groups[^1].Revision, OpenConfirmed);
+            (log as PartitionLog)?.CheckpointIfDue(groups[^1].Revision, OpenConfirmed);
         }
     }
 }

@@ -12,7 +12,7 @@ namespace Waverless.Storage.Logs;
 /// Writes the commits of one partition to the shared log, and starts checkpoints. The partition's
 /// sequencer serializes the calls.
 /// </summary>
-internal sealed class PartitionLog
+internal sealed class PartitionLog : ICommitLog
 {
     private readonly EngineContext _context;
     private readonly LogSource _source;
@@ -58,20 +58,16 @@ internal sealed class PartitionLog
     /// </summary>
     public WriteOutcome ReadOutcome => _source.MayRead() ? WriteOutcome.Written : Unavailable();
 
-    /// <summary>
-    /// Returns the result for commits to a partition whose copy can no longer be used.
-    /// </summary>
-    public CommitResult LostResult() =>
-        CommitResult.Rejected(CommitRejection.Unavailable, Unavailable().Reason!);
+    /// <inheritdoc />
+    public bool IsShared => true;
 
-    /// <summary>Appends the records of one or more commits to the log.</summary>
-    /// <param name="before">Revision before these commits.</param>
-    /// <param name="revision">Revision of the last commit.</param>
-    /// <param name="records">The encoded records.</param>
-    /// <param name="within">
-    /// Transaction of the function that commits. Null if there is none.
-    /// </param>
-    /// <param name="tickets">The staged commits among these commits. Null if there are none.</param>
+    /// <inheritdoc />
+    public WriteOutcome UnsentOutcome => Unavailable();
+
+    /// <inheritdoc />
+    public WriteOutcome Apply(RecordBatch batch) => _context.WriteCopy(batch);
+
+    /// <inheritdoc />
     public async ValueTask<LogOutcome> AppendAsync(
         ulong before,
         ulong revision,
@@ -279,15 +275,6 @@ internal sealed class PartitionLog
     {
         _source.Health.Crash("commits", failure);
         MarkLost(LogOutcome.Unknown);
-    }
-
-    /// <summary>Calls <see cref="Crash"/> if a task that no code awaits fails.</summary>
-    public void Observe(Task task)
-    {
-        if (!task.IsCompletedSuccessfully)
-        {
-            task.OnFailure(Crash);
-        }
     }
 
     /// <summary>

@@ -333,10 +333,16 @@ internal sealed unsafe class RocksDatabase : SafeHandle
 
     /// <summary>Syncs the write-ahead log to disk.</summary>
     public void SyncLog() =>
-        Run(static database =>
+        Run(database =>
         {
             nint error = 0;
+            var last = RocksDbNative.rocksdb_get_latest_sequence_number(database);
             RocksDbNative.rocksdb_flush_wal(database, 1, &error);
+            if (error == 0)
+            {
+                Mark?.Advance(last, isSynced: true);
+            }
+
             return error;
         });
 

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.EndToEnd.Hosts;
 using Waverless.Hosting;
 using Waverless.Runtime;
+using Waverless.Storage;
 
 namespace Waverless.EndToEnd.Components;
 
@@ -120,6 +121,25 @@ public sealed class AsyncPlatformTests : IAsyncLifetime
         );
 
         Assert.All(responses, response => Assert.Equal("none", response));
+    }
+
+    [Fact]
+    public async Task Runs_of_a_hot_key_on_disk_each_read_the_write_of_the_one_before()
+    {
+        await using var node = await LiveNode.StartAsync(waverless =>
+            waverless.Configure(options => options.Durability = StorageDurability.Disk)
+        );
+        await node.DeployAsync("guest", Zip.App(Manifest, TestApps.Wasm("platform_async")));
+        var written = Enumerable.Range(0, 100).Select(number => $"{number}").ToList();
+
+        var read = await Task.WhenAll(
+            written.Select(value =>
+                node.TextAsync("guest/run", $"get:k_a sleep:1 wait set:k_a:{value}")
+            )
+        );
+        var last = await node.TextAsync("guest/run", "get:k_a");
+
+        Assert.Equal(written.Append("none").Order(), read.Append(last).Order());
     }
 
     [Fact]

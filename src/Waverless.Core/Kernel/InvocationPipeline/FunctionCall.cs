@@ -34,6 +34,10 @@ internal readonly record struct FunctionCall(
     public bool RunsEarly =>
         Lane is not null && Invocation is { App.Traits.IsContained: true, HasMiddleware: false };
 
+    /// <summary>Whether each effect of the function first waits until its reads are durable.</summary>
+    public bool ConfirmsEffects =>
+        Invocation is { App.Traits.IsSandboxed: true, HasMiddleware: false };
+
     /// <summary>Ends a wait at the deadline of the attempt, or when the attempt is cancelled.</summary>
     public WaitCancellation BoundWait(TimeProvider time) =>
         WaitCancellation.Of(Invocation.Deadline, time, Cancellation);

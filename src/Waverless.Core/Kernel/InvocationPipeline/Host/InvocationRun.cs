@@ -66,7 +66,8 @@ internal sealed class InvocationRun : IFetchMeter, IDisposable
             Contention.Hot.Count > 0
             && IsAtomic
             && !IsNested
-            && Commits.Engine is IEarlyEvents { AnnouncesEarly: true }
+            && Commits.Engine is IEarlyEvents engine
+            && (engine.AnnouncesEarly || (engine.SharesSyncs && call.ConfirmsEffects))
         )
         {
             Rare.EarlyRead = new EarlyRead(Call.Home);

@@ -205,6 +205,7 @@ internal sealed class Transaction(InvocationRun run) : IDisposable
         {
             commit.Basis = _unconfirmed;
             commit.OnApplied = holds.Release;
+            commit.SharesSync = run.EarlyRead is not null && holds.HasSuccessor;
         }
 
         return commit;
@@ -439,7 +440,11 @@ internal sealed class Transaction(InvocationRun run) : IDisposable
     /// </summary>
     private async ValueTask<bool> TryAdvanceAsync(CancellationToken ct)
     {
-        var options = MinRevisionOptions with { IncludesUnconfirmed = true };
+        var options = MinRevisionOptions with
+        {
+            IncludesUnconfirmed = true,
+            IncludesUnsynced = true,
+        };
         var other = await run.Commits.Engine.SnapshotAsync(Home, options, ct);
         try
         {

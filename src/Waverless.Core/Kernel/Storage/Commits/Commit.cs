@@ -117,6 +117,12 @@ public sealed class Commit
     internal Action? OnApplied { get; set; }
 
     /// <summary>
+    /// Whether the store calls <see cref="OnApplied"/> before its sync, which the next commit can then share.
+    /// Not encoded.
+    /// </summary>
+    internal bool SharesSync { get; set; }
+
+    /// <summary>
     /// Set if the caller runs on a guest thread, which is allowed to block while the commit is written to
     /// disk. Otherwise null. Not encoded.
     /// </summary>
@@ -180,7 +186,7 @@ public sealed class Commit
         (Ownership, Transaction, Early, GuestThreads) = (null, null, null, null);
         (Basis, OnApplied, MovableFunction, OpenSends) = (null, null, null, null);
         Generation = WriterGeneration = 0;
-        IsRoot = FollowsEvent = MayUseReserve = MayBlock = IsAwaited = false;
+        IsRoot = FollowsEvent = MayUseReserve = MayBlock = IsAwaited = SharesSync = false;
     }
 
     /// <summary>Sets the command id, store time and catalog version.</summary>

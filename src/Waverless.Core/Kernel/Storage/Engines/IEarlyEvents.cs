@@ -16,6 +16,9 @@ internal interface IEarlyEvents
     /// </summary>
     bool AnnouncesEarly { get; }
 
+    /// <summary>Whether the engine supports <see cref="Commit.SharesSync"/>. Valid while open.</summary>
+    bool SharesSyncs { get; }
+
     /// <summary>
     /// Waits until a commit of a partition and all earlier ones are durable.
     /// </summary>

@@ -22,6 +22,9 @@ public readonly record struct ReadOptions(ulong AtLeast = 0, KeyArea Area = KeyA
     /// </summary>
     internal bool IncludesUnconfirmed { get; init; }
 
+    /// <summary>Whether the read may return commits that the node's own disk has not synced yet.</summary>
+    internal bool IncludesUnsynced { get; init; }
+
     /// <summary>The reader's <see cref="Apps.AppGeneration"/>. Set only in a cluster.</summary>
     internal long Generation { get; init; }
 

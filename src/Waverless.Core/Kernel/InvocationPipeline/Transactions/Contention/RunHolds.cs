@@ -36,6 +36,10 @@ internal sealed class RunHolds(
     /// <summary>The key for which the run is waiting. Null if there is none.</summary>
     public HotKey? Awaited => Holds is [.., { Node: not null } last] ? last.Key : null;
 
+    /// <summary>Whether another run waits for one of the holds. Can be outdated.</summary>
+    public bool HasSuccessor =>
+        Holds.Exists(static hold => hold is { IsHeld: true, Key.Waiters.Count: > 0 });
+
     /// <summary>Number of calls to other functions that are in progress.</summary>
     public int Calls { get; set; }
 
