@@ -135,6 +135,7 @@ IRow[] rows =
     new ScriptDeploymentRow(),
     new JavaScriptRow(),
     new ScriptHttpRow(),
+    new ScriptCounterRow(),
     new CSharpRow(),
     new IdleScriptsRow(),
     new WordCountRow(),

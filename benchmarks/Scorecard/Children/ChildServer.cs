@@ -60,6 +60,10 @@ internal static class ChildServer
         {
             Rows.ScriptHttpRow.AddServer(builder.Services, data);
         }
+        else if (kind == Rows.ScriptCounterRow.Server)
+        {
+            Rows.ScriptCounterRow.AddServer(builder.Services, data);
+        }
         else if (DirectServer.IsNode(kind))
         {
             DirectServer.Add(builder.Services, data, kind);

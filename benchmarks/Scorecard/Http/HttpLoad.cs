@@ -44,13 +44,19 @@ internal sealed record HttpLoad(int Connections, string Route, string Body, stri
             load.Dispose();
         }
 
-        return new(rates, isLevel, all.Sum(load => load.Errors));
+        return new(rates, isLevel, all.Sum(load => load.Errors))
+        {
+            Requests = [.. all.Select(load => load.Requests)],
+        };
     }
 }
 
 /// <summary>Requests per second, by server and round.</summary>
 internal sealed class HttpRates(double[][] rates, bool isLevel, long errors)
 {
+    /// <summary>Number of responses of each server, including those of the warm-up.</summary>
+    public required long[] Requests { get; init; }
+
     public Line Compare(string row, int ours, int theirs, Bar bar, string against) =>
         Line.From(
             row,

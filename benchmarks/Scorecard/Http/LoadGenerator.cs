@@ -40,6 +40,9 @@ internal sealed class LoadGenerator : IDisposable
     /// <summary>Number of responses without the status 200 or with an unexpected body.</summary>
     public long Errors { get; private set; }
 
+    /// <summary>Number of responses in all runs.</summary>
+    public long Requests { get; private set; }
+
     /// <summary>Sends requests for the given time. Returns the requests per second.</summary>
     public double Run(TimeSpan time)
     {
@@ -67,6 +70,7 @@ internal sealed class LoadGenerator : IDisposable
         }
 
         requests += _sockets.Length;
+        Requests += requests;
         return requests / Stopwatch.GetElapsedTime(began).TotalSeconds;
     }
 

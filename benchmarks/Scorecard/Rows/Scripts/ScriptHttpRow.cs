@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Text.Json;
 using Harness.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Scorecard.Children;
@@ -18,18 +16,9 @@ internal sealed class ScriptHttpRow : IRow
         export default { fetch: async (request) => Response.json(quote(await request.json())) };
         """;
 
-    private const string Configuration = """
-        using Workerd = import "/workerd/workerd.capnp";
-        const config :Workerd.Config = (
-          services = [(name = "rule", worker = (
-            modules = [(name = "rule", esModule = embed "rule.js")], compatibilityDate = "2025-01-01"))],
-          sockets = [(name = "http", address = "127.0.0.1:0", http = (), service = "rule")]
-        );
-        """;
-
     public string Name => "script-http";
 
-    public string? Missing => EchoProcess.Missing("workerd");
+    public string? Missing => Workerd.Missing;
 
     public static void AddServer(IServiceCollection services, TemporaryFolder data)
     {
@@ -48,42 +37,19 @@ internal sealed class ScriptHttpRow : IRow
     public async Task<IReadOnlyList<Line>> MeasureAsync()
     {
         using var data = new TemporaryFolder();
-        await File.WriteAllTextAsync(data.At("rule.js"), Worker);
-        await File.WriteAllTextAsync(data.At("config.capnp"), Configuration);
         await using var servers = await ChildServers.StartAsync(Server);
-        using var workerd = Process.Start(
-            new ProcessStartInfo("workerd", ["serve", data.At("config.capnp"), "--control-fd=1"])
-            {
-                RedirectStandardOutput = true,
-            }
-        )!;
-        try
-        {
-            using var listening = JsonDocument.Parse(
-                (await workerd.StandardOutput.ReadLineAsync())!
-            );
-            int[] ports = [servers.Ports[0], listening.RootElement.GetProperty("port").GetInt32()];
-            var load = new HttpLoad(
-                Connections,
-                "/rule/quote",
-                PricingRule.Input,
-                PricingRule.Answer
-            );
-            var rates = await load.MeasureAsync(ports);
-            return
-            [
-                rates.Compare(
-                    $"HTTP, JavaScript, {Connections} connections",
-                    0,
-                    1,
-                    Bar.RatioAtLeast(0.5),
-                    "workerd, which has one thread and a warm isolate"
-                ),
-            ];
-        }
-        finally
-        {
-            workerd.Kill(entireProcessTree: true);
-        }
+        using var workerd = await Workerd.StartAsync(data.At("workerd"), Worker);
+        var load = new HttpLoad(Connections, "/rule/quote", PricingRule.Input, PricingRule.Answer);
+        var rates = await load.MeasureAsync([servers.Ports[0], workerd.Port]);
+        return
+        [
+            rates.Compare(
+                $"HTTP, JavaScript, {Connections} connections",
+                0,
+                1,
+                Bar.RatioAtLeast(0.5),
+                "workerd, which has one thread and a warm isolate"
+            ),
+        ];
     }
 }
