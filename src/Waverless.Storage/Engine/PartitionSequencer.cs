@@ -151,7 +151,14 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
         lock (_gate)
         {
             _closed = true;
-            return ConfirmAsync(WhenIdle());
+            var confirming = ConfirmAsync(WhenIdle());
+            return context.Sync ? ReleaseAsync(confirming) : confirming;
+        }
+
+        async Task ReleaseAsync(Task confirming)
+        {
+            await confirming.ConfigureAwait(false);
+            partition.Queue?.ReleaseFrozen();
         }
     }
 
@@ -200,7 +207,9 @@ internal sealed class PartitionSequencer(Partition partition, EngineContext cont
     /// <summary>Returns whether a commit must pass the queue. No other commit may be running.</summary>
     private bool IsLogged(Commit commit) =>
         context.SharedLog is not null
-        || (partition.Queue is { } queue && (commit.SharesSync || !queue.IsIdle));
+        || (
+            partition.Queue is { } queue && (commit.SharesSync || !queue.IsIdle || queue.Log.IsLost)
+        );
 
     private bool IsNextLogged()
     {

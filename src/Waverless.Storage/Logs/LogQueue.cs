@@ -45,6 +45,9 @@ internal sealed class LogQueue(
     private ulong _visible;
     private TaskCompletionSource? _changed;
 
+    // The confirmed state after a failed sync, which reads use until the restart. Otherwise null.
+    private SharedView? _frozen;
+
     public ICommitLog Log => log;
 
     /// <summary>Whether all commits have received their results.</summary>
@@ -180,14 +183,19 @@ internal sealed class LogQueue(
     {
         lock (_gate)
         {
-            if (log.IsLost)
-            {
-                throw new StorageException(StorageError.Unavailable, log.Unavailable().Reason!);
-            }
+            ThrowIfCopyIsLost();
+            var before = _frozen ?? _unconfirmed.FirstOrDefault()?.Before;
+            return before?.Share() ?? context.Keyspace.OpenSnapshot();
+        }
+    }
 
-            return _unconfirmed.Count > 0
-                ? _unconfirmed[0].Before!.Share()
-                : context.Keyspace.OpenSnapshot();
+    /// <summary>Lets the store close after a failed sync. No read may follow.</summary>
+    public void ReleaseFrozen()
+    {
+        lock (_gate)
+        {
+            _frozen?.Dispose();
+            _frozen = null;
         }
     }
 
@@ -199,12 +207,23 @@ internal sealed class LogQueue(
     {
         lock (_gate)
         {
-            if (log.IsLost)
+            ThrowIfCopyIsLost();
+            if (_frozen is not null)
             {
-                throw new StorageException(StorageError.Unavailable, log.Unavailable().Reason!);
+                var lost = new UnconfirmedState(log);
+                lost.SetResult(false);
+                return lost;
             }
 
             return _unconfirmed is [.., var last] ? last.State ??= new(log) : null;
+        }
+    }
+
+    private void ThrowIfCopyIsLost()
+    {
+        if (log is { IsLost: true, IsShared: true })
+        {
+            throw new StorageException(StorageError.Unavailable, log.Unavailable().Reason!);
         }
     }
 
@@ -404,6 +423,7 @@ internal sealed class LogQueue(
             {
                 if (group.Before is not null)
                 {
+                    _frozen ??= outcome.IsWritten || log.IsShared ? null : group.Before.Share();
                     _unconfirmed.Remove(group);
                     hasRecords = true;
                     Volatile.Write(ref _confirmed, _confirmed + 1);

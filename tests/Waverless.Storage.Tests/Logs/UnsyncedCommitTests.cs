@@ -129,7 +129,11 @@ public sealed class UnsyncedCommitTests : IDisposable
         Assert.False(await ((IEarlySnapshot)early).Unconfirmed!.Task);
         Assert.Equal(StorageHealth.Stopped, _engine.Health);
         Assert.Equal(CommitStatus.Rejected, (await CommitAsync(Put("k", 1))).Status);
-        await Assert.ThrowsAsync<StorageException>(() => GetAsync("k", default));
+        var dependent = new Commit();
+        dependent.RequireAbsent("k"u8);
+        Assert.Equal(CommitStatus.Rejected, (await CommitAsync(dependent)).Status);
+        Assert.Equal(0ul, _engine.LastOf(P).Number);
+        Assert.Equal(0, await GetAsync("k", default));
     }
 
     [Fact]

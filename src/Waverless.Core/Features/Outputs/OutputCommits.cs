@@ -98,6 +98,8 @@ internal sealed class OutputCommits(
 
     private async ValueTask<CommitResult> CommitAsync(List<string> texts, int bytes)
     {
+        // The output can be in another partition than the hot key from which it was computed.
+        await (run.Transaction?.ConfirmAsync() ?? default);
         run.ThrowIfDeleted();
         var ownership = run.Attempt.Lane?.Partition.Ownership;
         if (run.HasEnded || ownership is { HasEnded: true })
