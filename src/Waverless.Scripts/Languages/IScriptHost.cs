@@ -8,6 +8,9 @@ namespace Waverless.Scripts.Languages;
 /// </summary>
 internal interface IScriptHost
 {
+    /// <inheritdoc cref="Invocations.INodeHost.HoldsOthersBack"/>
+    bool HoldsOthersBack => false;
+
     /// <summary>Starts an operation. Its reply arrives in a later step.</summary>
     /// <param name="id">Number with which the script recognizes the reply.</param>
     /// <param name="operation">Name of the operation, such as <c>store.get</c>.</param>

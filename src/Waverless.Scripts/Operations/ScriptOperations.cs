@@ -32,6 +32,8 @@ internal sealed class ScriptOperations(
     private ScriptResponse? _response;
     private long _lines;
 
+    public bool HoldsOthersBack => host is INodeHost { HoldsOthersBack: true };
+
     /// <summary>Whether a reply will follow.</summary>
     public bool HasPending => _queue?.HasPending == true;
 

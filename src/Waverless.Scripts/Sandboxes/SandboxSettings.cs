@@ -26,6 +26,9 @@ internal readonly record struct SandboxSettings(
     /// <summary>Whether the first step may block the caller, because the caller has no other work.</summary>
     public bool CanRunInline { get; init; }
 
+    /// <summary>Null unless the sandbox runs a call.</summary>
+    public IScriptHost? Host { get; init; }
+
     public static SandboxSettings Of(in ScriptCall call) =>
         new(
             call.Invocation.Address.App,
@@ -35,6 +38,7 @@ internal readonly record struct SandboxSettings(
         )
         {
             CanRunInline = call.Invocation.Trigger == TriggerKind.Http,
+            Host = call.Host,
         };
 
     public static SandboxSettings Of(ScriptPreparation preparation, CancellationToken ct) =>

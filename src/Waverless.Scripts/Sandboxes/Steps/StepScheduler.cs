@@ -32,7 +32,7 @@ internal sealed class StepScheduler(IGuestThreads threads)
                 || !Thread.CurrentThread.IsThreadPoolThread
             )
             {
-                await LeaveCaller();
+                await new PoolAwaiter(isNext: sandbox.Settings.Host is { HoldsOthersBack: true });
             }
 
             if (
@@ -77,15 +77,14 @@ internal sealed class StepScheduler(IGuestThreads threads)
         step.Long.Yield(sandbox.Settings, sandbox.Time);
     }
 
-    private static PoolAwaiter LeaveCaller() => default;
-
-    /// <summary>Continues behind the work that already waits for the thread pool.</summary>
+    /// <summary>Leaves the caller, and continues on the thread pool.</summary>
+    /// <param name="isNext">Whether to overtake the work that already waits for the pool.</param>
     [SuppressMessage(
         "Performance",
         "CA1822",
         Justification = "The compiler needs instance members."
     )]
-    private readonly struct PoolAwaiter : ICriticalNotifyCompletion
+    private readonly struct PoolAwaiter(bool isNext) : ICriticalNotifyCompletion
     {
         public bool IsCompleted => false;
 
@@ -94,13 +93,13 @@ internal sealed class StepScheduler(IGuestThreads threads)
         public void GetResult() { }
 
         public void OnCompleted(Action continuation) =>
-            ThreadPool.QueueUserWorkItem(static run => run(), continuation, preferLocal: false);
+            ThreadPool.QueueUserWorkItem(static run => run(), continuation, preferLocal: isNext);
 
         public void UnsafeOnCompleted(Action continuation) =>
             ThreadPool.UnsafeQueueUserWorkItem(
                 static run => run(),
                 continuation,
-                preferLocal: false
+                preferLocal: isNext
             );
     }
 

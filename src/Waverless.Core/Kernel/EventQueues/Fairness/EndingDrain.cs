@@ -5,13 +5,13 @@ namespace Waverless.Events;
 internal static class EndingDrain
 {
     [ThreadStatic]
-    private static FunctionQueue? t_queue;
+    private static object? t_queue;
 
     [ThreadStatic]
     private static bool t_hasNews;
 
     /// <summary>Begins the synchronous part of a commit after which no code of the function runs.</summary>
-    public static void Begin(FunctionQueue queue) => t_queue = queue;
+    public static void Begin(object queue) => t_queue = queue;
 
     /// <summary>Ends that part. Returns whether a change of the queue has started no drain.</summary>
     public static bool End()
@@ -23,7 +23,7 @@ internal static class EndingDrain
     }
 
     /// <summary>Returns whether this thread will look at a queue that it has just changed.</summary>
-    public static bool TryDefer(FunctionQueue queue)
+    public static bool TryDefer(object queue)
     {
         t_hasNews |= t_queue == queue;
         return t_queue == queue;
