@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Waverless.Storage.Native;
 
 namespace Waverless.Storage.Keyspaces;
@@ -10,12 +11,21 @@ internal readonly ref struct PinnedValue
 {
     private readonly RocksDatabase? _database;
     private readonly nint _handle;
+    private readonly ref int _readers;
 
     /// <summary>Creates a value in managed memory.</summary>
     public PinnedValue(ReadOnlySpan<byte> bytes)
     {
         Bytes = bytes;
         IsFound = true;
+    }
+
+    /// <summary>Counts a reader of bytes that their owner reuses when they have none.</summary>
+    public PinnedValue(ReadOnlySpan<byte> bytes, ref int readers)
+        : this(bytes)
+    {
+        _readers = ref readers;
+        Interlocked.Increment(ref readers);
     }
 
     /// <summary>Wraps bytes that the database keeps in memory until this object is disposed.</summary>
@@ -28,5 +38,12 @@ internal readonly ref struct PinnedValue
     /// <summary>The value. Must not be used after this object is disposed.</summary>
     public ReadOnlySpan<byte> Bytes { get; }
 
-    public void Dispose() => _database?.Unpin(_handle);
+    public void Dispose()
+    {
+        _database?.Unpin(_handle);
+        if (!Unsafe.IsNullRef(ref _readers))
+        {
+            Interlocked.Decrement(ref _readers);
+        }
+    }
 }

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.InteropServices;
 using Waverless.Storage.Apply;
 
 namespace Waverless.Storage.Keyspaces;
@@ -41,7 +42,7 @@ internal sealed class RecentRecords
         key.Length > PartitionKeys.PrefixBytes
         && (KeySpace)key[PartitionKeys.PrefixBytes - 1] is KeySpace.Values or KeySpace.Records;
 
-    /// <summary>Finds a value, or its absence. Returns false if the database must be read.</summary>
+    /// <summary>Pins a value, or finds its absence. Returns false if the database must be read.</summary>
     public bool TryFind(ReadOnlySpan<byte> key, long since, out PinnedValue value)
     {
         var index = IndexOf(key);
@@ -49,7 +50,7 @@ internal sealed class RecentRecords
         {
             ref var slot = ref _slots[index];
             var isKnown = IsUnchanged(slot, since) && slot.Has(key);
-            value = isKnown && slot.IsPresent ? new(slot.Record.AsSpan(key.Length)) : default;
+            value = isKnown ? slot.Pin() : default;
             return isKnown;
         }
     }
@@ -179,31 +180,51 @@ internal sealed class RecentRecords
 
     private Lock LockOf(int index) => _locks[index % LockCount];
 
+    /// <summary>Reuses its array unless a reader has pinned it, so that writes leave no garbage.</summary>
     private struct Slot
     {
-        /// <summary>The key and then the value, which never change. Null if the slot is empty.</summary>
-        public byte[]? Record;
+        private const int HeaderBytes = sizeof(int);
+
         public long ChangedAt;
         public int Writers;
-        public bool IsPresent;
+
+        // The number of readers, the key and the value. Null if the slot is empty.
+        private byte[]? _record;
         private short _keyBytes;
 
+        // -1 if the key has no value.
+        private short _valueBytes;
+
+        private readonly ref int Readers => ref MemoryMarshal.AsRef<int>(_record.AsSpan());
+
         public readonly bool Has(ReadOnlySpan<byte> key) =>
-            _keyBytes == key.Length && Record.AsSpan().StartsWith(key);
+            _record is not null && _record.AsSpan(HeaderBytes, _keyBytes).SequenceEqual(key);
+
+        public readonly PinnedValue Pin() =>
+            _valueBytes < 0
+                ? default
+                : new(_record.AsSpan(HeaderBytes + _keyBytes, _valueBytes), ref Readers);
 
         public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isPresent)
         {
-            Record = [.. key, .. value];
-            IsPresent = isPresent;
+            var bytes = HeaderBytes + key.Length + value.Length;
+            if (_record is null || _record.Length < bytes || Volatile.Read(ref Readers) != 0)
+            {
+                _record = new byte[bytes];
+            }
+
+            key.CopyTo(_record.AsSpan(HeaderBytes));
+            value.CopyTo(_record.AsSpan(HeaderBytes + key.Length));
             _keyBytes = (short)key.Length;
+            _valueBytes = (short)(isPresent ? value.Length : -1);
         }
 
         // Does not touch the pages of slots that were never used.
         public void Clear()
         {
-            if (Record is not null)
+            if (_record is not null)
             {
-                Record = null;
+                _record = null;
             }
         }
     }

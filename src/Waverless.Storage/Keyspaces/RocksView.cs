@@ -26,8 +26,11 @@ internal sealed class RocksView(
         // Checkpoints and exports read each key once, so they do not fill the table.
         if (TableFor(key)?.TryFind(key, Since, out var value) == true)
         {
-            _ = value.Bytes.TryCopyTo(buffer);
-            return value.IsFound ? value.Bytes.Length : -1;
+            using (value)
+            {
+                _ = value.Bytes.TryCopyTo(buffer);
+                return value.IsFound ? value.Bytes.Length : -1;
+            }
         }
 
         try

@@ -50,7 +50,8 @@ public sealed class RecentRecordsTests : IDisposable
                 {
                     var key = KeyOf(random);
                     var (cached, plain) = views[random.Next(2) * random.Next(views.Count)];
-                    hits += _table.TryFind(key, _table.Clock, out _) ? 1 : 0;
+                    hits += _table.TryFind(key, _table.Clock, out var found) ? 1 : 0;
+                    found.Dispose();
                     Assert.Equal(plain.Get(key, []), cached.Get(key, []));
                     Assert.Equal(Read(plain, key), Read(cached, key));
                 }
@@ -117,6 +118,21 @@ public sealed class RecentRecordsTests : IDisposable
         _table.Add(key, before, new("old"u8));
 
         Assert.False(_table.TryFind(key, _table.Clock, out _));
+    }
+
+    [Fact]
+    public void A_pinned_value_outlasts_a_write()
+    {
+        var key = KeyOf(1, KeySpace.Values, 0);
+        var batch = new RecordBatch();
+        batch.Put(key, "new"u8);
+        _table.Add(key, _table.Clock, new("old"u8));
+
+        using var pinned = _cached.Pin(key);
+        _cached.Write(batch, sync: false);
+
+        Assert.Equal("old"u8, pinned.Bytes);
+        Assert.Equal("new"u8.ToArray(), Read(_cached, key));
     }
 
     [Fact]
