@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Diagnostics;
 using System.Text.Json;
 using Harness.Nodes;
@@ -13,6 +14,10 @@ internal sealed class WordCountRow : IRow
     private const int TextBytes = 64 << 20;
     private const int Seed = 340;
     private const int Top = 20;
+
+    private static readonly SearchValues<byte> Letters = SearchValues.Create(
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"u8
+    );
 
     public string Name => "word_count";
 
@@ -42,28 +47,56 @@ internal sealed class WordCountRow : IRow
             return rate;
         }
 
-        Task<double> Counting()
+        Task<double> Counting(Action<WordCounter> count)
         {
             var began = Stopwatch.GetTimestamp();
             counter = new WordCounter();
-            counter.Count(text);
+            count(counter);
             var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
             return Task.FromResult(TextBytes / seconds / (1 << 20));
         }
 
-        var rounds = await Comparison.RunAsync(Rounds, Product, Counting);
-        errors += await IsSameAsync(invoker, counter!) ? 0 : 1;
+        async Task<Line> CompareAsync(Action<WordCounter> count, Bar bar, string baseline)
+        {
+            var rounds = await Comparison.RunAsync(Rounds, Product, () => Counting(count));
+            errors += await IsSameAsync(invoker, counter!) ? 0 : 1;
+            var against = $"{baseline}, same bytes; results compared";
+            return Line.From("word_count over 64 MiB", "MiB/s", rounds, bar, against, errors);
+        }
+
         return
         [
-            Line.From(
-                "word_count over 64 MiB",
-                "MiB/s",
-                rounds,
-                Bar.RatioAtLeast(1.3),
-                "single-threaded C#, same bytes; results compared",
-                errors
+            await CompareAsync(
+                words => words.Count(text),
+                Bar.RatioAtLeast(1.5),
+                "single-threaded C#"
+            ),
+            await CompareAsync(
+                words => Search(text, words),
+                Bar.None,
+                "the same with SearchValues"
             ),
         ];
+    }
+
+    /// <summary>Finds the words with vector instructions, and counts them in the baseline's table.</summary>
+    private static void Search(ReadOnlySpan<byte> text, WordCounter words)
+    {
+        var lower = new byte[1 << 16];
+        while (text.IndexOfAny(Letters) is >= 0 and var start)
+        {
+            text = text[start..];
+            var length = text.IndexOfAnyExcept(Letters) is >= 0 and var end ? end : text.Length;
+            var hash = 0x811C_9DC5u;
+            for (var index = 0; index < length; index++)
+            {
+                lower[index] = (byte)(text[index] | 0x20);
+                hash = (hash ^ lower[index]) * 0x0100_0193;
+            }
+
+            words.Add(lower.AsSpan(0, length), hash);
+            text = text[length..];
+        }
     }
 
     private static async Task<bool> IsSameAsync(IFunctionInvoker invoker, WordCounter counter)

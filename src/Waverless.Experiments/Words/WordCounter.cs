@@ -65,7 +65,8 @@ internal sealed class WordCounter
                 .Take(count),
         ];
 
-    private void Add(ReadOnlySpan<byte> word, uint hash)
+    /// <summary>Counts a word in lower case.</summary>
+    public void Add(ReadOnlySpan<byte> word, uint hash)
     {
         Total++;
         var mask = _slots.Length - 1;
