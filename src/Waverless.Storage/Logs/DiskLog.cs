@@ -6,7 +6,7 @@ using Waverless.Storage.Keyspaces;
 namespace Waverless.Storage.Logs;
 
 /// <summary>The store's own log, which commits of hot keys enter before it is synced. Thread-safe.</summary>
-/// <remarks>After a failed sync, nobody knows which commits the log has. The store then stops.</remarks>
+/// <remarks>After a failed sync, the store stops, because the log may lack some commits.</remarks>
 internal sealed class DiskLog(EngineContext context) : ICommitLog
 {
     private static readonly WriteOutcome Unknown = new(

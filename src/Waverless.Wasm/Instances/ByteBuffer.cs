@@ -1,4 +1,5 @@
 using System.Buffers;
+using Waverless.Concurrency;
 
 namespace Waverless.Wasm.Instances;
 
@@ -20,7 +21,7 @@ internal sealed class ByteBuffer(int bytesMax, Func<Exception> refuse) : IBuffer
         PooledBytesMax,
         (int)
             Math.Clamp(
-                GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16 / (2 * PooledBytesMax),
+                MemoryBudget.OfProcess.HeapBytes / 16 / (2 * PooledBytesMax),
                 1,
                 4 * Environment.ProcessorCount
             )
