@@ -41,7 +41,8 @@ uint32_t write_counts(uint8_t *to, slice_head head, const tally *words) {
 
 static void refuse(void) { WV_FAIL("a value under wordcount_{run}-{i} is damaged"); }
 
-static uint32_t get_number(counts_reader *value) {
+static inline __attribute__((always_inline)) uint32_t get_number(counts_reader *value) {
+  if (__builtin_expect(value->at < value->end && *value->at < 128, 1)) return *value->at++;
   uint32_t number = 0;
   for (uint32_t shift = 0; shift < 35; shift += 7) {
     if (value->at == value->end) break;
@@ -53,7 +54,7 @@ static uint32_t get_number(counts_reader *value) {
   return 0;
 }
 
-static const uint8_t *get_letters(counts_reader *value, uint32_t *len) {
+static inline __attribute__((always_inline)) const uint8_t *get_letters(counts_reader *value, uint32_t *len) {
   *len = get_number(value);
   if (*len > (uint32_t)(value->end - value->at)) refuse();
   const uint8_t *letters = value->at;
@@ -70,11 +71,19 @@ slice_head read_head(counts_reader *value) {
 }
 
 void read_words(counts_reader *value, tally *into) {
-  while (value->at < value->end && !into->full) {
-    uint32_t len;
-    const uint8_t *letters = get_letters(value, &len);
-    uint32_t count = get_number(value);
-    if (len == 0 || count == 0) refuse();
-    tally_add(into, letters, len, count);
+  static counted_word group[TALLY_GROUP_WORDS];
+  // A local copy stays in registers.
+  counts_reader reader = *value;
+  while (reader.at < reader.end && !into->full) {
+    counted_word *word = group;
+    for (; word < group + TALLY_GROUP_WORDS && reader.at < reader.end; word++) {
+      uint32_t len;
+      const uint8_t *letters = get_letters(&reader, &len);
+      uint32_t count = get_number(&reader);
+      if (len == 0 || count == 0) refuse();
+      *word = (counted_word){letters, len, count};
+    }
+    tally_add_all(into, group, (uint32_t)(word - group));
   }
+  *value = reader;
 }

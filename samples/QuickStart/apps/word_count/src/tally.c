@@ -7,7 +7,7 @@
 #define SHORT_SLOTS_MIN 32768u
 #define LONG_SLOTS_MIN 256u
 // The word boundaries of this many bytes are found before the words are counted.
-#define CHUNK_BYTES 1024u
+#define CHUNK_BYTES (2 * TALLY_GROUP_WORDS)
 
 static inline uint64_t mix(uint64_t low, uint64_t high) {
   return low * 0x9E3779B97F4A7C15u + high * 0xD6E8FEB86659FD93u;
@@ -185,40 +185,43 @@ static inline uint32_t *put_edges(uint32_t *to, uint32_t at, uint64_t bits) {
   return end;
 }
 
-// Counts the words between pairs of edges. Each step is a loop of its own, so that the processor
-// can overlap the memory accesses of many words.
-static __attribute__((noinline)) void count_words(tally *words, uint8_t *text,
-                                                  const uint32_t *edges, uint32_t count) {
-  static short_word found[CHUNK_BYTES / 2];
-  static uint32_t entries[CHUNK_BYTES / 2], misses[CHUNK_BYTES / 2];
-  if (!make_room_for_shorts(words, count)) return;
+// Adds `counts[i]`, or 1 without `counts`, to each word. The first loop has no branch that depends on the
+// table, so that the processor can overlap the memory accesses of many words.
+static inline __attribute__((always_inline)) void add_shorts(tally *words, const short_word *found,
+                                                             const uint32_t *counts, uint32_t used) {
+  static uint32_t misses[TALLY_GROUP_WORDS + 3];
   // A local copy stays in registers.
   tally table = *words;
-  uint32_t shorts = 0, missed = 0;
+  uint32_t *missed = misses;
+#pragma clang loop unroll_count(4)
+  for (uint32_t i = 0; i < used; i++) {
+    uint32_t entry = table.short_index[slot_of(mix(found[i].low, found[i].high)) & (table.short_slots - 1)];
+    entry -= entry != 0;
+    uint32_t is_miss = !same(table.shorts[entry], found[i]);
+    table.short_counts[entry] += (counts ? counts[i] : 1) & (is_miss - 1);
+    *missed = i;
+    missed += is_miss;
+  }
+  for (const uint32_t *i = misses; i < missed; i++) add_short(&table, found[*i], counts ? counts[*i] : 1);
+  words->short_used = table.short_used;
+}
+
+// Counts the words between pairs of edges.
+static __attribute__((noinline)) void count_words(tally *words, uint8_t *text,
+                                                  const uint32_t *edges, uint32_t count) {
+  static short_word found[TALLY_GROUP_WORDS];
+  if (!make_room_for_shorts(words, count)) return;
+  uint32_t shorts = 0;
+#pragma clang loop unroll_count(4)
   for (; count > 0; count--, edges += 2) {
     uint32_t len = edges[1] - edges[0];
-    if (len > SHORT_LETTERS) {
+    if (__builtin_expect(len > SHORT_LETTERS, 0)) {
       count_long(words, text + edges[0], len);
       continue;
     }
     wasm_v128_store(found + shorts++, first(lower_16(text + edges[0]), len));
   }
-  for (uint32_t i = 0; i < shorts; i++) {
-    uint32_t slot = slot_of(mix(found[i].low, found[i].high)) & (table.short_slots - 1);
-    entries[i] = table.short_index[slot];
-  }
-  for (uint32_t i = 0; i < shorts; i++) {
-    entries[i] -= entries[i] != 0;
-    misses[i] = !same(table.shorts[entries[i]], found[i]);
-  }
-  for (uint32_t i = 0; i < shorts; i++) {
-    uint32_t is_miss = misses[i];
-    misses[missed] = i;
-    missed += is_miss;
-  }
-  for (uint32_t i = 0; i < missed; i++) entries[misses[i]] = find_short(&table, found[misses[i]]);
-  for (uint32_t i = 0; i < shorts; i++) table.short_counts[entries[i]]++;
-  words->short_used = table.short_used;
+  add_shorts(words, found, 0, shorts);
 }
 
 void tally_count(tally *words, uint8_t *text, uint32_t len) {
@@ -240,11 +243,22 @@ void tally_count(tally *words, uint8_t *text, uint32_t len) {
 }
 
 void tally_add(tally *words, const uint8_t *text, uint32_t len, uint32_t count) {
-  if (len <= SHORT_LETTERS) {
-    short_word word = short_of(first(wasm_v128_load(text), len));
-    uint64_t hash = mix(word.low, word.high);
-    if (wanted(words, hash) && make_room_for_shorts(words, 1)) add_short(words, word, count);
-  } else {
-    add_long(words, text, len, count, 1);
+  tally_add_all(words, &(counted_word){text, len, count}, 1);
+}
+
+__attribute__((noinline)) void tally_add_all(tally *words, const counted_word *group, uint32_t used) {
+  static short_word found[TALLY_GROUP_WORDS];
+  static uint32_t counts[TALLY_GROUP_WORDS];
+  uint32_t shorts = 0;
+  for (const counted_word *word = group; word < group + used; word++) {
+    if (__builtin_expect(word->len > SHORT_LETTERS, 0)) {
+      add_long(words, word->text, word->len, word->count, 1);
+      continue;
+    }
+    short_word letters = short_of(first(wasm_v128_load(word->text), word->len));
+    found[shorts] = letters;
+    counts[shorts] = word->count;
+    shorts += (uint32_t)wanted(words, mix(letters.low, letters.high));
   }
+  if (make_room_for_shorts(words, shorts)) add_shorts(words, found, counts, shorts);
 }

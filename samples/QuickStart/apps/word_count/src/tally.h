@@ -41,7 +41,16 @@ typedef struct {
   uint32_t full;         // 1: at least one word did not fit
 } tally;
 
+// A lower-case word that was counted elsewhere.
+typedef struct {
+  const uint8_t *text;
+  uint32_t len;
+  uint32_t count;
+} counted_word;
+
 #define TALLY_PARTS_MAX 256u
+// Number of words that are looked up together.
+#define TALLY_GROUP_WORDS 512u
 
 // The sizes are bounded, so that adding up always fits into the function's memory limit.
 #define TALLY_SHORT_SLOTS_MAX (2u << 20)
@@ -56,6 +65,9 @@ void tally_count(tally *words, uint8_t *text, uint32_t len);
 
 // Adds a lower-case word that was counted elsewhere. A new long word is copied.
 void tally_add(tally *words, const uint8_t *text, uint32_t len, uint32_t count);
+
+// Like tally_add, for up to TALLY_GROUP_WORDS words.
+void tally_add_all(tally *words, const counted_word *group, uint32_t used);
 
 static inline uint32_t short_len(short_word word) {
   return word.high ? 16 - (uint32_t)__builtin_clzll(word.high) / 8
