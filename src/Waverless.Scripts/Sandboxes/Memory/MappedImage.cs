@@ -15,7 +15,7 @@ internal sealed class MappedImage(BaseMemory basis) : IDisposable
     /// <summary>Number of restores that cost about as much as mapping.</summary>
     internal const int RestoresMin = 8;
 
-    /// <summary>Replaces <see cref="RestoresMin"/> for a small image.</summary>
+    /// <summary>Number of restores after which a small image gets a <see cref="WholeImage"/>.</summary>
     internal const int SmallRestoresMin = 256;
 
     /// <summary>Maximum size of the large images that the process maps. Further images are copied.</summary>
@@ -24,24 +24,20 @@ internal sealed class MappedImage(BaseMemory basis) : IDisposable
     /// <summary>Least size that a range counts as, because Linux limits the number of mappings.</summary>
     private const long RangeBytes = 12 << 10;
 
-    /// <summary>Number of memories in the process that can map a small image.</summary>
-    private const int SmallSlots = 16;
-
     /// <summary>A larger memory is too expensive to duplicate for a small image.</summary>
     private const int SmallMemoryBytes = 6 << 20;
 
     private const int CandidatesMax = 64;
 
     private static long _totalBytes;
-    private static int _usedSlots;
 
     private Dictionary<Guid, int>? _restores;
-    private bool _hasSlot;
+    private WholeImage? _whole;
 
     /// <summary>Null until an image is mapped.</summary>
     public ImagePages? Image { get; private set; }
 
-    /// <summary>Size of a large image. A small image occupies a slot of the process instead.</summary>
+    /// <summary>Size of a large image. 0 for a small image, whose file is shared.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>Counts a completed restore, and maps the image if that pays off.</summary>
@@ -63,11 +59,16 @@ internal sealed class MappedImage(BaseMemory basis) : IDisposable
         }
 
         var count = ++CollectionsMarshal.GetValueRefOrAddDefault(_restores, image.Id, out _);
-        if (isSmall && count % SmallRestoresMin == 0)
+        if (count % RestoresMin != 0)
         {
-            MapWhole(image, start);
+            return;
         }
-        else if (!isSmall && count % RestoresMin == 0)
+
+        if (isSmall)
+        {
+            MapWhole(image, start, canCreate: count % SmallRestoresMin == 0);
+        }
+        else
         {
             Map(image, start);
         }
@@ -76,40 +77,21 @@ internal sealed class MappedImage(BaseMemory basis) : IDisposable
     public void Dispose()
     {
         Interlocked.Add(ref _totalBytes, -Bytes);
-        Interlocked.Add(ref _usedSlots, _hasSlot ? -1 : 0);
-        (Bytes, _hasSlot) = (0, false);
+        Bytes = 0;
+        _whole?.Release();
+        _whole = null;
     }
 
     /// <summary>Uses one mapping, because scanning many would cost as much as copying the image.</summary>
-    private void MapWhole(ImagePages image, nint start)
+    private void MapWhole(ImagePages image, nint start, bool canCreate)
     {
-        _hasSlot = true;
-        using var file =
-            Interlocked.Increment(ref _usedSlots) <= SmallSlots ? PageMap.CreateFile() : null;
-        if (file is null)
+        _whole = WholeImage.Acquire(image, basis, canCreate);
+        if (_whole is null)
         {
-            Dispose();
             return;
         }
 
-        RandomAccess.SetLength(file, image.MemoryBytes);
-        for (var number = 0; number < image.MemoryBytes / ImagePages.PageBytes; number++)
-        {
-            var index = image.Numbers.BinarySearch(number);
-            var page = index < 0 ? basis.Page(number) : image.At(index);
-            if (page.ContainsAnyExcept((byte)0))
-            {
-                RandomAccess.Write(file, page, number * ImagePages.PageBytes);
-            }
-        }
-
-        if (
-            !AddressSpace.TryMapCopy(
-                start,
-                (nuint)image.MemoryBytes,
-                (int)file.DangerousGetHandle()
-            )
-        )
+        if (!AddressSpace.TryMapCopy(start, (nuint)image.MemoryBytes, _whole.Descriptor))
         {
             throw LinearMemory.Exhausted();
         }

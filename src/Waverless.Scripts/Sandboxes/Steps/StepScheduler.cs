@@ -26,13 +26,11 @@ internal sealed class StepScheduler(IGuestThreads threads)
         if (pace?.IsQuick(sandbox.ProcessorTime) == true)
         {
             // Any step can turn out to be endless, and the caller may be about to call other apps.
-            if (
-                !sandbox.Settings.CanRunInline
-                || sandbox.HasRun
-                || !Thread.CurrentThread.IsThreadPoolThread
-            )
+            var holdsOthersBack = sandbox.Settings.Host is { HoldsOthersBack: true };
+            var canStay = sandbox.HasRun ? holdsOthersBack : sandbox.Settings.CanRunInline;
+            if (!canStay || !Thread.CurrentThread.IsThreadPoolThread)
             {
-                await new PoolAwaiter(isNext: sandbox.Settings.Host is { HoldsOthersBack: true });
+                await new PoolAwaiter(isNext: holdsOthersBack);
             }
 
             if (
