@@ -68,7 +68,7 @@ internal sealed class StagingStatements
         string Check(string fence) =>
             $"""
                 SELECT current_setting(
-                    CASE WHEN NOT {TransactionMarks.IsIntact} THEN '{Ended}' END
+                    CASE WHEN NOT ($4 OR {TransactionMarks.IsIntact}) THEN '{Ended}' END
                 ), (CASE WHEN NOT EXISTS (
                     SELECT FROM {tables}.wv_partition p
                     WHERE p.id = $1 AND p.epoch = $2 AND (p.revision >= $3 OR EXISTS (
@@ -123,10 +123,17 @@ internal sealed class StagingStatements
             .With(isChecked ? "0" : "100ms");
 
     /// <summary>Returns a statement that fails if the epoch has ended or a revision is lost.</summary>
-    public NpgsqlBatchCommand Check(LogHead head, long revision, bool hasSnapshot) =>
+    /// <remarks>It also checks the mark of the transaction, unless the release of a savepoint does.</remarks>
+    public NpgsqlBatchCommand Check(
+        LogHead head,
+        long revision,
+        bool hasSnapshot,
+        bool hasSavepoint = false
+    ) =>
         Statement
             .Of(hasSnapshot ? _checkInSnapshot : _check)
             .With(head.Id)
             .With(head.Epoch)
-            .With(revision);
+            .With(revision)
+            .With(hasSavepoint);
 }

@@ -100,7 +100,7 @@ internal sealed class FunctionTransaction(
         try
         {
             await using var batch = new NpgsqlBatch(slot.Connection, transaction);
-            TransactionMarks.Release(slot, batch);
+            TransactionMarks.ReplaceSavepoint(slot, batch);
             batch.BatchCommands.Add(new NpgsqlBatchCommand(CheckConstraints));
             batch.BatchCommands.Add(new NpgsqlBatchCommand(Inspect));
             batch.BatchCommands.Add(connections.Node.AfterFunction.ToStatement(isLocal: true));
@@ -228,7 +228,7 @@ internal sealed class FunctionTransaction(
         }
 
         var revision = _began.Epoch == head.Epoch ? _began.Revision : 0;
-        var check = connections.Staging.Check(head, revision, _hasSnapshot);
+        var check = connections.Staging.Check(head, revision, _hasSnapshot, slot.HasSavepoint);
         try
         {
             WhenIdle = SendAsync(head, commit, check);
@@ -400,7 +400,11 @@ internal sealed class FunctionTransaction(
     private async Task SendAsync(LogHead head, StagedCommit commit, NpgsqlBatchCommand check)
     {
         await using var batch = new NpgsqlBatch(slot.Connection, transaction) { Timeout = 0 };
-        TransactionMarks.Release(slot, batch);
+        if (slot.HasSavepoint)
+        {
+            batch.BatchCommands.Add(TransactionMarks.Release());
+        }
+
         batch.BatchCommands.Add(connections.Staging.Insert(head, commit, IsChecked));
         batch.BatchCommands.Add(check);
         batch.BatchCommands.Add(Statement.Of("COMMIT"));

@@ -59,12 +59,15 @@ internal sealed partial class TransactionMarks(
     // A process id is unique in the server, so its alias needs no boot id.
     private Mark OfProcesses => field ??= new($"{_name}{Prefix}{node}.0.p");
 
+    /// <summary>Returns a statement that fails if the savepoint has ended with its transaction.</summary>
+    public static NpgsqlBatchCommand Release() => new($"RELEASE {Savepoint}");
+
     /// <summary>Adds statements that replace the savepoint by the setting, or fail without it.</summary>
-    public static void Release(ConnectionSlot slot, NpgsqlBatch batch)
+    public static void ReplaceSavepoint(ConnectionSlot slot, NpgsqlBatch batch)
     {
         if (slot.HasSavepoint)
         {
-            batch.BatchCommands.Add(new($"RELEASE {Savepoint}"));
+            batch.BatchCommands.Add(Release());
             batch.BatchCommands.Add(new(Unlabelled.Sql));
         }
     }
