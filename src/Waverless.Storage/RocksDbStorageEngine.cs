@@ -71,6 +71,10 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
     /// <summary>Waits for another process that has the folder open. Null to fail at once.</summary>
     internal FolderWait? FolderWait { get; set; }
 
+    /// <summary>Creates the table of recent values. Null in tests that read all values from RocksDB.</summary>
+    internal Func<RecentRecords>? Recent { get; init; } =
+        static () => new(StoreMemory.RecentBytesMax);
+
     private EngineCore Core =>
         _core ?? throw new InvalidOperationException("The storage engine has not been opened.");
 
@@ -113,7 +117,7 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
                 database,
                 options.Folder,
                 new DiskGuard(reserve, () => DiskSpace.FreeBytes(options.Folder), ballast),
-                new RecentRecords(StoreMemory.RecentBytesMax)
+                Recent?.Invoke()
             );
             _reclaimer = keyspace.Reclaimer;
             _backup = new EngineBackup(database, options.Folder, time);
