@@ -21,6 +21,12 @@ internal sealed class GuestOutbound : IGuestState
         // The request must not reveal data that a crash can still undo.
         if (guest.Host is INodeHost node)
         {
+            if (request.Body is not null)
+            {
+                // The guest can continue the body after further reads.
+                node.ConfirmLaterReads();
+            }
+
             Wait(guest, node.ConfirmAsync(guest.Cancellation).AsTask());
         }
 

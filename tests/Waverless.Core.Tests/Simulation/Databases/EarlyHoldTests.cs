@@ -112,6 +112,25 @@ public sealed class EarlyHoldTests
             Assert.Null(await Node.GetAsync("app", "copy"));
         });
 
+    [Fact]
+    public void A_run_with_an_open_request_reads_a_hot_key_only_when_the_key_is_durable() =>
+        Run(async () =>
+        {
+            var first = Node.CallAsync("app/add");
+            await _sim.Loop.DelayAsync(0.02);
+            Task<InvocationResult>[] calls = [first, Node.CallAsync("app/add", "request")];
+            await _sim.Loop.DelayAsync(0.02);
+            Assert.Equal([Callers], _read);
+
+            EndAppend(null);
+
+            Assert.All(
+                await Task.WhenAll(calls),
+                result => Assert.True(result.IsCompleted, result.Error)
+            );
+            Assert.Equal([Callers, Callers + 1], _read);
+        });
+
     private async Task ReadOutsideAsync(ScriptCall call)
     {
         var (host, home, store) = ((INodeHost)call.Host, call.Invocation.Home, Node.Store("app"));
@@ -145,6 +164,11 @@ public sealed class EarlyHoldTests
 
     private async Task AddAsync(ScriptCall call)
     {
+        if (call.Text == "request")
+        {
+            ((INodeHost)call.Host).ConfirmLaterReads();
+        }
+
         var sum = int.Parse(await call.GetAsync("sum") ?? "0");
         _read.Add(sum);
         await (

@@ -85,6 +85,9 @@ internal interface INodeHost : IInvocationHost
     /// <exception cref="InvocationRefusedException">A commit that the function has read was lost.</exception>
     ValueTask ConfirmAsync(CancellationToken ct);
 
+    /// <summary>Makes later reads wait until their data is durable, because it can leave at once.</summary>
+    void ConfirmLaterReads();
+
     /// <summary>Returns whether to collect the lines that this invocation writes to loggers.</summary>
     bool ShouldObserveLogs();
 

@@ -160,6 +160,8 @@ internal sealed partial class InvocationHost(InvocationRun run, InvocationHosts 
 
     public ValueTask ConfirmAsync(CancellationToken ct) => run.ConfirmAsync(ct);
 
+    public void ConfirmLaterReads() => run.EarlyRead?.Forbid();
+
     public async ValueTask TakeAsync(FirstClaims claims, CancellationToken ct)
     {
         await run.EnsureLocks().ClaimAsync(claims, run, ct);

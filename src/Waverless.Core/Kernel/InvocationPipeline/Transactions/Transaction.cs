@@ -464,8 +464,10 @@ internal sealed class Transaction(InvocationRun run) : IDisposable
             }
 
             (_snapshot, other) = (other, _snapshot);
-            _unconfirmed = unconfirmed;
-            if (run.EarlyRead is { } early)
+
+            // The barrier pairs with Forbid, so that either this read or a concurrent request waits.
+            Interlocked.Exchange(ref _unconfirmed, unconfirmed);
+            if (run.EarlyRead is { IsForbidden: false } early)
             {
                 early.Set(unconfirmed);
             }

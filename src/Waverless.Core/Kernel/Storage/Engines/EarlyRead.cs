@@ -16,6 +16,10 @@ internal sealed class EarlyRead(PartitionId partition)
 
     private UnconfirmedState? _state;
     private EarlyRead? _outer;
+    private bool _isForbidden;
+
+    /// <summary>Whether the function must wait for each further state before it reads that state.</summary>
+    public bool IsForbidden => Volatile.Read(ref _isForbidden);
 
     /// <summary>The read for which the calling code must wait. Null if there is none.</summary>
     public static EarlyRead? Pending => Running.Value is { _state: not null } read ? read : null;
@@ -24,6 +28,8 @@ internal sealed class EarlyRead(PartitionId partition)
     public void Enter() => (_outer, Running.Value) = (Running.Value, this);
 
     public void Leave() => (Running.Value, _outer) = (_outer, null);
+
+    public void Forbid() => Interlocked.Exchange(ref _isForbidden, true);
 
     /// <summary>Sets the state that was read. Null if it is durable or the run has ended.</summary>
     public void Set(UnconfirmedState? state) => Volatile.Write(ref _state, state);
