@@ -71,7 +71,7 @@ public sealed class RocksDbStorageEngine(RocksDbStorageOptions options)
     /// <summary>Waits for another process that has the folder open. Null to fail at once.</summary>
     internal FolderWait? FolderWait { get; set; }
 
-    /// <summary>Creates the table of recent values. Null in tests that read all values from RocksDB.</summary>
+    /// <summary>Creates the table of recent values. Null in tests that run without it.</summary>
     internal Func<RecentRecords>? Recent { get; init; } =
         static () => new(StoreMemory.RecentBytesMax);
 

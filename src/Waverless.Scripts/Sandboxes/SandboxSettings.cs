@@ -23,7 +23,7 @@ internal readonly record struct SandboxSettings(
     /// <summary>Null if only the deadline limits the sandbox.</summary>
     public ProcessorLimit? Processor { get; init; }
 
-    /// <summary>Whether the first step may block the caller, because the caller has no other work.</summary>
+    /// <summary>Whether a step may block the caller, because the caller has no other work.</summary>
     public bool CanRunInline { get; init; }
 
     /// <summary>Null unless the sandbox runs a call.</summary>

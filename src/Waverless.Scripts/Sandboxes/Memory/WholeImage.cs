@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 namespace Waverless.Scripts.Sandboxes;
 
 /// <summary>A file with a small image and its base, which all its memories map. Thread-safe.</summary>
-/// <remarks>The sandboxes of a script then share their unchanged pages, also in the processor's cache.</remarks>
+/// <remarks>Sandboxes then share their unchanged pages, also in the processor's cache.</remarks>
 internal sealed class WholeImage
 {
     /// <summary>Maximum number of files in the process. Further images are copied.</summary>

@@ -27,7 +27,7 @@ internal sealed class StepScheduler(IGuestThreads threads)
         {
             // Any step can turn out to be endless, and the caller may be about to call other apps.
             var holdsOthersBack = sandbox.Settings.Host is { HoldsOthersBack: true };
-            var canStay = sandbox.HasRun ? holdsOthersBack : sandbox.Settings.CanRunInline;
+            var canStay = sandbox.Settings.CanRunInline && (holdsOthersBack || !sandbox.HasRun);
             if (!canStay || !Thread.CurrentThread.IsThreadPoolThread)
             {
                 await new PoolAwaiter(isNext: holdsOthersBack);
