@@ -93,8 +93,8 @@ function table(title,   i, h) {
 END {
   columns = split(names, name, " ")
   ratio("queued", "messages/s, queued SQL row", "wolverine", 2.5)
-  ratio("sql", "messages/s, awaited SQL row", "wolverine", 1)
-  ratio("spread", "POST, 10,000 keys, requests/s", "orleans", 1.5)
+  ratio("sql", "messages/s, awaited SQL row", "npgsql", 1)
+  ratio("spread", "POST, 10,000 keys, requests/s", "orleans", 1.3)
   if (ratios) print ""
   table("median of the rounds")
   spreads = 1

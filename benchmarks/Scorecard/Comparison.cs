@@ -7,6 +7,9 @@ namespace Scorecard;
 /// </summary>
 internal sealed record Comparison(double Measured, double Baseline, double Ratio)
 {
+    /// <summary>Raises the number of rounds of the current benchmark.</summary>
+    public static int RoundsMin { get; set; }
+
     public double? MeasuredSpread { get; init; }
 
     public double? BaselineSpread { get; init; }
@@ -43,6 +46,7 @@ internal sealed record Comparison(double Measured, double Baseline, double Ratio
         params Func<Task<double>>[] sides
     )
     {
+        rounds = Math.Max(rounds, RoundsMin);
         var values = sides.Select(_ => new double[rounds]).ToArray();
         for (var round = 0; round < rounds; round++)
         {

@@ -6,6 +6,9 @@ namespace Scorecard;
 /// <param name="Long">Whether to run benchmarks that take minutes.</param>
 internal sealed record Options(string? JsonFile, IReadOnlyList<string> Only, bool Long)
 {
+    /// <summary>Whether to run only the benchmarks of <see cref="Lead"/>.</summary>
+    public bool IsLeadOnly { get; init; }
+
     /// <summary>Time after which a warm-up ends.</summary>
     public TimeSpan WarmUpTimeout { get; init; }
 
@@ -20,6 +23,7 @@ internal sealed record Options(string? JsonFile, IReadOnlyList<string> Only, boo
         string? json = null;
         List<string> only = [];
         var isLong = false;
+        var isLeadOnly = false;
         var (warm, budget) = (30u, uint.MaxValue);
         for (var index = 0; index < args.Length; index++)
         {
@@ -28,6 +32,9 @@ internal sealed record Options(string? JsonFile, IReadOnlyList<string> Only, boo
             {
                 case "--long":
                     isLong = true;
+                    break;
+                case "--lead":
+                    isLeadOnly = true;
                     break;
                 case "--json" when value is not null:
                     json = value;
@@ -44,8 +51,8 @@ internal sealed record Options(string? JsonFile, IReadOnlyList<string> Only, boo
                 default:
                     Console.Error.WriteLine(
                         $"Unknown option '{args[index]}'; "
-                            + "expected [--json FILE] [--long] [--warm SECONDS] [--budget SECONDS] "
-                            + "[--only PART-OF-A-ROW'S-NAME]..."
+                            + "expected [--json FILE] [--lead] [--long] [--warm SECONDS] "
+                            + "[--budget SECONDS] [--only PART-OF-A-ROW'S-NAME]..."
                     );
                     return null;
             }
@@ -53,14 +60,18 @@ internal sealed record Options(string? JsonFile, IReadOnlyList<string> Only, boo
 
         return new Options(json, only, isLong)
         {
+            IsLeadOnly = isLeadOnly,
             WarmUpTimeout = TimeSpan.FromSeconds(warm),
             Budget = TimeSpan.FromSeconds(budget),
         };
     }
 
     /// <summary>Returns the selected benchmarks, in the order of the command line.</summary>
-    public IEnumerable<IRow> Select(IReadOnlyList<IRow> rows) =>
-        Only.DefaultIfEmpty("").SelectMany(part => Matching(rows, part)).Distinct();
+    public IEnumerable<IRow> Select(IReadOnlyList<IRow> rows)
+    {
+        IReadOnlyList<IRow> ordered = [.. IsLeadOnly ? Lead.Of(rows) : Lead.Of(rows).Union(rows)];
+        return Only.DefaultIfEmpty("").SelectMany(part => Matching(ordered, part)).Distinct();
+    }
 
     /// <summary>Returns a value of <c>--only</c> that selects no row, or null.</summary>
     public string? FindUnknown(IReadOnlyList<IRow> rows) =>

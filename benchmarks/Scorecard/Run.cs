@@ -18,11 +18,17 @@ internal static class Run
         Console.WriteLine(Machine.Describe());
         Print("row", "measured", "baseline", "spreads, %", "ratio", "bar", "", "against");
         List<Line> lines = [];
+        Queue<Line> details = [];
         var failed = 0;
         var clock = Stopwatch.StartNew();
-        WarmUp.Timeout = options.WarmUpTimeout;
         foreach (var row in options.Select(rows))
         {
+            var isLead = Lead.Contains(row);
+            if (!isLead)
+            {
+                PrintDetails(details);
+            }
+
             if (clock.Elapsed > options.Budget)
             {
                 Console.WriteLine($"{row.Name}: not run, because the time of --budget is over.");
@@ -44,12 +50,21 @@ internal static class Run
             }
 
             await Console.Error.WriteLineAsync($"{clock.Elapsed.TotalSeconds:0} s: {row.Name}");
+            WarmUp.Timeout = options.WarmUpTimeout * (isLead ? Lead.WarmUpFactor : 1);
+            Comparison.RoundsMin = isLead ? Lead.Rounds : 0;
             try
             {
-                foreach (var line in await row.MeasureAsync())
+                foreach (var (index, line) in (await row.MeasureAsync()).Index())
                 {
                     lines.Add(line with { Settings = Settings.Of(row.Name) });
-                    Print(lines[^1]);
+                    if (isLead && index > 0)
+                    {
+                        details.Enqueue(lines[^1]);
+                    }
+                    else
+                    {
+                        Print(lines[^1]);
+                    }
                 }
             }
             catch (Exception e) when (e is not OutOfMemoryException)
@@ -61,12 +76,27 @@ internal static class Run
             GC.Collect();
         }
 
+        PrintDetails(details);
         if (options.JsonFile is { } file)
         {
             await ScorecardJson.WriteAsync(file, lines);
         }
 
         return failed == 0 && lines.All(line => line.IsOk) ? 0 : 1;
+    }
+
+    /// <summary>Ends the leading lines, and prints the other lines of their benchmarks.</summary>
+    private static void PrintDetails(Queue<Line> details)
+    {
+        if (details.Count > 0)
+        {
+            Console.WriteLine();
+        }
+
+        while (details.TryDequeue(out var line))
+        {
+            Print(line);
+        }
     }
 
     private static void Print(Line line) =>

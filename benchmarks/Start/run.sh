@@ -2,11 +2,12 @@
 # Measures what the packages add to a start and to a compilation. See README.md.
 set -euo pipefail
 export LC_NUMERIC=C
-feed=$(realpath "${1:?usage: run.sh FEED [start] [compile]}")
+feed=$(realpath "${1:?usage: run.sh FEED [start] [compile] [native]}")
 shift
 rows=${*:-start compile}
 root=$(realpath "$(dirname "$0")/../..")
 runs=${RUNS:-7}
+port=${PORT:-26190}
 packages=("$feed"/Waverless.AspNetCore.*.nupkg)
 if [ ${#packages[@]} -ne 1 ] || [ ! -e "${packages[0]}" ]; then
   echo "$feed must contain exactly one version of Waverless.AspNetCore." >&2
@@ -18,6 +19,7 @@ trap 'rm -rf "$work"' EXIT
 cd "$work"
 
 # Builds the sources in the folder $1 with the package. Further arguments go to MSBuild.
+# $verb can replace `build`.
 build() {
   cat > "$1/host.csproj" << XML
 <Project Sdk="Microsoft.NET.Sdk.Web">
@@ -37,7 +39,8 @@ build() {
   </Target>
 </Project>
 XML
-  dotnet build "$@" -o "$1/bin" --disable-build-servers > build.log || { cat build.log >&2; exit 1; }
+  dotnet "${verb:-build}" "$@" -o "$1/bin" --disable-build-servers > build.log ||
+    { cat build.log >&2; exit 1; }
 }
 
 # Prints the median and the range of the column $2 of the file $1.
@@ -99,6 +102,47 @@ measure_start() {
   done
 }
 
+# Starts a server. Prints the milliseconds until its first response, and its resident MiB 300 ms later.
+first_response() {
+  local began=${EPOCHREALTIME/./} response ended
+  "$@" > server.log 2>&1 &
+  server=$!
+  until (: <> "/dev/tcp/127.0.0.1/$port") 2> /dev/null; do
+    kill -0 "$server" || { cat server.log >&2; exit 1; }
+    sleep 0.002
+  done
+  response=$(curl -s -m 30 --noproxy '*' -X POST "http://127.0.0.1:$port/hello/greet?name=Ada") || true
+  ended=${EPOCHREALTIME/./}
+  sleep 0.3
+  awk -v ms=$(((ended - began) / 1000)) '/VmRSS/ { print ms, int($2 / 1024) }' "/proc/$server/status"
+  kill "$server"
+  wait "$server" || true
+  [ "$response" = 'hello Ada' ] || { echo "$1 responded with '$response'." >&2; exit 1; }
+}
+
+measure_native() {
+  local here=$root/benchmarks/Start
+  local options=(--urls "http://127.0.0.1:$port" --Waverless:Durability=Disk)
+  command -v workerd > /dev/null || { echo "workerd is not installed. See $here/README.md." >&2; exit 1; }
+  mkdir managed native objects
+  readme_host | tee managed/Program.cs > native/Program.cs
+  build managed -c Release
+  verb=publish build native -p:PublishAot=true -p:IlcFoldIdenticalMethodBodies=false
+  for _ in $(seq 0 "$runs"); do
+    first_response dotnet managed/bin/host.dll --contentRoot "$work/managed" "${options[@]}" >> managed.txt
+    first_response native/bin/host --contentRoot "$work/native" "${options[@]}" >> native.txt
+    first_response workerd serve "$here/workerd.capnp" --socket-addr "http=127.0.0.1:$port" \
+      --directory-path objects=objects >> workerd.txt
+  done
+  for host in managed native workerd; do
+    # The first start creates the data.
+    sed -i 1d "$host.txt"
+    echo "restart of the $host host: $(spread "$host.txt" 1) ms to the first response," \
+      "$(spread "$host.txt" 2) MiB resident"
+  done
+  workerd --version
+}
+
 # Prints the processor seconds of a new compiler process with the arguments in the file $1.
 compile() {
   local TIMEFORMAT='%U %S'
@@ -132,6 +176,7 @@ for row in $rows; do
   case $row in
     start) measure_start ;;
     compile) measure_compile ;;
-    *) echo "Unknown row '$row'; expected 'start' or 'compile'." >&2; exit 2 ;;
+    native) measure_native ;;
+    *) echo "Unknown row '$row'; expected 'start', 'compile' or 'native'." >&2; exit 2 ;;
   esac
 done

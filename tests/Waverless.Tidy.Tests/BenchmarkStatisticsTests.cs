@@ -57,15 +57,15 @@ public sealed class BenchmarkStatisticsTests
 
     [Theory]
     [InlineData("warm-sql\twl-pg\t900", "SHORT", 0)]
-    [InlineData("unlevel\twolverine\tsql", "SHORT, NOT LEVEL", 0)]
-    [InlineData("sql\twolverine\tFAILED:connection", "FAILED", 1)]
+    [InlineData("unlevel\tnpgsql\tsql", "SHORT, NOT LEVEL", 0)]
+    [InlineData("sql\tnpgsql\tFAILED:connection", "FAILED", 1)]
     public void A_ratio_ignores_the_warm_up_and_shows_failures(
         string record,
         string verdict,
         int code
     )
     {
-        var table = Awk("table", ["sql\twl-pg\t99", "sql\twolverine\t100", record]);
+        var table = Awk("table", ["sql\twl-pg\t99", "sql\tnpgsql\t100", record]);
         Assert.Contains($"| 0.99x | >= 1.0x | {verdict} |", table.Text, StringComparison.Ordinal);
         Assert.Equal(code, table.Code);
     }
