@@ -189,7 +189,7 @@ static inline uint32_t *put_edges(uint32_t *to, uint32_t at, uint64_t bits) {
 // table, so that the processor can overlap the memory accesses of many words.
 static inline __attribute__((always_inline)) void add_shorts(tally *words, const short_word *found,
                                                              const uint32_t *counts, uint32_t used) {
-  static uint32_t misses[TALLY_GROUP_WORDS + 3];
+  static uint32_t misses[TALLY_GROUP_WORDS];
   // A local copy stays in registers.
   tally table = *words;
   uint32_t *missed = misses;
