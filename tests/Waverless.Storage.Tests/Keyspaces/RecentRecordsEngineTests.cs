@@ -69,8 +69,6 @@ public sealed class RecentRecordsEngineTests
 
         public List<string> Results { get; } = [];
 
-        private IPartitionTransfer Transfer => engine;
-
         public async Task OpenAsync()
         {
             if (log is not null)
@@ -197,14 +195,14 @@ public sealed class RecentRecordsEngineTests
             Dispose();
             List<MovedRecord> records = [];
             uint incarnation;
-            using (var export = Transfer.Export(P))
+            using (var export = ((IPartitionTransfer)engine).Export(P))
             {
                 export.ReadNext(records, int.MaxValue);
                 incarnation = export.Incarnation;
             }
 
-            Transfer.Delete(P);
-            var import = Transfer.Import(P, incarnation);
+            ((IPartitionTransfer)engine).Delete(P);
+            var import = ((IPartitionTransfer)engine).Import(P, incarnation);
             import.Write(_exported is [] ? records : _exported);
             Results.Add($"moved {import.Complete()}");
             _exported = records;
