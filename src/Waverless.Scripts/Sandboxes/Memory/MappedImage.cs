@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 using Waverless.Wasm.Engine;
 
 namespace Waverless.Scripts.Sandboxes;
@@ -85,7 +86,7 @@ internal sealed class MappedImage(BaseMemory basis) : IDisposable
     /// <summary>Uses one mapping, because scanning many would cost as much as copying the image.</summary>
     private void MapWhole(ImagePages image, nint start, bool canCreate)
     {
-        _whole = WholeImage.Acquire(image, basis, canCreate);
+        _whole = WholeImage.Acquire(image, canCreate ? WriteWhole : null);
         if (_whole is null)
         {
             return;
@@ -98,6 +99,35 @@ internal sealed class MappedImage(BaseMemory basis) : IDisposable
 
         HugePages.Avoid(start, (nuint)image.MemoryBytes);
         Image = image;
+    }
+
+    private SafeFileHandle? WriteWhole(ImagePages image)
+    {
+        if (PageMap.CreateFile() is not { } file)
+        {
+            return null;
+        }
+
+        try
+        {
+            RandomAccess.SetLength(file, image.MemoryBytes);
+            for (var number = 0; number < image.MemoryBytes / ImagePages.PageBytes; number++)
+            {
+                var index = image.Numbers.BinarySearch(number);
+                var page = index < 0 ? basis.Page(number) : image.At(index);
+                if (page.ContainsAnyExcept((byte)0))
+                {
+                    RandomAccess.Write(file, page, number * ImagePages.PageBytes);
+                }
+            }
+
+            return file;
+        }
+        catch
+        {
+            file.Dispose();
+            throw;
+        }
     }
 
     private void Map(ImagePages image, nint start)

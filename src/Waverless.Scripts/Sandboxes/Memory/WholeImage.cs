@@ -9,35 +9,36 @@ internal sealed class WholeImage
     /// <summary>Maximum number of files in the process. Further images are copied.</summary>
     internal const int FilesMax = 16;
 
-    private static readonly Dictionary<(ImagePages, BaseMemory), WholeImage> Open = [];
+    private static readonly Dictionary<ImagePages, WholeImage> Open = [];
 
-    private readonly (ImagePages, BaseMemory) _key;
+    private readonly ImagePages _image;
     private readonly SafeFileHandle _file;
     private int _users;
 
-    private WholeImage((ImagePages, BaseMemory) key, SafeFileHandle file)
+    private WholeImage(ImagePages image, SafeFileHandle file)
     {
-        _key = key;
+        _image = image;
         _file = file;
     }
 
     public int Descriptor => (int)_file.DangerousGetHandle();
 
     /// <summary>Returns the file of an image, which the caller must release. Null if it has none.</summary>
-    public static WholeImage? Acquire(ImagePages image, BaseMemory basis, bool canCreate)
+    /// <param name="image">The image, which fits only one base.</param>
+    /// <param name="write">Creates a missing file. Null to use only an existing file.</param>
+    public static WholeImage? Acquire(ImagePages image, Func<ImagePages, SafeFileHandle?>? write)
     {
-        var key = (image, basis);
         lock (Open)
         {
-            if (!Open.TryGetValue(key, out var whole))
+            if (!Open.TryGetValue(image, out var whole))
             {
-                if (!canCreate || Open.Count >= FilesMax || Write(image, basis) is not { } file)
+                if (Open.Count >= FilesMax || write?.Invoke(image) is not { } file)
                 {
                     return null;
                 }
 
-                whole = new(key, file);
-                Open.Add(key, whole);
+                whole = new(image, file);
+                Open.Add(image, whole);
             }
 
             whole._users++;
@@ -51,38 +52,9 @@ internal sealed class WholeImage
         {
             if (--_users == 0)
             {
-                Open.Remove(_key);
+                Open.Remove(_image);
                 _file.Dispose();
             }
-        }
-    }
-
-    private static SafeFileHandle? Write(ImagePages image, BaseMemory basis)
-    {
-        if (PageMap.CreateFile() is not { } file)
-        {
-            return null;
-        }
-
-        try
-        {
-            RandomAccess.SetLength(file, image.MemoryBytes);
-            for (var number = 0; number < image.MemoryBytes / ImagePages.PageBytes; number++)
-            {
-                var index = image.Numbers.BinarySearch(number);
-                var page = index < 0 ? basis.Page(number) : image.At(index);
-                if (page.ContainsAnyExcept((byte)0))
-                {
-                    RandomAccess.Write(file, page, number * ImagePages.PageBytes);
-                }
-            }
-
-            return file;
-        }
-        catch
-        {
-            file.Dispose();
-            throw;
         }
     }
 }
