@@ -128,7 +128,7 @@ internal sealed class StagingStatements
         LogHead head,
         long revision,
         bool hasSnapshot,
-        bool hasSavepoint = false
+        bool hasSavepoint
     ) =>
         Statement
             .Of(hasSnapshot ? _checkInSnapshot : _check)

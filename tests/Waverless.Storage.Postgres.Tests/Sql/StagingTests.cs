@@ -185,7 +185,7 @@ public sealed class StagingTests
             Ct,
             Statement.Of("SET LOCAL waverless.function = 'on'"),
             statements.Insert(head, new(1, commit.Encoded.ToArray()), isChecked: true),
-            statements.Check(head, 0, hasSnapshot: false)
+            statements.Check(head, 0, hasSnapshot: false, hasSavepoint: false)
         );
         var taking = rig.TakeOverAsync();
         var waiting =

@@ -17,7 +17,7 @@ internal sealed class MappedImage(BaseMemory basis) : IDisposable
     internal const int RestoresMin = 8;
 
     /// <summary>Number of restores after which a small image gets a <see cref="WholeImage"/>.</summary>
-    internal const int SmallRestoresMin = 256;
+    internal const int SmallRestoresMin = 32 * RestoresMin;
 
     /// <summary>Maximum size of the large images that the process maps. Further images are copied.</summary>
     internal const long BytesMax = 64 << 20;
