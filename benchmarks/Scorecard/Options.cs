@@ -67,16 +67,17 @@ internal sealed record Options(string? JsonFile, IReadOnlyList<string> Only, boo
     }
 
     /// <summary>Returns the selected benchmarks, in the order of the command line.</summary>
-    public IEnumerable<IRow> Select(IReadOnlyList<IRow> rows)
-    {
-        IReadOnlyList<IRow> ordered = [.. IsLeadOnly ? Lead.Of(rows) : Lead.Of(rows).Union(rows)];
-        return Only.DefaultIfEmpty("").SelectMany(part => Matching(ordered, part)).Distinct();
-    }
+    public IEnumerable<IRow> Select(IReadOnlyList<IRow> rows) =>
+        Only.DefaultIfEmpty("").SelectMany(part => Matching(rows, part)).Distinct();
+
+    /// <summary>Returns the benchmarks that <c>--only</c> can select, beginning with the leading ones.</summary>
+    public IEnumerable<IRow> Offered(IReadOnlyList<IRow> rows) =>
+        IsLeadOnly ? Lead.Of(rows) : Lead.Of(rows).Union(rows);
 
     /// <summary>Returns a value of <c>--only</c> that selects no row, or null.</summary>
     public string? FindUnknown(IReadOnlyList<IRow> rows) =>
         Only.FirstOrDefault(part => !Matching(rows, part).Any());
 
-    private static IEnumerable<IRow> Matching(IReadOnlyList<IRow> rows, string part) =>
-        rows.Where(row => row.Name.Contains(part, StringComparison.OrdinalIgnoreCase));
+    private IEnumerable<IRow> Matching(IReadOnlyList<IRow> rows, string part) =>
+        Offered(rows).Where(row => row.Name.Contains(part, StringComparison.OrdinalIgnoreCase));
 }

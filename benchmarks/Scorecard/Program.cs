@@ -169,9 +169,9 @@ IRow[] rows =
 ];
 if (options.FindUnknown(rows) is { } unknown)
 {
-    await Console.Error.WriteLineAsync(
-        $"No row has '{unknown}' in its name. Rows: {string.Join(' ', rows.Select(row => row.Name))}"
-    );
+    var scope = options.IsLeadOnly ? "leading row" : "row";
+    var names = string.Join(' ', options.Offered(rows).Select(row => row.Name));
+    await Console.Error.WriteLineAsync($"No {scope} has '{unknown}' in its name. Rows: {names}");
     return 2;
 }
 

@@ -109,6 +109,8 @@ first_response() {
   server=$!
   until (: <> "/dev/tcp/127.0.0.1/$port") 2> /dev/null; do
     kill -0 "$server" || { cat server.log >&2; exit 1; }
+    ((${EPOCHREALTIME/./} - began < 30000000)) ||
+      { kill "$server"; echo "$1 did not open port $port within 30 s." >&2; exit 1; }
     sleep 0.002
   done
   response=$(curl -s -m 30 --noproxy '*' -X POST "http://127.0.0.1:$port/hello/greet?name=Ada") || true
