@@ -1,8 +1,10 @@
 using System.Buffers;
 using Waverless.Apps;
 using Waverless.Invocations;
+using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Kv.Logs;
+using Waverless.Outputs;
 using Waverless.Simulation.Clusters;
 
 namespace Waverless.Simulation.Databases;
@@ -131,6 +133,39 @@ public sealed class EarlyHoldTests
             Assert.Equal([Callers, Callers + 1], _read);
         });
 
+    [Fact]
+    public void Output_in_another_partition_is_stored_only_when_the_hot_key_is_durable() =>
+        Run(
+            async () =>
+            {
+                _sim.Database!.BeforeAppend = null;
+                var jobs = Node.Node.Jobs;
+                var id = await jobs.EnqueueTextAsync("app/add", "output");
+                await _sim.Loop.DelayAsync(0.1);
+                var output = OutputAddress.Of((await jobs.FindAsync(id))!);
+                var home = output.HomeIn(Node.Node.Catalog.Current.Apps["app"].Partitions);
+                var records = new RecordReader(Node.Engine, home);
+                Assert.NotEqual(new PartitionId("app", 0), home);
+
+                var appends = 0;
+                _sim.Database.BeforeAppend = () =>
+                    appends++ == 0 ? _append.Task : Task.FromResult<LogOutcome?>(null);
+                var first = Node.CallAsync("app/add");
+                await _sim.Loop.DelayAsync(0.02);
+                _resume.SetResult();
+                await _sim.Loop.DelayAsync(0.1);
+                Assert.Equal([Callers, Callers + 1], _read);
+                Assert.Null(await records.ReadEntryAsync(output.Head));
+
+                EndAppend(null);
+
+                Assert.True((await first).IsCompleted);
+                Assert.Equal(JobState.Succeeded, (await jobs.WaitAsync(id))!.State);
+                Assert.NotNull(await records.ReadEntryAsync(output.Head));
+            },
+            partitions: 16
+        );
+
     private async Task ReadOutsideAsync(ScriptCall call)
     {
         var (host, home, store) = ((INodeHost)call.Host, call.Invocation.Home, Node.Store("app"));
@@ -169,6 +204,11 @@ public sealed class EarlyHoldTests
             ((INodeHost)call.Host).ConfirmLaterReads();
         }
 
+        if (call.Text == "output")
+        {
+            await _resume.Task;
+        }
+
         var sum = int.Parse(await call.GetAsync("sum") ?? "0");
         _read.Add(sum);
         await (
@@ -183,6 +223,7 @@ public sealed class EarlyHoldTests
                     )
                     .AsTask(),
                 "store" or "store scan" or "detached" or "detached scan" => ReadOutsideAsync(call),
+                "output" => Task.FromResult(call.Host.AppendOutput($"{sum}")),
                 "pause" => _resume.Task,
                 _ => _sim.Loop.DelayAsync(0.001),
             }
@@ -193,16 +234,18 @@ public sealed class EarlyHoldTests
         }
     }
 
-    private void Run(Func<Task> story)
+    private void Run(Func<Task> story, int partitions = 1)
     {
-        _sim.App("app")
-            .Function("add", f => f.Post().Reads("sum").Writes("sum"), AddAsync)
+        var app = _sim.App("app")
+            .Function("add", f => f.Post().OnMessage().Reads("sum").Writes("sum"), AddAsync)
             .Function(
                 "peek",
                 f => f.Rpc().Reads("sum"),
                 async call => _read.Add(int.Parse((await call.GetAsync("sum"))!))
             )
             .Function("inner", f => f.Rpc(), _ => Task.FromResult(_called++));
+        app.Partitions = partitions;
+        app.IsKeyed = partitions > 1;
         _sim.Run(async () =>
         {
             await Task.WhenAll(Enumerable.Range(0, Callers).Select(_ => Node.CallAsync("app/add")));
