@@ -43,7 +43,14 @@ internal sealed class BadDaySimulation
     /// <summary>Two deaths make a suspect, two convict it, and a turn that is not alone adds some.</summary>
     private const int DeathsPerCulpritMax = 7;
 
+    private const int CulpritsMax = 3;
+
     private static readonly MemoryBudget Budget = new(6 << 20);
+
+    /// <summary>After each death, a blocked suspect can hold back all other work for 1,000 s.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(
+        CulpritsMax * DeathsPerCulpritMax * 1_000
+    );
 
     private readonly ClusterSim _sim;
     private readonly BadDayApp _app;
@@ -58,6 +65,7 @@ internal sealed class BadDaySimulation
         _sim = new(seed, nodes, hasDatabase ? loop => new SimDatabase(loop) : null)
         {
             Settings = new() { Memory = Budget },
+            Timeout = Timeout,
         };
         var owner = (int)_sim.OwnerOf("day");
         _app = new(_sim)
@@ -116,7 +124,7 @@ internal sealed class BadDaySimulation
 
     private async Task SendAllAsync()
     {
-        var exits = 1 + _random.Next(3);
+        var exits = 1 + _random.Next(CulpritsMax);
         for (var number = 0; number < Orders; number++)
         {
             var conduct =

@@ -55,6 +55,9 @@ internal sealed class ClusterSim : IFaultTarget
 
     public NodeSettings Settings { get; set; } = new();
 
+    /// <summary>Simulated time after which a test fails.</summary>
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromHours(1);
+
     /// <summary>The level of the nodes that start from now on.</summary>
     public SimLevel Level { get; set; } = SimLevel.Current;
 
@@ -192,7 +195,7 @@ internal sealed class ClusterSim : IFaultTarget
                 await Task.WhenAll(_file.Select(node => BootAsync(node.Id.Value)));
                 await story();
             },
-            TimeSpan.FromHours(1)
+            Timeout
         );
 
     /// <summary>Starts a node on its existing disk.</summary>
