@@ -112,9 +112,11 @@ public sealed class JobChainSimulationTests
             Enumerable.Range(1, ticks.Count),
             ticks.Select(job => job.Result!.Value.Body.Length)
         );
-        Assert.All(
-            ticks.Zip(ticks.Skip(1)),
-            pair => Assert.True(pair.First.EndedAt <= pair.Second.CreatedAt)
-        );
+        foreach (var (previous, next) in ticks.Zip(ticks.Skip(1)))
+        {
+            // Before level 1.2, an occurrence is enqueued behind the running job.
+            var began = node.Commits.Behaviors.StrictTimers ? next.CreatedAt : next.StartedAt;
+            Assert.True(previous.EndedAt <= began);
+        }
     }
 }
