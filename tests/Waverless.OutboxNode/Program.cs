@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore;
+using Waverless.Events;
 using Waverless.Jobs;
 using Waverless.OutboxNode;
 using Waverless.Runtime;
@@ -68,6 +69,8 @@ builder.Services.AddWaverless(waverless =>
 );
 using var host = builder.Build();
 await host.StartAsync();
+using var replays = new PeriodicTimer(TimeSpan.FromSeconds(1));
+var replaying = ReplayCrashedAsync(host.Services.GetRequiredService<IDeadLetters>(), replays);
 while (await Console.In.ReadLineAsync() is { } id)
 {
     await using var scope = host.Services.CreateAsyncScope();
@@ -78,4 +81,21 @@ while (await Console.In.ReadLineAsync() is { } id)
     await (id.EndsWith('!') ? transaction.RollbackAsync() : transaction.CommitAsync());
 }
 
+replays.Dispose();
+await replaying;
 await host.StopAsync();
+
+// Four kills in a row during one event make the event a dead letter. Its replay must not repeat a row.
+static async Task ReplayCrashedAsync(IDeadLetters letters, PeriodicTimer timer)
+{
+    while (await timer.WaitForNextTickAsync())
+    {
+        foreach (var letter in (await letters.ListAsync(new())).Letters)
+        {
+            if (letter.Record.LastError?.StartsWith("Crashed", StringComparison.Ordinal) == true)
+            {
+                await letters.ReplayAsync(letter.Id);
+            }
+        }
+    }
+}
