@@ -70,7 +70,7 @@ internal sealed record Options(string? JsonFile, IReadOnlyList<string> Only, boo
     public IEnumerable<IRow> Select(IReadOnlyList<IRow> rows) =>
         Only.DefaultIfEmpty("").SelectMany(part => Matching(rows, part)).Distinct();
 
-    /// <summary>Returns the benchmarks that <c>--only</c> can select, beginning with the leading ones.</summary>
+    /// <summary>Returns the benchmarks that <c>--only</c> can select, the leading ones first.</summary>
     public IEnumerable<IRow> Offered(IReadOnlyList<IRow> rows) =>
         IsLeadOnly ? Lead.Of(rows) : Lead.Of(rows).Union(rows);
 
