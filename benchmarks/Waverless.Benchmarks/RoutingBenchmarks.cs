@@ -25,7 +25,6 @@ public class RoutingBenchmarks
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddWaverless(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .AddFunction("hello/greet", () => "hello world")
                 .Configure(options => options.DataFolder = _data.At("node"))
         );

@@ -19,7 +19,6 @@ internal static class ShopHost
         builder.Logging.SetMinimumLevel(LogLevel.Warning);
         builder.Services.AddWaverless(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .AddApps("apps")
                 .Configure(options => options.DataFolder = Path.GetFullPath(arguments.Data))
         );

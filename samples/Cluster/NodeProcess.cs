@@ -25,7 +25,6 @@ internal static class NodeProcess
         using var counts = new InvocationCounts();
         builder.Services.AddWaverless(waverless =>
         {
-            waverless.UseDefaults("1.3");
             waverless
                 .AddApps("apps")
                 .AddGeneratedFunctions()

@@ -12,7 +12,6 @@ var started = 0;
 var allStarted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 builder.Services.AddWaverless(waverless =>
     waverless
-        .UseDefaults("1.3")
         .UseMemory()
         .AddApps(Path.Combine(AppContext.BaseDirectory, "apps"))
         .AddFunction("prices/flight", (CancellationToken ct) => PriceAsync(180, ct), f => f.Rpc())

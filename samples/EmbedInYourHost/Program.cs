@@ -12,7 +12,6 @@ log.Watch(builder.Logging);
 // New: AddWaverless adds a node and its functions to the application.
 builder.Services.AddWaverless(waverless =>
     waverless
-        .UseDefaults("1.3")
         .UseMemory()
         .AddFunction("pricing/quote", (QuoteRequest r) => new Quote(r.Item, 2.5m * r.Count))
 );

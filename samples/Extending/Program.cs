@@ -36,7 +36,6 @@ T Configure<T>(T builder, int node)
     builder.Configuration.AddInMemoryCollection(nodes.SettingsOf(node));
     builder.Services.AddWaverless(waverless =>
         waverless
-            .UseDefaults("1.3")
             .UseMemory()
             .AddRuntime<CalcRuntime>()
             .AddScheduler<SizeScheduler>()

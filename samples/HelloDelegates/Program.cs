@@ -11,7 +11,6 @@ log.Watch(builder.Logging);
 builder.Services.AddSingleton<PriceList>();
 builder.Services.AddWaverless(waverless =>
     waverless
-        .UseDefaults("1.3")
         .UseMemory()
         // Adds the functions of Shop.cs, which are declared by attributes.
         .AddGeneratedFunctions()

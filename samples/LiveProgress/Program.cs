@@ -13,7 +13,6 @@ var pageMs = builder.Configuration.GetValue("PageMs", 500);
 builder.Services.AddWaverless(waverless =>
 {
     waverless
-        .UseDefaults("1.3")
         .AddSearchIndex()
         .AddFunction(
             "billing/print",

@@ -18,7 +18,7 @@ if (args.Contains("--check"))
 builder.Logging.AddFilter("Microsoft.AspNetCore", LogLevel.Warning);
 builder.Services.AddWaverless(waverless =>
 {
-    waverless.UseDefaults("1.3").AddGeneratedFunctions().AddApps("apps");
+    waverless.AddGeneratedFunctions().AddApps("apps");
     if (builder.Configuration["postgres"] is { } connectionString)
     {
         waverless.UsePostgres(connectionString);

@@ -27,7 +27,6 @@ builder.Services.ConfigureHttpJsonOptions(options =>
 );
 builder.Services.AddWaverless(waverless =>
     waverless
-        .UseDefaults("1.3")
         .Configure(options => options.DataFolder = data)
         // Adds the functions of Shop.cs, which are declared by attributes.
         .AddGeneratedFunctions()

@@ -20,7 +20,6 @@ builder.Services.AddSingleton<PriceList>();
 builder.Services.AddSingleton(new MailFolder(Path.Combine(folder, "mails")));
 builder.Services.AddWaverless(waverless =>
     waverless
-        .UseDefaults("1.3")
         .Configure(options =>
         {
             options.DataFolder = Path.Combine(folder, "data");

@@ -13,7 +13,6 @@ var log = new LogCheck();
 log.Watch(builder.Logging);
 builder.Services.AddWaverless(waverless =>
 {
-    waverless.UseDefaults("1.3");
     waverless.UseMemory().AddApps(AppFolder("fn2"));
     foreach (var language in languages)
     {

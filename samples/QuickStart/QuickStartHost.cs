@@ -16,7 +16,6 @@ internal static class QuickStartHost
         builder.Logging.AddFilter("Microsoft.Extensions.Hosting", LogLevel.Critical);
         builder.Services.AddWaverless(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .AddApps(QuickStartSettings.AppsFolder)
                 .Configure(options => options.DataFolder = settings.DataFolder)
                 .Configure(options => options.DataFolderLockTimeout ??= TimeSpan.Zero)

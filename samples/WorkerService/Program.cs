@@ -10,7 +10,6 @@ var log = new LogCheck();
 log.Watch(builder.Logging);
 builder.Services.AddWaverless(waverless =>
     waverless
-        .UseDefaults("1.3")
         .UseMemory()
         .AddFunction("thermometer/report", Thermometer.ReportAsync, f => f.Rpc().Writes("room_{}"))
         // Triggered by each reading that is written. Its own write triggers thermometer/warn.

@@ -58,9 +58,9 @@ public sealed class WaverlessOptions
 
     /// <summary>The failures that an acknowledged commit survives.</summary>
     /// <value>
-    /// Default: <see cref="StorageDurability.Process"/>. Commits survive a crash of the process.
+    /// Default: <see cref="StorageDurability.Disk"/>. Commits survive a power failure.
     /// </value>
-    public StorageDurability Durability { get; set; } = StorageDurability.Process;
+    public StorageDurability Durability { get; set; } = StorageDurability.Disk;
 
     /// <summary>
     /// Time that running invocations get to finish when the host stops. Invocations that take longer

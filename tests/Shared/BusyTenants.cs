@@ -38,7 +38,6 @@ internal sealed class BusyTenants(IServiceProvider services)
 
     public static IWaverlessBuilder Add(IWaverlessBuilder waverless, int partitions = 2) =>
         waverless
-            .UseDefaults("1.2")
             .UseTenants(tenants => tenants.Except("mail").Share("desk", "plan_{}"))
             .ConfigureApp("desk", app => app.Partitions(partitions))
             .AddFunction(

@@ -39,7 +39,6 @@ internal static class Depot
 
     public static void AddTo(IWaverlessBuilder waverless) =>
         waverless
-            .UseDefaults("1.2")
             .UseTenants(tenants => tenants.Except("shop").Share("depot", "rate_{}"))
             .ConfigureApp("depot", app => app.Partitions(4))
             .AddFunction(

@@ -67,7 +67,6 @@ public sealed class ExportCommandTests
             {
                 Configure = w =>
                     (hasTenants ? w.UseTenants(tenants => tenants.Except("shop").Except("fn2")) : w)
-                        .UseDefaults("1.2")
                         .Configure(options => options.DataFolder = folder.FullName)
                         .AddFunction("desk/work", () => "", f => f.OnMessage())
                         .AddFunction(
@@ -89,7 +88,7 @@ public sealed class ExportCommandTests
     {
         await using var node = new ToolNode
         {
-            Configure = w => w.UseDefaults("1.2").UseTenants(tenants => tenants.Except("shop")),
+            Configure = w => w.UseTenants(tenants => tenants.Except("shop")),
         };
         await node.InitializeAsync();
         await RunAsync("kv set fn2 ~tenant/acme/note hello");

@@ -9,7 +9,7 @@ builder.WebHost.UseUrls("http://127.0.0.1:0");
 builder.Services.AddMcpServer().WithWaverlessTasks();
 builder.Services.AddWaverless(waverless =>
 {
-    waverless.UseDefaults("1.3").UsePostgres(builder.Configuration["Database"]!);
+    waverless.UsePostgres(builder.Configuration["Database"]!);
     waverless.AddFunction("shop/book", BookAsync, f => f.OnMessage().Sends("shop/booked"));
     waverless.AddFunction(
         "shop/report",

@@ -89,11 +89,9 @@ public sealed class RegistrationTests(Databases databases)
             databases,
             "postgres",
             waverless =>
-                waverless
-                    .UseDefaults("1.2")
-                    .Services.ConfigureDbContext<ShopDb>(options =>
-                        options.UseNpgsql(npgsql => npgsql.EnableRetryOnFailure())
-                    )
+                waverless.Services.ConfigureDbContext<ShopDb>(options =>
+                    options.UseNpgsql(npgsql => npgsql.EnableRetryOnFailure())
+                )
         );
 
         Assert.Null(await shop.RunAsync("note"));

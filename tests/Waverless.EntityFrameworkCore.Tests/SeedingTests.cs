@@ -38,17 +38,15 @@ public sealed class SeedingTests(Databases databases)
                     provider == "postgres"
                         ? waverless.UsePostgres(database.Connection)
                         : waverless.UseDbContextOutbox<ShopDb>()
+                ).AddFunction(
+                    "shop/note",
+                    async (string text) =>
+                    {
+                        await using var db = database.Open();
+                        await db.WriteAsync(text);
+                    },
+                    f => f.OnMessage()
                 )
-                    .UseDefaults("1.3")
-                    .AddFunction(
-                        "shop/note",
-                        async (string text) =>
-                        {
-                            await using var db = database.Open();
-                            await db.WriteAsync(text);
-                        },
-                        f => f.OnMessage()
-                    )
             );
         using var host = builder.Build();
 

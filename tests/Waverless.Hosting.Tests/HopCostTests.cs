@@ -23,7 +23,6 @@ public sealed class HopCostTests
         await using var node = await TestNode.StartAsync(
             w =>
                 w.Configure(options => options.DataFolder = folder["data"])
-                    .UseDefaults("1.3")
                     .AddApps("apps/longchain")
                     .AddFunction(
                         "managed/chain_begin",

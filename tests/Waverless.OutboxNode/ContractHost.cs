@@ -30,7 +30,7 @@ internal static class ContractHost
         builder.Services.AddScoped<IDatabaseContractRows, NoteRows>();
         builder.Services.AddWaverless(waverless =>
         {
-            waverless.UseDefaults("1.3").UseDbContextStorage<ShopDb>();
+            waverless.UseDbContextStorage<ShopDb>();
             DatabaseStorageContract.AddApp(waverless.AddFunction, waverless.AddWorkflow);
         });
         using var host = builder.Build();
@@ -43,7 +43,7 @@ internal static class ContractHost
         builder.Services.AddScoped<IDatabaseContractRows, NoteRows>();
         builder.Services.AddWaverless(waverless =>
         {
-            waverless.UseDefaults("1.3").UsePostgres(connection);
+            waverless.UsePostgres(connection);
             DatabaseStorageContract.AddApp(waverless.AddFunction, waverless.AddWorkflow);
         });
         using var host = builder.Build();

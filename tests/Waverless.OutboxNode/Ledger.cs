@@ -32,7 +32,6 @@ internal static class Ledger
         builder.Logging.ClearProviders();
         builder.Services.AddWaverless(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .UsePostgres(settings["connection"]!)
                 .AddFunction(
                     "bank/book",

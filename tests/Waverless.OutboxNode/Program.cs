@@ -26,7 +26,6 @@ builder.Services.AddWaverlessDbContext<ShopDb>(options =>
 );
 builder.Services.AddWaverless(waverless =>
     waverless
-        .UseDefaults("1.3")
         .UseDbContextOutbox<ShopDb>()
         .AddFunction(
             "shop/pack",

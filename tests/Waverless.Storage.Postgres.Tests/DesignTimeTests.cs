@@ -32,8 +32,7 @@ public sealed class DesignTimeTests : IDisposable
         await File.WriteAllTextAsync(Path.Combine(app, "app.jar"), "Not a program.");
         SetDesignTime();
         _builder.Services.AddWaverless(w =>
-            w.UseDefaults("1.2")
-                .UsePostgres((string)null!)
+            w.UsePostgres((string)null!)
                 .UseStorage(_ => throw new InvalidOperationException())
                 .AddEntityTable<Seed>("shop")
                 .AddApps(app)

@@ -17,8 +17,7 @@ public sealed class EndedOwnerTests
         await using var host = await PostgresHost.StartAsync(
             SharedServer.NewSchema(),
             w =>
-                w.UseDefaults("1.2")
-                    .AddFunction("a/work", () => 1, f => f.OnMessage())
+                w.AddFunction("a/work", () => 1, f => f.OnMessage())
                     .AddFunction(
                         "a/set",
                         async (NpgsqlTransaction sql, ITimers timers) =>
@@ -89,12 +88,11 @@ public sealed class EndedOwnerTests
             PostgresHost.StartAsync(
                 database,
                 w =>
-                    w.UseDefaults("1.2")
-                        .AddFunction(
-                            "a/work",
-                            int () => throw new RetryLaterException(TimeSpan.FromHours(1)),
-                            f => f.OnMessage()
-                        )
+                    w.AddFunction(
+                        "a/work",
+                        int () => throw new RetryLaterException(TimeSpan.FromHours(1)),
+                        f => f.OnMessage()
+                    )
             );
     }
 }

@@ -116,7 +116,6 @@ public sealed class FilterTests
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddWaverless(waverless =>
             waverless
-                .UseDefaults("1.2")
                 .UsePostgres(database)
                 .AddFunction("app/add", AddAsync, f => f.Get().Reads("count").Writes("count"))
         );

@@ -105,7 +105,6 @@ public sealed class SearchClusterTests
 
     private static IWaverlessBuilder Add(IWaverlessBuilder waverless) =>
         waverless
-            .UseDefaults("1.3")
             .ConfigureApp("desk", app => app.Partitions(16))
             .AddWorkflow<int>("desk/flow", (_, _) => Task.CompletedTask);
 }

@@ -41,7 +41,6 @@ public sealed class SetupTests
         var missing = $"{SharedServer.Server.ConnectionString};Database=missing";
         await using var host = await PostgresHost.StartAsync(w =>
             Set(w, "ConnectionString", missing)
-                .UseDefaults("1.2")
                 .UsePostgres()
                 .AddFunction("shop/sql", (NpgsqlTransaction sql) => "done")
                 .AddFunction("shop/plain", (IConfiguration settings) => "done")

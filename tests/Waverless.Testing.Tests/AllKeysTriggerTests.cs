@@ -42,7 +42,6 @@ public sealed class AllKeysTriggerTests
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .AddFunction(
                     "app/square",
                     (int n, string job, FunctionContext context) =>

@@ -38,7 +38,7 @@ public sealed class SharedHostTests
     public async Task A_reset_ends_the_report_of_a_failing_function()
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
-            waverless.UseDefaults("1.3").AddFunction("a/run", int () => throw new IOException())
+            waverless.AddFunction("a/run", int () => throw new IOException())
         );
         var health = host.Services.GetRequiredService<HealthCheckService>();
         for (var run = 0; run < 3; run++)
@@ -73,7 +73,6 @@ public sealed class SharedHostTests
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .AddFunction("a/run", (string text) => text, f => f.OnMessage())
                 .AddFunction(
                     "a/tick",
@@ -115,7 +114,6 @@ public sealed class SharedHostTests
         var released = new TaskCompletionSource();
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .AddFunction(
                     "a/again",
                     async (FunctionContext context) => await context.EnqueueTextAsync("again", ""),

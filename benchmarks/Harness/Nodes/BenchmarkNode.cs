@@ -44,13 +44,11 @@ public sealed class BenchmarkNode : IAsyncDisposable
             builder.Logging.ClearProviders();
             builder.Services.AddWaverless(configure);
             builder.Services.AddWaverless(waverless =>
-                waverless
-                    .UseDefaults("1.3")
-                    .Configure(options =>
-                    {
-                        options.DataFolder = dataFolder;
-                        options.Durability = durability;
-                    })
+                waverless.Configure(options =>
+                {
+                    options.DataFolder = dataFolder;
+                    options.Durability = durability;
+                })
             );
         });
         await host.StartAsync();

@@ -24,7 +24,7 @@ builder.Services.AddWaverless(waverless =>
             rabbit.Consume(Broker.Input, "shop/accept").Publish("shop/accepted", "", Broker.Output)
     );
 #endif
-    waverless.UseDefaults("1.3").AddGeneratedFunctions();
+    waverless.AddGeneratedFunctions();
     waverless.AddWorkflow(
         "flows/steps",
         async (WorkflowContext flow, Size size) =>

@@ -15,7 +15,6 @@ internal static class BlockingServer
     public static void Add(IServiceCollection services, TemporaryFolder data) =>
         services.AddWaverless(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .AddFunction("other/hello", () => "hello", f => f.Get())
                 .AddFunction("load/left", () => $"{Volatile.Read(ref s_left)}", f => f.Get())
                 .AddFunction(

@@ -17,7 +17,6 @@ internal sealed class BusyServer(IFunctionInvoker invoker) : BackgroundService
     {
         services.AddWaverless(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .AddFunction("busy/work", () => "done")
                 .Configure(options => options.DataFolder = data.At("node"))
         );

@@ -43,7 +43,6 @@ internal static class ChildServer
         {
             builder.Services.AddWaverless(waverless =>
                 waverless
-                    .UseDefaults("1.3")
                     .AddApps(Guest.Folder)
                     .Configure(options => options.DataFolder = data.At("node"))
             );

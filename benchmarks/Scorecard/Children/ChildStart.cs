@@ -33,6 +33,6 @@ internal static class ChildStart
 
     private static void AddNode(HostApplicationBuilder builder, string dataFolder) =>
         builder.Services.AddWaverless(waverless =>
-            waverless.UseDefaults("1.3").Configure(options => options.DataFolder = dataFolder)
+            waverless.Configure(options => options.DataFolder = dataFolder)
         );
 }

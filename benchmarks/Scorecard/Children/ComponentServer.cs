@@ -21,7 +21,6 @@ internal static class ComponentServer
     public static void Add(IServiceCollection services, TemporaryFolder data, string kind) =>
         services.AddWaverless(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .AddApps(kind == Node ? GuestApps.Component : GuestApps.AsyncComponent)
                 .Configure(options => options.DataFolder = data.At("node"))
         );

@@ -26,7 +26,6 @@ internal static class DelegateServer
     public static void Add(IServiceCollection services, TemporaryFolder data) =>
         services.AddWaverless(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .AddFunction(Text.Route[1..], Greet)
                 .AddFunction(Json.Route[1..], Price)
                 .Configure(options => options.DataFolder = data.At("node"))

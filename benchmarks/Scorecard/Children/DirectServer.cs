@@ -38,10 +38,7 @@ internal static class DirectServer
         }
 
         services.AddWaverless(waverless =>
-            waverless
-                .UseDefaults("1.3")
-                .AddApps(app)
-                .Configure(options => options.DataFolder = data.At("node"))
+            waverless.AddApps(app).Configure(options => options.DataFolder = data.At("node"))
         );
     }
 

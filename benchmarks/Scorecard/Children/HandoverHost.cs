@@ -37,7 +37,6 @@ internal static class HandoverHost
         string version
     ) =>
         waverless
-            .UseDefaults("1.3")
             .UsePostgres(database, options => options.UseFollowers = true)
             .Configure(options => options.CodeVersion = version)
             .AddFunction(

@@ -29,7 +29,6 @@ internal static class HistoryServer
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddWaverless(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .Configure(options => options.DataFolder = dataFolder)
                 .AddFunction("shop/first", (string order) => Refuse(order))
                 .AddFunction("shop/order", (string order) => Refuse(order))

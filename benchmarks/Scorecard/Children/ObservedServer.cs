@@ -34,7 +34,6 @@ internal static class ObservedServer
     {
         builder.Services.AddWaverless(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .AddApps(Guest.Folder)
                 .Configure(options => options.DataFolder = data.At("node"))
         );

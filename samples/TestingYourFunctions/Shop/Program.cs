@@ -2,7 +2,7 @@ using Shop;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddSingleton<IMailServer, ConsoleMailServer>();
-builder.Services.AddWaverless(waverless => waverless.UseDefaults("1.3").AddGeneratedFunctions());
+builder.Services.AddWaverless(waverless => waverless.AddGeneratedFunctions());
 var app = builder.Build();
 app.MapWaverless();
 app.Run();

@@ -16,7 +16,7 @@ internal static class BehaviorSettings
     public static DefaultsLevel? LevelOf(string? defaults) =>
         defaults switch
         {
-            null or "" => DefaultsLevel.None,
+            null or "" => DefaultsLevel.V13,
             "1.0" => DefaultsLevel.V10,
             "1.1" => DefaultsLevel.V11,
             "1.2" => DefaultsLevel.V12,

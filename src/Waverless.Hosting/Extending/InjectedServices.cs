@@ -64,15 +64,7 @@ internal sealed class InjectedServices(
             KeyedService.AnyKey,
             (provider, app) => Of(provider).Timers(app as string ?? NotAnApp(app))
         );
-        foreach (var instance in services.Select(one => one.ImplementationInstance).ToList())
-        {
-            if (
-                ((instance as HostBuilderContext)?.Configuration ?? instance) is IConfiguration host
-            )
-            {
-                AddUnkeyed(services, host.GetSection("Waverless"));
-            }
-        }
+        AddUnkeyed(services, DefaultsLevel.V13);
     }
 
     public static void AddUnkeyed(IServiceCollection services, IConfiguration settings)

@@ -69,9 +69,7 @@ public sealed class ConfinedGuestTests
     [InlineData("free", 1_000 + 10)]
     public async Task Tables_count_toward_the_share_of_their_app(string app, int elements)
     {
-        await using var node = await StartAsync(w =>
-            w.UseDefaults("1.2").ConfineApps(App, _ => { })
-        );
+        await using var node = await StartAsync(w => w.ConfineApps(App, _ => { }));
         const string Code = "(table 1000 5000 funcref) (table 10 funcref) (func (export \"run\"))";
         await node.DeployAsync(Wat($"instance: reuse\n{Rpc}", Code), app);
         await node.RunAsync($"{app}/run");

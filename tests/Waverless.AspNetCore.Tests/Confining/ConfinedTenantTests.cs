@@ -70,7 +70,7 @@ public sealed class ConfinedTenantTests
     private static Task<WebNode> StartAsync(bool hasTenants, Action<ConfinementBuilder> allow) =>
         WebNode.StartAsync(waverless =>
         {
-            waverless.UseDefaults("1.2").ConfineApps("tenant-*", grants => allow(grants.Http()));
+            waverless.ConfineApps("tenant-*", grants => allow(grants.Http()));
             if (hasTenants)
             {
                 waverless.UseTenants(tenants => tenants.FromHeader("Tenant"));

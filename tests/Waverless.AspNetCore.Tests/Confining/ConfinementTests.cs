@@ -174,8 +174,7 @@ public sealed class ConfinementTests
     public async Task The_defaults_require_calls_to_other_apps_to_be_declared()
     {
         await using var node = await StartAsync(w =>
-            w.UseDefaults("1.2")
-                .AddFunction("a/none", QuoteAsync)
+            w.AddFunction("a/none", QuoteAsync)
                 .AddFunction("a/built", QuoteAsync, f => f.Calls("pri*/quote"))
                 .AddFunction(
                     "a/marked",
@@ -271,8 +270,7 @@ public sealed class ConfinementTests
     {
         JavaScriptEngine.Require();
         await using var node = await StartAsync(w =>
-            w.UseDefaults("1.2")
-                .ConfineApps(App, allow => allow.Calls("billing/*").Concurrency(4))
+            w.ConfineApps(App, allow => allow.Calls("billing/*").Concurrency(4))
                 .AddScripts(scripts => scripts.AddJavaScript().Grant("quote", QuoteAsync))
         );
         var drafts = node.Services.GetRequiredService<IScripts>();
@@ -300,7 +298,7 @@ public sealed class ConfinementTests
     {
         JavaScriptEngine.Require();
         await using var node = await StartAsync(w =>
-            w.UseDefaults("1.2").AddScripts(scripts => scripts.AddJavaScript())
+            w.AddScripts(scripts => scripts.AddJavaScript())
         );
         var script = Script.JavaScript("export const run = () => 1;");
         await node.DeployAsync(

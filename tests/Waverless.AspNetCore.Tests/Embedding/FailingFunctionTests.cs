@@ -52,8 +52,7 @@ public sealed class FailingFunctionTests
             w.Services.AddScoped<Random>(_ =>
                 throw new InvalidOperationException("Not configured.")
             );
-            w.UseDefaults("1.3")
-                .AddFunction(
+            w.AddFunction(
                     "shop/draw",
                     (Random random) => random.Next(),
                     f => f.OnMessage().Retry(attempts: 1)

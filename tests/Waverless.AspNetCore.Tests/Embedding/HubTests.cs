@@ -27,8 +27,7 @@ public sealed class HubTests
             w =>
             {
                 w.Services.AddScoped<Desk>().AddSingleton(left).AddSignalR();
-                w.UseDefaults("1.2")
-                    .UseTenants(t => t.FromClaim("tid"))
+                w.UseTenants(t => t.FromClaim("tid"))
                     .CarryScoped<Desk>("desk", desk => desk.Name, (desk, name) => desk.Name = name)
                     .AddFunction(
                         "help/ask",

@@ -53,8 +53,7 @@ public sealed class LiteralRouteTests
 
     private static Task<WebNode> StartAsync(Observer policy) =>
         WebNode.StartAsync(w =>
-            w.UseDefaults("1.3")
-                .AddFunction("shop/list", () => "list", f => f.Get())
+            w.AddFunction("shop/list", () => "list", f => f.Get())
                 .AddFunction("shop/add", (List<int> items) => $"{items.Count}")
                 .Services.AddSingleton<MatcherPolicy>(policy)
         );

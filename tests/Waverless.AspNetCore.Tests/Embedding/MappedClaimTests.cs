@@ -17,8 +17,7 @@ public sealed class MappedClaimTests
     {
         await using var node = await WebNode.StartAsync(
             w =>
-                w.UseDefaults("1.2")
-                    .UseTenants(t => t.FromClaim(claim))
+                w.UseTenants(t => t.FromClaim(claim))
                     .AddFunction("crm/key", (ICurrentTenant tenant) => tenant.Id, f => f.Get()),
             build: Tokens.AddTo
         );
@@ -33,13 +32,12 @@ public sealed class MappedClaimTests
     {
         await using var node = await WebNode.StartAsync(
             w =>
-                w.UseDefaults("1.2")
-                    .AddFunction(
-                        "crm/key",
-                        [PartitionBy("user", Claim = "sub")]
-                        (FunctionContext context) => context.PartitionKey,
-                        f => f.Get()
-                    ),
+                w.AddFunction(
+                    "crm/key",
+                    [PartitionBy("user", Claim = "sub")]
+                    (FunctionContext context) => context.PartitionKey,
+                    f => f.Get()
+                ),
             build: Tokens.AddTo
         );
 

@@ -145,20 +145,15 @@ public sealed class CallValueTests
         const string Letters = "/_waverless/api/v1/dead-letters";
         await using var cluster = await HeadlessCluster.StartAsync(
             (waverless, _) =>
-                waverless
-                    .UseDefaults("1.2")
-                    .AddFunction(
-                        "a/login",
-                        async (FunctionContext context) =>
-                        {
-                            await context.ReadJsonAsync<Login>();
-                            return InvocationResult.Fail(
-                                InvocationStatus.BadPayload,
-                                "Unknown user."
-                            );
-                        },
-                        f => f.OnMessage()
-                    )
+                waverless.AddFunction(
+                    "a/login",
+                    async (FunctionContext context) =>
+                    {
+                        await context.ReadJsonAsync<Login>();
+                        return InvocationResult.Fail(InvocationStatus.BadPayload, "Unknown user.");
+                    },
+                    f => f.OnMessage()
+                )
         );
         await cluster.Get<IKvStore>(1).EnqueueJsonAsync("login", new Login("ann", "hunter22"));
         JsonElement list = default;
@@ -181,7 +176,7 @@ public sealed class CallValueTests
     }
 
     private static Task<WebNode> StartAsync(Action<IWaverlessBuilder> add) =>
-        WebNode.StartAsync(waverless => add(waverless.UseDefaults("1.2")));
+        WebNode.StartAsync(waverless => add(waverless));
 
     /// <summary>Makes the same call from a function, a workflow and host code.</summary>
     private static async Task AssertAllAsync(

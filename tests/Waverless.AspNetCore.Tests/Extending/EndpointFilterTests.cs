@@ -34,9 +34,7 @@ public sealed class EndpointFilterTests
                 handlers
                     .Index()
                     .ToList()
-                    .ForEach(one =>
-                        w.UseDefaults("1.2").AddFunction($"app/f{one.Index}", one.Item)
-                    ),
+                    .ForEach(one => w.AddFunction($"app/f{one.Index}", one.Item)),
             http =>
                 handlers
                     .Index()
@@ -238,18 +236,17 @@ public sealed class EndpointFilterTests
         await using var cluster = await WebCluster.StartAsync(
             2,
             w =>
-                w.UseDefaults("1.2")
-                    .AddFunction(
-                        "app/f",
-                        [Modes]
-                        async (int n, FunctionContext context) =>
-                        {
-                            var text = await context.GetTextAsync("k") + n;
-                            await context.SetTextAsync("k", text);
-                            return text;
-                        },
-                        f => f.Get().Reads("k").Writes("k")
-                    )
+                w.AddFunction(
+                    "app/f",
+                    [Modes]
+                    async (int n, FunctionContext context) =>
+                    {
+                        var text = await context.GetTextAsync("k") + n;
+                        await context.SetTextAsync("k", text);
+                        return text;
+                    },
+                    f => f.Get().Reads("k").Writes("k")
+                )
         );
 
         foreach (var client in cluster.Clients)
@@ -296,7 +293,7 @@ public sealed class EndpointFilterTests
     }
 
     private static Task<WebNode> StartAsync(Action<IWaverlessBuilder> add) =>
-        WebNode.StartAsync(w => add(w.UseDefaults("1.2")));
+        WebNode.StartAsync(w => add(w));
 
     private static async Task<string> SendAsync(
         HttpClient client,

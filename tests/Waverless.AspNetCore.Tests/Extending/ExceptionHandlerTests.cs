@@ -63,8 +63,7 @@ public sealed class ExceptionHandlerTests
     public async Task A_handler_receives_a_copy_of_an_exception_on_another_node()
     {
         await using var cluster = await HeadlessCluster.StartAsync(
-            (waverless, _) =>
-                Add(waverless.UseDefaults("1.2")).Services.AddSingleton<IStartupFilter, Handler>()
+            (waverless, _) => Add(waverless).Services.AddSingleton<IStartupFilter, Handler>()
         );
 
         Assert.Equal(Handled, await SendAsync(cluster.Client, "bank/late"));

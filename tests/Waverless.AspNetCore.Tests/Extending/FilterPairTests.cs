@@ -21,22 +21,21 @@ public sealed class FilterPairTests
     {
         var runs = 0;
         await using var node = await WebNode.StartAsync(w =>
-            w.UseDefaults("1.2")
-                .AddFunction(
-                    "a/f",
-                    [Envelope]
-                    async (FunctionContext c, [FromKeyedServices("a")] IKvStore store) =>
+            w.AddFunction(
+                "a/f",
+                [Envelope]
+                async (FunctionContext c, [FromKeyedServices("a")] IKvStore store) =>
+                {
+                    await c.SetTextAsync("k", await c.GetTextAsync("k") + "x");
+                    if (++runs == 1)
                     {
-                        await c.SetTextAsync("k", await c.GetTextAsync("k") + "x");
-                        if (++runs == 1)
-                        {
-                            await store.OutsideTransaction().SetTextAsync("k", "conflict");
-                        }
+                        await store.OutsideTransaction().SetTextAsync("k", "conflict");
+                    }
 
-                        return runs;
-                    },
-                    f => f.Post().Reads("k").Writes("k")
-                )
+                    return runs;
+                },
+                f => f.Post().Reads("k").Writes("k")
+            )
         );
         node.Client.DefaultRequestHeaders.Add("Idempotency-Key", "once");
 
@@ -57,7 +56,7 @@ public sealed class FilterPairTests
     public async Task An_envelope_fails_a_call_from_code()
     {
         await using var node = await WebNode.StartAsync(w =>
-            w.UseDefaults("1.2").AddFunction("a/f", [Envelope] () => 1)
+            w.AddFunction("a/f", [Envelope] () => 1)
         );
         var result = await node
             .Services.GetRequiredService<IFunctionInvoker>()
@@ -69,7 +68,7 @@ public sealed class FilterPairTests
     public async Task A_caller_id_arrives_whole_or_is_refused()
     {
         await using var node = await WebNode.StartAsync(w =>
-            w.UseDefaults("1.2").AddFunction("a/f", (FunctionContext c) => c.CallerId)
+            w.AddFunction("a/f", (FunctionContext c) => c.CallerId)
         );
         async Task<InvocationResult> CallAsync(int length) =>
             await node
@@ -85,7 +84,7 @@ public sealed class FilterPairTests
     public async Task Users_do_not_share_idempotency_keys()
     {
         await using var node = await WebNode.StartAsync(w =>
-            w.UseDefaults("1.2").AddFunction("a/f", (FunctionContext c) => c.CallerId)
+            w.AddFunction("a/f", (FunctionContext c) => c.CallerId)
         );
         foreach (var name in (string[])["ann", "bob"])
         {
@@ -119,8 +118,7 @@ public sealed class FilterPairTests
                             accessor.HttpContext!.Request.Query["org"] == "a"
                         )
                 );
-            w.UseDefaults("1.2")
-                .CarryScoped<RelayTenant>("tenant", t => t.Id, (t, id) => t.Id = id)
+            w.CarryScoped<RelayTenant>("tenant", t => t.Id, (t, id) => t.Id = id)
                 .AddFunction(
                     "a/f",
                     [Authorize("own")]

@@ -28,7 +28,7 @@ public sealed class HostOptionsTests
     public async Task Every_kind_of_function_responds_as_a_minimal_api_does(bool hasReflection)
     {
         await using var node = await WebNode.StartAsync(
-            waverless => Add(waverless.UseDefaults("1.2"), hasReflection),
+            waverless => Add(waverless, hasReflection),
             host: app =>
             {
                 app.MapPost("/minimal/plain", JournalFunctions.Plain);
@@ -56,7 +56,7 @@ public sealed class HostOptionsTests
     public async Task A_forwarded_request_has_the_json_of_the_host()
     {
         await using var cluster = await HeadlessCluster.StartAsync(
-            (waverless, _) => Add(waverless.UseDefaults("1.2")),
+            (waverless, _) => Add(waverless),
             hasWebPackage: true
         );
 
@@ -66,9 +66,7 @@ public sealed class HostOptionsTests
     [Fact]
     public async Task Workflows_and_calls_keep_their_stored_form()
     {
-        await using var node = await WebNode.StartAsync(waverless =>
-            Add(waverless.UseDefaults("1.2"))
-        );
+        await using var node = await WebNode.StartAsync(waverless => Add(waverless));
         var invoker = node.Services.GetRequiredService<IFunctionInvoker>();
 
         var id = await PostAsync(node.Client, "journal/flow");
@@ -95,9 +93,7 @@ public sealed class HostOptionsTests
     [Fact]
     public async Task A_request_that_becomes_a_job_has_the_json_of_the_host()
     {
-        await using var node = await WebNode.StartAsync(waverless =>
-            Add(waverless.UseDefaults("1.2"))
-        );
+        await using var node = await WebNode.StartAsync(waverless => Add(waverless));
         node.Client.DefaultRequestHeaders.Add("Prefer", "respond-async");
         using var content = new StringContent(Http, Encoding.UTF8, "application/json");
 

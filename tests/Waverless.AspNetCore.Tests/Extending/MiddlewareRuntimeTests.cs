@@ -268,7 +268,6 @@ public sealed class MiddlewareRuntimeTests
         var node = await WebNode.StartAsync(waverless =>
             AddRuntime(
                 waverless
-                    .UseDefaults("1.2")
                     .Configure(options => options.Compatibility.DeclareCalls = false)
                     .Configure(options => options.Processes.StartTimeout = TimeSpan.FromMinutes(10))
                     .UseFunctionMiddleware(middleware)

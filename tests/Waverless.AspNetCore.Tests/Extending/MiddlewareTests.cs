@@ -288,19 +288,17 @@ public sealed class MiddlewareTests
     private Task<WebNode> StartAsync(Action<IWaverlessBuilder> configure) =>
         WebNode.StartAsync(waverless =>
             configure(
-                waverless
-                    .UseDefaults("1.2")
-                    .UseFunctionMiddleware(
-                        (context, next) =>
-                        {
-                            var name =
-                                $"{context.StepName ?? context.Address.Function} {context.Attempt}";
-                            context.OnCompleted(outcome =>
-                                RecordAsync($"{name} {outcome.Status} {outcome.IsCommitted}")
-                            );
-                            return next(context);
-                        }
-                    )
+                waverless.UseFunctionMiddleware(
+                    (context, next) =>
+                    {
+                        var name =
+                            $"{context.StepName ?? context.Address.Function} {context.Attempt}";
+                        context.OnCompleted(outcome =>
+                            RecordAsync($"{name} {outcome.Status} {outcome.IsCommitted}")
+                        );
+                        return next(context);
+                    }
+                )
             )
         );
 

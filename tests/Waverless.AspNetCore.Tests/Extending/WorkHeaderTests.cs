@@ -174,8 +174,7 @@ public sealed class WorkHeaderTests
     public async Task An_app_does_not_show_the_sensitive_key_of_another_app()
     {
         await using var node = await WebNode.StartAsync(w =>
-            w.UseDefaults("1.2")
-                .AddFunction(
+            w.AddFunction(
                     "a/send",
                     (string mail, FunctionContext c) => c.EnqueueTextAsync("b/log", ""),
                     f => f.Get().PartitionBy("mail").Sensitive("mail").Sends("b/log")

@@ -159,8 +159,7 @@ public sealed class BlobResponseTests
     public async Task A_repeated_request_never_gets_other_content_than_the_first(string function)
     {
         await using var node = await WebNode.StartAsync(w =>
-            w.UseDefaults("1.2")
-                .AddFunction("films/read", () => FunctionResponse.Blob("f"), f => f.Reads("f"))
+            w.AddFunction("films/read", () => FunctionResponse.Blob("f"), f => f.Reads("f"))
                 .AddFunction(
                     "films/write",
                     async (Runtime.FunctionContext context) =>

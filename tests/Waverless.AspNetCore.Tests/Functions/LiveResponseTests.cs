@@ -158,8 +158,7 @@ public sealed class LiveResponseTests
     private Task<WebNode> StartAsync(Action<WaverlessHttpOptions>? http = null) =>
         WebNode.StartAsync(
             w =>
-                w.UseDefaults("1.3")
-                    .AddFunction(
+                w.AddFunction(
                         "app/job",
                         async (FunctionContext job, CancellationToken ct) =>
                         {

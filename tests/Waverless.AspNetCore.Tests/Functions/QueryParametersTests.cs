@@ -168,8 +168,7 @@ public sealed class QueryParametersTests(SharedNodes nodes) : IClassFixture<Shar
     public async Task An_array_of_nullable_enums_is_bound()
     {
         await using var node = await WebNode.StartAsync(w =>
-            w.UseDefaults("1.2")
-                .AddFunction("shop/sizes", (Size?[] size) => string.Join(' ', size), f => f.Get())
+            w.AddFunction("shop/sizes", (Size?[] size) => string.Join(' ', size), f => f.Get())
         );
 
         Assert.Equal(

@@ -56,7 +56,7 @@ public sealed class ClusterHistoryTests
     {
         await using var cluster = await WebCluster.StartAsync(
             3,
-            w => w.UseDefaults("1.2").AddFunction("shop/echo", (string text) => text, f => f.Rpc()),
+            w => w.AddFunction("shop/echo", (string text) => text, f => f.Rpc()),
             (WebCluster.KeepsData, "true")
         );
         Node NodeOf(int id) => cluster.ServicesOf(id).GetRequiredService<Node>();

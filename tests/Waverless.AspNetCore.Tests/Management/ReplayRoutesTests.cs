@@ -205,18 +205,17 @@ public sealed class ReplayRoutesTests
     public async Task A_dry_run_writes_nothing_through_an_injected_store(bool leaves)
     {
         await using var node = await WebNode.StartAsync(w =>
-            w.UseDefaults("1.2")
-                .AddFunction(
-                    "shop/count",
-                    async (IKvStore store) =>
-                    {
-                        await (leaves ? store.OutsideTransaction() : store).SetTextAsync(
-                            "runs",
-                            $"{++_ran}"
-                        );
-                    },
-                    f => f.Post().Writes("runs")
-                )
+            w.AddFunction(
+                "shop/count",
+                async (IKvStore store) =>
+                {
+                    await (leaves ? store.OutsideTransaction() : store).SetTextAsync(
+                        "runs",
+                        $"{++_ran}"
+                    );
+                },
+                f => f.Post().Writes("runs")
+            )
         );
         await CallAsync(node, "shop/count", "");
 

@@ -107,7 +107,6 @@ public sealed class WorkflowRequestTests : IDisposable
         string function = Function
     ) =>
         waverless
-            .UseDefaults("1.3")
             .ConfigureApp("bank", app => app.Partitions(partitions))
             .AddWorkflow(
                 function,

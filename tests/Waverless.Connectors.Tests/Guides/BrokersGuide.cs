@@ -57,7 +57,7 @@ public sealed class BrokersGuide
     public async Task A_test_host_needs_no_broker()
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
-            Add(waverless.UseDefaults("1.3"), "amqp://127.0.0.1:1")
+            Add(waverless, "amqp://127.0.0.1:1")
         );
 
         var order = """{"id":"7","item":"tea"}"""u8.ToArray();

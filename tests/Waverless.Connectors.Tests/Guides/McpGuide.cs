@@ -60,9 +60,7 @@ public sealed class McpGuide
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddAuthorization().AddAuthentication().AddBearerToken();
-        builder.Services.AddWaverless(waverless =>
-            waverless.UseDefaults("1.3").UseMemory().AddStockFunctions()
-        );
+        builder.Services.AddWaverless(waverless => waverless.UseMemory().AddStockFunctions());
 
         builder.Services.AddMcpServer().WithWaverlessTools();
         var app = builder.Build();

@@ -361,7 +361,6 @@ public sealed class ProtocolTests
 
     private void Add(IWaverlessBuilder waverless) =>
         waverless
-            .UseDefaults("1.3")
             .AddFunction("a/call", WorkAsync, f => f.AsTool(new()).Timeout(TimeSpan.FromMinutes(5)))
             .AddFunction(
                 "a/job",

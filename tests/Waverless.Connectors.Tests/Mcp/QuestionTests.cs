@@ -110,7 +110,6 @@ public sealed class QuestionTests
     {
         await using var host = await WebHost.StartAsync(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .AddWorkflow<object?, string>("a/order", OrderAsync, f => f.AsTool(new()))
                 .Services.AddMcpServer()
                 .WithWaverlessTasks()

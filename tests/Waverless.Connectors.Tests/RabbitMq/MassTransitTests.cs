@@ -69,7 +69,6 @@ public sealed class MassTransitTests(RabbitServer server) : IClassFixture<Rabbit
         await channel.QueueDeclareAsync(_queue, true, false, false, null);
         await using var host = await WebHost.StartAsync(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .AddRabbitMq(
                     server.Address,
                     rabbit =>

@@ -23,7 +23,6 @@ public sealed class ExpiryTests
         var runs = new ConcurrentQueue<string>();
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .AddMessageSource("in", "shop/take", _ => throw new NotSupportedException())
                 .AddFunction(
                     "shop/take",
@@ -72,7 +71,6 @@ public sealed class ExpiryTests
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .AddMessageSource("in", "shop/flow", _ => throw new NotSupportedException())
                 .AddWorkflow(
                     "shop/flow",

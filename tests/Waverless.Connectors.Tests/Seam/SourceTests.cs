@@ -383,12 +383,7 @@ public sealed class SourceTests
 
     private Task<WaverlessTestHost> StartAsync(Action<IWaverlessBuilder> more) =>
         WaverlessTestHost.StartAsync(waverless =>
-            more(
-                Add(
-                    waverless.UseDefaults("1.2"),
-                    new Source(_ => throw new NotSupportedException())
-                )
-            )
+            more(Add(waverless, new Source(_ => throw new NotSupportedException())))
         );
 
     private sealed record Order(string Customer, int Number);

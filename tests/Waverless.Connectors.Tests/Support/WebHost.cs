@@ -31,7 +31,7 @@ internal sealed class WebHost(WebApplication app, DirectoryInfo folder) : IAsync
         builder.Services.Configure<WaverlessOptions>(options =>
             (options.DataFolder, options.Durability) = (folder.FullName, StorageDurability.Disk)
         );
-        builder.Services.AddWaverless(waverless => configure(waverless.UseDefaults("1.2")));
+        builder.Services.AddWaverless(waverless => configure(waverless));
         var app = builder.Build();
         var host = new WebHost(app, folder);
         try

@@ -126,19 +126,17 @@ public sealed class JobTests(Site site)
         await using var cluster = await LiveCluster.StartAsync(
             2,
             configure: waverless =>
-                waverless
-                    .UseDefaults("1.3")
-                    .AddFunction(
-                        "app/work",
-                        (FunctionContext job) =>
-                        {
-                            job.Log(LogLevel.Information, $"line of {job.Attempt}");
-                            return job.Attempt > 1
-                                ? 1
-                                : throw new InvalidOperationException("Too early.");
-                        },
-                        f => f.OnMessage().Affinity([], nodeIds: [node])
-                    )
+                waverless.AddFunction(
+                    "app/work",
+                    (FunctionContext job) =>
+                    {
+                        job.Log(LogLevel.Information, $"line of {job.Attempt}");
+                        return job.Attempt > 1
+                            ? 1
+                            : throw new InvalidOperationException("Too early.");
+                    },
+                    f => f.OnMessage().Affinity([], nodeIds: [node])
+                )
         );
         var jobs = cluster.Services.GetRequiredService<IJobs>();
         var job = await jobs.WaitAsync(await jobs.EnqueueAsync("app/work"));
@@ -158,7 +156,6 @@ public sealed class JobTests(Site site)
 
     private void Add(IWaverlessBuilder waverless) =>
         waverless
-            .UseDefaults("1.3")
             .AddFunction(Scan, FindAsync, f => f.OnMessage().Sends(Extract))
             .AddFunction(
                 Extract,

@@ -20,15 +20,13 @@ public sealed class OpenApiTests
         var type = EndpointJson.Default.Parcel;
         await using var host = await WebHost.StartAsync(
             waverless =>
-                waverless
-                    .UseDefaults("1.2")
-                    .AddFunction(
-                        "a/echo",
-                        (parcel, _) => ValueTask.FromResult(parcel),
-                        type,
-                        type,
-                        f => f.Post()
-                    ),
+                waverless.AddFunction(
+                    "a/echo",
+                    (parcel, _) => ValueTask.FromResult(parcel),
+                    type,
+                    type,
+                    f => f.Post()
+                ),
             builder =>
                 builder
                     .Services.ConfigureHttpJsonOptions(json =>

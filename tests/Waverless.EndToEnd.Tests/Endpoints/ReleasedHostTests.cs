@@ -36,7 +36,7 @@ public sealed class ReleasedHostTests
             Assert.Equal("200 7", $"{await host.PostAsync("/a/f", """{"number":7}""")}");
             Assert.Equal(1, CountWarnings(log, "StrictStartup"));
             await Assert.ThrowsAsync<InvalidOperationException>(() =>
-                WebHost.StartAsync(w => w.UseDefaults("1.2").AddFunction("a/f", handler))
+                WebHost.StartAsync(w => w.AddFunction("a/f", handler))
             );
         }
     }

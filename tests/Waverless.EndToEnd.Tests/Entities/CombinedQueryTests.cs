@@ -63,7 +63,6 @@ public sealed class CombinedQueryTests
         ];
         await using var host = await GuideHost.StartAsync(waverless =>
             waverless
-                .UseDefaults("1.2")
                 .ConfigureApp("shop", app => app.Partitions(2))
                 .AddFunction(
                     "shop/query",

@@ -17,24 +17,22 @@ public sealed class ConcurrentChangeTests
     public async Task No_update_is_lost_and_the_indexes_stay_exact(bool isInjected)
     {
         await using var host = await GuideHost.StartAsync(waverless =>
-            waverless
-                .UseDefaults("1.2")
-                .AddFunction(
-                    "shop/count",
-                    async (FunctionContext context, [FromKeyedServices("shop")] IKvStore store) =>
-                    {
-                        await context.SaveAsync(new Tally(0, 0));
-                        await AllAsync(async _ =>
-                            await (
-                                isInjected
-                                    ? store.UpdateAsync(Tally.KeyOf(0), Increase)
-                                    : context.UpdateAsync(Tally.KeyOf(0), Increase)
-                            )
-                        );
-                        await AllAsync(async id => await context.TrySaveAsync(new Tally(id, -1)));
-                    },
-                    f => f.Writes<Tally>()
-                )
+            waverless.AddFunction(
+                "shop/count",
+                async (FunctionContext context, [FromKeyedServices("shop")] IKvStore store) =>
+                {
+                    await context.SaveAsync(new Tally(0, 0));
+                    await AllAsync(async _ =>
+                        await (
+                            isInjected
+                                ? store.UpdateAsync(Tally.KeyOf(0), Increase)
+                                : context.UpdateAsync(Tally.KeyOf(0), Increase)
+                        )
+                    );
+                    await AllAsync(async id => await context.TrySaveAsync(new Tally(id, -1)));
+                },
+                f => f.Writes<Tally>()
+            )
         );
 
         await host.CompleteAsync("shop/count");
@@ -57,36 +55,30 @@ public sealed class ConcurrentChangeTests
     public async Task A_condition_on_an_own_write_fails_after_a_later_write()
     {
         await using var host = await GuideHost.StartAsync(waverless =>
-            waverless
-                .UseDefaults("1.2")
-                .AddFunction(
-                    "shop/count",
-                    async (FunctionContext context) =>
-                    {
-                        await context.SetAsync("n", ""u8);
-                        var empty = (await context.GetAsync("n"))!.Value.Number;
-                        await context.SetAsync("n", ""u8);
-                        Assert.False(await SwapAsync(empty, "lost"));
-                        var read = (await context.GetAsync("n"))!.Value.Number;
-                        Assert.Equal(read, (await context.ScanAsync("n").SingleAsync()).Number);
-                        using var blob = await context.OpenBlobReadAsync("n");
-                        Assert.Equal(read, blob!.Number);
-                        Assert.True(await SwapAsync(read, "1"));
-                        Assert.False(await SwapAsync(read, "lost"));
-                        Assert.True(
-                            await SwapAsync((await context.GetAsync("n"))!.Value.Number, "2")
-                        );
+            waverless.AddFunction(
+                "shop/count",
+                async (FunctionContext context) =>
+                {
+                    await context.SetAsync("n", ""u8);
+                    var empty = (await context.GetAsync("n"))!.Value.Number;
+                    await context.SetAsync("n", ""u8);
+                    Assert.False(await SwapAsync(empty, "lost"));
+                    var read = (await context.GetAsync("n"))!.Value.Number;
+                    Assert.Equal(read, (await context.ScanAsync("n").SingleAsync()).Number);
+                    using var blob = await context.OpenBlobReadAsync("n");
+                    Assert.Equal(read, blob!.Number);
+                    Assert.True(await SwapAsync(read, "1"));
+                    Assert.False(await SwapAsync(read, "lost"));
+                    Assert.True(await SwapAsync((await context.GetAsync("n"))!.Value.Number, "2"));
 
-                        async Task<bool> SwapAsync(ulong number, KvKey value)
-                        {
-                            var batch = new KvBatch()
-                                .RequireRevision("n", number)
-                                .Set("n", value.Span);
-                            return (await context.CommitAsync(batch)).IsCommitted;
-                        }
-                    },
-                    f => f.Writes("n").Reads("n{*}").Reads("n")
-                )
+                    async Task<bool> SwapAsync(ulong number, KvKey value)
+                    {
+                        var batch = new KvBatch().RequireRevision("n", number).Set("n", value.Span);
+                        return (await context.CommitAsync(batch)).IsCommitted;
+                    }
+                },
+                f => f.Writes("n").Reads("n{*}").Reads("n")
+            )
         );
 
         await host.CompleteAsync("shop/count");
@@ -98,16 +90,14 @@ public sealed class ConcurrentChangeTests
     public async Task A_decorator_can_change_another_entity_during_a_change()
     {
         await using var host = await GuideHost.StartAsync(waverless =>
-            waverless
-                .UseDefaults("1.2")
-                .AddFunction(
-                    "shop/count",
-                    async ([FromKeyedServices("shop")] IKvStore store) =>
-                    {
-                        await Auditor.Of(store).SaveAsync(new Tally(1, 1));
-                    },
-                    f => f.Writes<Tally>()
-                )
+            waverless.AddFunction(
+                "shop/count",
+                async ([FromKeyedServices("shop")] IKvStore store) =>
+                {
+                    await Auditor.Of(store).SaveAsync(new Tally(1, 1));
+                },
+                f => f.Writes<Tally>()
+            )
         );
 
         await host.CompleteAsync("shop/count");

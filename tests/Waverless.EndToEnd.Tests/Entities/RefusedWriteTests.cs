@@ -41,7 +41,6 @@ public sealed class RefusedWriteTests
         await using var host = await WebHost.StartAsync(
             waverless =>
                 waverless
-                    .UseDefaults("1.2")
                     .AddFunction(
                         "shop/context",
                         async (FunctionContext context) =>
@@ -151,7 +150,6 @@ public sealed class RefusedWriteTests
         IKvStore store = null!;
         await using var host = await GuideHost.StartAsync(waverless =>
             waverless
-                .UseDefaults("1.2")
                 .AddFunction(
                     "shop/add",
                     AddAsync,

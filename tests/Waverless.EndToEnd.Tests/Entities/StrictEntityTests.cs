@@ -214,7 +214,6 @@ public sealed class StrictEntityTests
     private static Task<GuideHost> StartAsync(Action<IWaverlessBuilder>? configure = null) =>
         GuideHost.StartAsync(waverless =>
         {
-            waverless.UseDefaults("1.2");
             configure?.Invoke(waverless);
         });
 

@@ -14,10 +14,7 @@ public sealed class MessagesGuide
     public async Task Messages_commit_with_data()
     {
         await using var host = await GuideHost.StartAsync(waverless =>
-            waverless
-                .UseDefaults("1.3")
-                .AddMessagesGuideOrderFunctions()
-                .AddMessagesGuideMailFunctions()
+            waverless.AddMessagesGuideOrderFunctions().AddMessagesGuideMailFunctions()
         );
         var invoker = host.Services.GetRequiredService<IFunctionInvoker>();
         var order = "1"u8.ToArray();

@@ -15,7 +15,7 @@ public sealed partial class TransactionsGuide
     public async Task Concurrent_transfers_keep_the_balances_consistent()
     {
         await using var host = await GuideHost.StartAsync(waverless =>
-            waverless.UseDefaults("1.3").AddTransactionsGuideBankFunctions()
+            waverless.AddTransactionsGuideBankFunctions()
         );
         var store = host.Store("bank");
         var json = TransferJson.Default.Transfer;

@@ -169,9 +169,7 @@ public sealed class WebGuide : IDisposable
     private void Readme(string[] args)
     {
         var builder = WebApplication.CreateBuilder(args);
-        builder.Services.AddWaverless(waverless =>
-            waverless.UseDefaults("1.3").AddGeneratedFunctions()
-        );
+        builder.Services.AddWaverless(waverless => waverless.AddGeneratedFunctions());
         var app = builder.Build();
         app.MapWaverless();
         app.Run();
@@ -195,9 +193,7 @@ public sealed class WebGuide : IDisposable
     {
         var builder = WebApplication.CreateBuilder(args);
         builder.Services.AddWaverless(waverless =>
-            waverless
-                .UseDefaults("1.3")
-                .AddFunction("hello/greet", (string name) => $"hello {name}")
+            waverless.AddFunction("hello/greet", (string name) => $"hello {name}")
         );
         var app = builder.Build();
         app.MapWaverless();

@@ -23,7 +23,7 @@ public sealed class ExistingApplicationGuide(Databases databases)
         );
         builder.Services.AddWaverlessDbContext<ShopDb>();
         builder.Services.AddWaverless(waverless =>
-            waverless.UseDefaults("1.3").UseDbContextStorage<ShopDb>().AddGeneratedFunctions()
+            waverless.UseDbContextStorage<ShopDb>().AddGeneratedFunctions()
         );
         builder
             .Services.AddDbContext<ShopDb>(options => database.Connect(options))

@@ -53,13 +53,11 @@ internal sealed class Shop(IHost host, Database database) : IAsyncDisposable
         register(builder.Services);
         builder.Services.AddWaverless(waverless =>
         {
-            waverless
-                .UseDefaults("1.3")
-                .AddFunction(
-                    "shop/note",
-                    (string text, ShopDb db) => db.WriteAsync(text),
-                    f => f.OnMessage().Rpc().Retry(attempts: 1)
-                );
+            waverless.AddFunction(
+                "shop/note",
+                (string text, ShopDb db) => db.WriteAsync(text),
+                f => f.OnMessage().Rpc().Retry(attempts: 1)
+            );
             if (hasOutbox)
             {
                 database.Use(waverless);

@@ -222,7 +222,6 @@ public sealed class FeatureRecordTests : IDisposable
             waverless =>
             {
                 waverless
-                    .UseDefaults("1.2")
                     .UseTenants(_ => { })
                     .ConfigureApp("desk", app => app.Partitions(partitions))
                     .AddFunction("desk/write", RunAsync, f => f.Writes("text"));

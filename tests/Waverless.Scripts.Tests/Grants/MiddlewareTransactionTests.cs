@@ -28,7 +28,6 @@ public sealed class MiddlewareTransactionTests
             scripts => scripts.AddJavaScript().Grant("mark", MarkAsync),
             waverless =>
                 waverless
-                    .UseDefaults("1.2")
                     .UsePostgres($"{server.ConnectionString};Maximum Pool Size=8")
                     .AddFunction("net/run", MarkAsync)
                     .AddWorkflow(

@@ -31,7 +31,7 @@ public sealed class ScriptBatchTests
     public async Task A_batch_leaves_the_keys_messages_and_dead_letters_of_single_runs()
     {
         await using var host = await WaverlessTestHost.StartAsync(
-            w => w.UseDefaults("1.3").AddScripts(scripts => scripts.AddJavaScript()),
+            w => w.AddScripts(scripts => scripts.AddJavaScript()),
             Ct
         );
 

@@ -19,7 +19,6 @@ public sealed class BatchIsolationTests
         await SqlDatabase.RunAsync(database, "CREATE TABLE seen (tenant text)");
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .UsePostgres(database)
                 .AddFunction(
                     "shop/f",

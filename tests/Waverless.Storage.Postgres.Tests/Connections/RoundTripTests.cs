@@ -65,8 +65,7 @@ public sealed class RoundTripTests
             // Each new connection costs round trips.
             $"{relay.ConnectionString};Maximum Pool Size=12",
             w =>
-                w.UseDefaults("1.3")
-                    .AddFunction(
+                w.AddFunction(
                         "shop/read",
                         async (FunctionContext c) => await c.GetTextAsync("k") ?? "",
                         f => f.Rpc().Reads("k")

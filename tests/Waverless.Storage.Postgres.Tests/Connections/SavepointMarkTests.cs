@@ -13,17 +13,14 @@ public sealed class SavepointMarkTests
         await using var host = await PostgresHost.StartAsync(
             SharedServer.NewSchema(),
             w =>
-                w.UseDefaults("1.3")
-                    .AddFunction(
-                        "shop/run",
-                        async (NpgsqlTransaction sql) =>
-                            (
-                                await Record.ExceptionAsync(() =>
-                                    SqlDatabase.RunAsync(sql, statement)
-                                )
-                            )?.Message
-                            ?? "done"
-                    )
+                w.AddFunction(
+                    "shop/run",
+                    async (NpgsqlTransaction sql) =>
+                        (
+                            await Record.ExceptionAsync(() => SqlDatabase.RunAsync(sql, statement))
+                        )?.Message
+                        ?? "done"
+                )
         );
         await host.TextOfAsync("shop/run");
 
@@ -39,7 +36,7 @@ public sealed class SavepointMarkTests
         using var relay = new CountingRelay(SharedServer.NewSchema());
         await using var host = await PostgresHost.StartAsync(
             relay.ConnectionString,
-            w => w.UseDefaults("1.3").AddSqlFunction()
+            w => w.AddSqlFunction()
         );
 
         // The first run sets its label, and the second has that of its connection.

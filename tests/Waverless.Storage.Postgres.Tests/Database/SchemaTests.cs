@@ -98,7 +98,7 @@ public sealed class SchemaTests
         var path = PathOf($"{missing},{production}");
         Assert.Contains(
             $"to '{production}' to join",
-            await PostgresHost.RefusalAsync(w => w.UseDefaults("1.2").UsePostgres(path)),
+            await PostgresHost.RefusalAsync(w => w.UsePostgres(path)),
             StringComparison.Ordinal
         );
         await using var host = await PostgresHost.StartAsync(w =>
@@ -242,9 +242,7 @@ public sealed class SchemaTests
             PathOf(schema),
             "UPDATE wv_cluster SET format = 3, authority = ''"
         );
-        await using (
-            var later = await PostgresHost.StartAsync(w => configure(w.UseDefaults("1.2")))
-        )
+        await using (var later = await PostgresHost.StartAsync(w => configure(w)))
         {
             Assert.Equal("3", await later.Store("shop").GetTextAsync("tea", Ct));
         }

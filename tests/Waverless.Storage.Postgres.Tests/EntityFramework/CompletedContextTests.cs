@@ -270,30 +270,29 @@ public sealed class CompletedContextTests : IDisposable
     {
         var runs = 0;
         await using var host = await _shop.StartAsync(w =>
-            w.UseDefaults("1.3")
-                .AddWorkflow(
-                    "shop/flow",
-                    async (WorkflowContext flow, int _) =>
+            w.AddWorkflow(
+                "shop/flow",
+                async (WorkflowContext flow, int _) =>
+                {
+                    runs++;
+                    var db = flow.Services.GetRequiredService<ShopDb>();
+                    for (var step = 0; step < WorkflowCache.HistoryItemsMin; step++)
                     {
-                        runs++;
-                        var db = flow.Services.GetRequiredService<ShopDb>();
-                        for (var step = 0; step < WorkflowCache.HistoryItemsMin; step++)
-                        {
-                            await flow.Step("fill", () => Task.CompletedTask);
-                        }
-
-                        await flow.Step(
-                            "track",
-                            () => Task.FromResult(db.Attach(new Order(1, "tea")).State)
-                        );
-                        await flow.WaitForEvent("go");
-                        return await flow.Step(
-                            "count",
-                            async () =>
-                                db.ChangeTracker.Entries().Count() + await db.Orders.CountAsync()
-                        );
+                        await flow.Step("fill", () => Task.CompletedTask);
                     }
-                )
+
+                    await flow.Step(
+                        "track",
+                        () => Task.FromResult(db.Attach(new Order(1, "tea")).State)
+                    );
+                    await flow.WaitForEvent("go");
+                    return await flow.Step(
+                        "count",
+                        async () =>
+                            db.ChangeTracker.Entries().Count() + await db.Orders.CountAsync()
+                    );
+                }
+            )
         );
         var workflows = host.Services.GetRequiredService<IWorkflows>();
 
@@ -342,8 +341,7 @@ public sealed class CompletedContextTests : IDisposable
     public async Task Without_UsePostgres_a_function_cannot_get_the_context()
     {
         await using var host = await WaverlessTestHost.StartAsync(w =>
-            w.UseDefaults("1.2")
-                .AddFunction("shop/count", (ShopDb db) => db.Orders.CountAsync())
+            w.AddFunction("shop/count", (ShopDb db) => db.Orders.CountAsync())
                 .Services.AddWaverlessDbContext<ShopDb>(o => o.UseNpgsql(_shop.Database))
         );
 

@@ -31,7 +31,6 @@ internal sealed class Shop : IDisposable
 
     public void Configure(IWaverlessBuilder waverless) =>
         waverless
-            .UseDefaults("1.2")
             .UsePostgres(Database)
             .AddFunction("shop/mail", (string text) => Mails.Enqueue(text), f => f.OnMessage())
             .Services.AddSingleton<OrderEvents>()

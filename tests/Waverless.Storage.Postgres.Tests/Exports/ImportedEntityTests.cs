@@ -112,7 +112,6 @@ public sealed class ImportedEntityTests
 
     private static IWaverlessBuilder Add(IWaverlessBuilder waverless) =>
         waverless
-            .UseDefaults("1.2")
             .UseTenants(_ => { })
             .ConfigureApp("desk", app => app.Partitions(1))
             .AddFunction(

@@ -163,8 +163,7 @@ public sealed class LargeImportTests : IDisposable
     private async Task UseAsync(Func<BusyTenants, Task> use)
     {
         await using var host = await PostgresHost.StartAsync(w =>
-            w.UseDefaults("1.3")
-                .UseTenants(_ => { })
+            w.UseTenants(_ => { })
                 .Configure(options => options.DataFolder = Path.Combine(_folder, "data"))
                 .AddFunction("desk/work", () => 1, f => f.OnMessage())
         );

@@ -314,7 +314,7 @@ public sealed class TenantTransferTests
 
         Task<PostgresHost> StartAsync(Func<IWaverlessBuilder, IWaverlessBuilder> add) =>
             PostgresHost.StartAsync(w =>
-                add(w.UseDefaults("1.2"))
+                add(w)
                     .Configure(options => options.DataFolder = folder)
                     .ConfigureApp("desk", app => app.Partitions(8))
                     .AddFunction(

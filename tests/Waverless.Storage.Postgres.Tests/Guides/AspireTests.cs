@@ -42,7 +42,6 @@ public sealed class AspireTests
             .WithMetrics(metrics => metrics.AddMeter("Waverless.*"))
             .WithTracing(tracing => tracing.AddSource("Waverless.*"));
         builder.Services.AddWaverless(waverless => waverless
-            .UseDefaults("1.3")
             .UsePostgres("shop-db")
             .AddGeneratedFunctions());
 

@@ -25,7 +25,7 @@ public sealed class EfCoreGuide
             options.UseNpgsql(connectionString)
         );
         builder.Services.AddWaverless(waverless =>
-            waverless.UseDefaults("1.3").UsePostgres(connectionString).AddGeneratedFunctions()
+            waverless.UsePostgres(connectionString).AddGeneratedFunctions()
         );
         var confirmed = new TaskCompletionSource<string>();
         builder.Services.AddWaverless(waverless =>
@@ -71,7 +71,7 @@ public sealed class EfCoreGuide
             source.EnableDynamicJson();
             return source.Build();
         });
-        builder.Services.AddWaverless(waverless => waverless.UseDefaults("1.3").UsePostgres());
+        builder.Services.AddWaverless(waverless => waverless.UsePostgres());
         builder.Services.AddWaverlessDbContext<ParcelDb>(options =>
             options.UseNpgsql(npgsql => npgsql.MapEnum<Weight>("weight"))
         );

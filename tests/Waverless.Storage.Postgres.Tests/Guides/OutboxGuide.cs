@@ -38,7 +38,7 @@ public sealed class OutboxGuide
         var (_, testDatabase) = await SharedServer.NewDatabaseAsync();
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
         {
-            waverless.UseDefaults("1.3").UsePostgres(testDatabase);
+            waverless.UsePostgres(testDatabase);
             waverless.Services.AddWaverlessDbContext<ShopDb>(options =>
                 options.UseNpgsql(testDatabase)
             );

@@ -18,9 +18,7 @@ public sealed class PostgresGuide
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddWaverless(waverless =>
-            waverless
-                .UseDefaults("1.3")
-                .UsePostgres("Host=db;Username=app;Password=...;Database=app")
+            waverless.UsePostgres("Host=db;Username=app;Password=...;Database=app")
         );
         Assert.Contains(builder.Services, service => service.ServiceType == typeof(Nodes.Node));
     }

@@ -85,7 +85,6 @@ public sealed class ErasureTests : IAsyncDisposable
             var hour = TimeSpan.FromHours(1);
             Action<FunctionContext> fail = c => throw new InvalidOperationException(ValueOf(c));
             waverless
-                .UseDefaults("1.2")
                 .AddFunction("shop/dead", fail, f => f.OnSet("user_{}").ValueAtEvent().Retry(1))
                 .AddFunction(
                     "shop/later",
@@ -311,8 +310,7 @@ public sealed class ErasureTests : IAsyncDisposable
         var host = await StartAsync(
             false,
             w =>
-                w.UseDefaults("1.2")
-                    .Configure(o => o.AttemptsMax = 1)
+                w.Configure(o => o.AttemptsMax = 1)
                     .AddFunction(
                         "shop/quote",
                         async () =>

@@ -16,7 +16,7 @@ public sealed partial class IdleHostTests
         );
         using var server = PostgresServer.Start("fsync=off", "log_statement=all");
         await using var host = await PostgresHost.StartAsync(w =>
-            w.UseDefaults("1.3").UsePostgres(server.ConnectionString)
+            w.UsePostgres(server.ConnectionString)
         );
 
         // The statements of the start are followed by those of the idle host.

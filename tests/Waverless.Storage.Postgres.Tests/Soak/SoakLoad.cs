@@ -32,7 +32,6 @@ internal static class SoakLoad
 
     public static void AddFunctions(IWaverlessBuilder waverless) =>
         waverless
-            .UseDefaults("1.3")
             .AddSearchIndex()
             .AddFunction(
                 "ledger/book",

@@ -437,10 +437,7 @@ public sealed class QueuedSqlTests : IAsyncDisposable
     private async Task<PostgresHost> StartAsync(Action<IWaverlessBuilder> configure)
     {
         await SqlDatabase.RunAsync(_database, SqlDatabase.Tables);
-        return _host = await PostgresHost.StartAsync(
-            _database,
-            w => configure(w.UseDefaults("1.3"))
-        );
+        return _host = await PostgresHost.StartAsync(_database, w => configure(w));
     }
 
     private sealed record Order(int Id, string Item);

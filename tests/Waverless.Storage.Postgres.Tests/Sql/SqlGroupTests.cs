@@ -177,14 +177,12 @@ public sealed class SqlGroupTests : IAsyncDisposable
     {
         await SqlDatabase.RunAsync(_database, Tables);
         _host = await PostgresHost.StartAsync(w =>
-            (source is null ? w.UsePostgres(_database) : w.UsePostgres(source))
-                .UseDefaults("1.3")
-                .AddFunction(
-                    "shop/run",
-                    (Work work, ISqlQueue sql) =>
-                        Array.ForEach(work.Statements, one => sql.AddRaw(one)),
-                    f => f.Rpc()
-                )
+            (source is null ? w.UsePostgres(_database) : w.UsePostgres(source)).AddFunction(
+                "shop/run",
+                (Work work, ISqlQueue sql) =>
+                    Array.ForEach(work.Statements, one => sql.AddRaw(one)),
+                f => f.Rpc()
+            )
         );
     }
 

@@ -16,8 +16,7 @@ public sealed class StartingEventTests
         await using var host = await PostgresHost.StartAsync(w =>
         {
             shop.Configure(w);
-            w.UseDefaults("1.3")
-                .AddFunction("desk/note", (int item) => seen.Enqueue(item), f => f.OnMessage())
+            w.AddFunction("desk/note", (int item) => seen.Enqueue(item), f => f.OnMessage())
                 .AddWorkflow(
                     "desk/flow",
                     async (WorkflowContext flow, int _) =>
@@ -58,11 +57,10 @@ public sealed class StartingEventTests
             PostgresHost.StartAsync(w =>
             {
                 shop.Configure(w);
-                w.UseDefaults("1.3")
-                    .AddWorkflow(
-                        "desk/flow",
-                        (WorkflowContext flow, int _) => flow.WaitForEvent<int>("item")
-                    );
+                w.AddWorkflow(
+                    "desk/flow",
+                    (WorkflowContext flow, int _) => flow.WaitForEvent<int>("item")
+                );
             });
         await using var first = await StartAsync();
         await using var second = await StartAsync();

@@ -72,7 +72,6 @@ internal sealed class TableRig : IAsyncDisposable
                 Database,
                 w =>
                 {
-                    w.UseDefaults("1.2");
                     configure?.Invoke(w);
                 }
             )

@@ -194,10 +194,7 @@ public sealed class LocalCopyTests : IDisposable
         SqlDatabase.RunAsync(_database, "DELETE FROM wv_record WHERE length(value) >= 100000");
 
     private Task<PostgresHost> StartAsync() =>
-        PostgresHost.StartAsync(
-            _database,
-            w => w.UseDefaults("1.2").Configure(o => o.DataFolder = _folder)
-        );
+        PostgresHost.StartAsync(_database, w => w.Configure(o => o.DataFolder = _folder));
 
     private Task<PostgresHost> StartWithFollowersAsync() =>
         PostgresHost.StartAsync(w => w.UsePostgres(_database, o => o.UseFollowers = true));

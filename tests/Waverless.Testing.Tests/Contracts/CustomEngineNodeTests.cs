@@ -57,10 +57,7 @@ public sealed class CustomEngineNodeTests : IDisposable
     public async Task A_custom_engine_refuses_the_quotas_of_tenants()
     {
         var failure = await Assert.ThrowsAnyAsync<Exception>(() =>
-            StartAsync(
-                false,
-                w => w.UseDefaults("1.2").UseTenants(tenants => tenants.Quota(keys: 1))
-            )
+            StartAsync(false, w => w.UseTenants(tenants => tenants.Quota(keys: 1)))
         );
 
         Assert.Contains("Quotas of tenants need a built-in storage engine", failure.Message);

@@ -55,8 +55,7 @@ public sealed class DeclarationTests
     {
         var runs = 0;
         await using var host = await WaverlessTestHost.StartAsync(w =>
-            w.UseDefaults("1.2")
-                .ConfigureApp("a", app => app.Defaults(f => f.Retry(attempts: 3)))
+            w.ConfigureApp("a", app => app.Defaults(f => f.Retry(attempts: 3)))
                 .AddFunction(
                     "a/f",
                     [QueueTrigger, Retry(FirstMs = 5_000)]

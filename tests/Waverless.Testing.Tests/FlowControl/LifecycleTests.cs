@@ -27,23 +27,22 @@ public sealed class LifecycleTests
         var starts = new List<DateTimeOffset>();
         TimeProvider time = null!;
         await using var host = await WaverlessTestHost.StartAsync(w =>
-            w.UseDefaults("1.2")
-                .AddWorkflow(
-                    "a/sync",
-                    async (WorkflowContext flow, string _) =>
-                    {
-                        var number = await flow.Step(
-                            "begin",
-                            () =>
-                            {
-                                starts.Add(time.GetUtcNow());
-                                return Task.FromResult(starts.Count);
-                            }
-                        );
-                        await flow.Sleep(FromMinutes(number == 1 ? 150 : 5));
-                    },
-                    f => f.Timer(FunctionTimer.Every(FromHours(1)) with { Misfire = policy })
-                )
+            w.AddWorkflow(
+                "a/sync",
+                async (WorkflowContext flow, string _) =>
+                {
+                    var number = await flow.Step(
+                        "begin",
+                        () =>
+                        {
+                            starts.Add(time.GetUtcNow());
+                            return Task.FromResult(starts.Count);
+                        }
+                    );
+                    await flow.Sleep(FromMinutes(number == 1 ? 150 : 5));
+                },
+                f => f.Timer(FunctionTimer.Every(FromHours(1)) with { Misfire = policy })
+            )
         );
         var began = (time = host.Time).GetUtcNow();
 
@@ -66,8 +65,7 @@ public sealed class LifecycleTests
     {
         var (isDown, runs) = (true, 0);
         await using var host = await WaverlessTestHost.StartAsync(w =>
-            w.UseDefaults("1.2")
-                .AddLimit("api", l => l.CircuitBreaker(1, FromMinutes(55)))
+            w.AddLimit("api", l => l.CircuitBreaker(1, FromMinutes(55)))
                 .AddFunction(
                     "a/poll",
                     (Shop shop) => isDown ? throw new IOException() : ++runs,
@@ -123,8 +121,7 @@ public sealed class LifecycleTests
     {
         var alerts = new List<string>();
         await using var host = await WaverlessTestHost.StartAsync(w =>
-            w.UseDefaults("1.2")
-                .AddFunction(
+            w.AddFunction(
                     "a/work",
                     (string text) =>
                         text == "throw"
@@ -178,17 +175,16 @@ public sealed class LifecycleTests
     {
         var log = new System.Collections.Concurrent.ConcurrentQueue<string>();
         await using var host = await WaverlessTestHost.StartAsync(w =>
-            w.UseDefaults("1.2")
-                .AddFunction(
-                    "a/work",
-                    async (string name, TimeProvider time) =>
-                    {
-                        log.Enqueue($"+{name}");
-                        await Task.Delay(FromSeconds(9), time);
-                        log.Enqueue($"-{name}");
-                    },
-                    f => f.OnMessage()
-                )
+            w.AddFunction(
+                "a/work",
+                async (string name, TimeProvider time) =>
+                {
+                    log.Enqueue($"+{name}");
+                    await Task.Delay(FromSeconds(9), time);
+                    log.Enqueue($"-{name}");
+                },
+                f => f.OnMessage()
+            )
         );
         var jobs = host.Services.GetRequiredService<IJobs>();
         var id = await jobs.EnqueueTextAsync("a/work", "slow", new() { OrderingKey = "k" });
@@ -234,8 +230,7 @@ public sealed class LifecycleTests
         TimeProvider time = null!;
         Task PayAsync() => Task.Delay(FromSeconds(4), time);
         await using var host = await WaverlessTestHost.StartAsync(w =>
-            w.UseDefaults("1.2")
-                .AddFunction("a/pay", () => PayAsync(), f => f.OnMessage())
+            w.AddFunction("a/pay", () => PayAsync(), f => f.OnMessage())
                 .AddWorkflow(
                     "a/child",
                     (WorkflowContext flow, string _) => flow.Step("pay", () => PayAsync())

@@ -135,7 +135,7 @@ public sealed class LimitHoldTests
                     return "failed";
                 }
             },
-            w => w.UseDefaults("1.2").AddLimit("api", limit => limit.CircuitBreaker(5, Hour))
+            w => w.AddLimit("api", limit => limit.CircuitBreaker(5, Hour))
         );
         var id = await flow.BeginAsync();
 
@@ -185,7 +185,7 @@ public sealed class LimitHoldTests
                         ),
                     new() { Limits = [new("api")] }
                 ),
-            w => w.UseDefaults("1.2").AddLimit("api", limit => limit.Concurrency(2))
+            w => w.AddLimit("api", limit => limit.Concurrency(2))
         );
         await flow.BeginAsync();
         await flow.AdvanceAsync(Hour / 2);

@@ -251,7 +251,7 @@ public sealed class ComingFromGuide
     }
 
     private static Task<WaverlessTestHost> StartAsync(Action<IWaverlessBuilder> configure) =>
-        WaverlessTestHost.StartAsync(waverless => configure(waverless.UseDefaults("1.3")));
+        WaverlessTestHost.StartAsync(waverless => configure(waverless));
 
     private static async Task<WaverlessTestHost> StartFlowAsync(
         Func<WorkflowContext, Task<string>> code,

@@ -18,7 +18,7 @@ public sealed class ExtendingGuide
     {
         var builder = Host.CreateApplicationBuilder();
         builder.Services.AddWaverless(waverless =>
-            waverless.UseDefaults("1.3").AddRuntime<TextRuntime>().AddScheduler<SizeScheduler>()
+            waverless.AddRuntime<TextRuntime>().AddScheduler<SizeScheduler>()
         );
         builder.Services.AddWaverless(waverless => waverless.UseMemory());
         builder.Logging.ClearProviders();

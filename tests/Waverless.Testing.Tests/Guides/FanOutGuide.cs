@@ -36,7 +36,7 @@ public sealed class FanOutGuide
         _failsReport = outcome == WorkflowState.Failed;
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
         {
-            Add(waverless.UseDefaults("1.3"));
+            Add(waverless);
             waverless.AddFunction(
                 "billing/charge",
                 async (int account, IWorkflows own) =>

@@ -44,18 +44,16 @@ public sealed class HangfireGuide : IAsyncLifetime
             waverless.Services.AddSingleton<IMailService>(_work);
             waverless.AddLimit("scan", limit => limit.Concurrency(2));
             waverless.AddILibraryService().AddIMailService().AddImporter();
-            waverless
-                .UseDefaults("1.3")
-                .ConfigureApp(
-                    "jobs",
-                    app =>
-                        app.Defaults(jobs =>
-                            jobs.Commit(CommitMode.Immediate)
-                                .Timeout(TimeSpan.FromHours(24))
-                                .Retry(11, TimeSpan.FromSeconds(30), TimeSpan.FromHours(2))
-                                .Concurrency(20)
-                        )
-                );
+            waverless.ConfigureApp(
+                "jobs",
+                app =>
+                    app.Defaults(jobs =>
+                        jobs.Commit(CommitMode.Immediate)
+                            .Timeout(TimeSpan.FromHours(24))
+                            .Retry(11, TimeSpan.FromSeconds(30), TimeSpan.FromHours(2))
+                            .Concurrency(20)
+                    )
+            );
         });
 
     public ValueTask DisposeAsync()
@@ -71,7 +69,6 @@ public sealed class HangfireGuide : IAsyncLifetime
 
         services.AddWaverless(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .AddGeneratedFunctions()
                 .ConfigureApp(
                     "jobs",

@@ -14,7 +14,6 @@ public sealed class LongWorkGuide
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
         {
-            waverless.UseDefaults("1.3");
             waverless.AddFunction(
                 "club/export",
                 async (FunctionContext context) =>

@@ -17,9 +17,7 @@ public sealed class ServicesGuide
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
         {
-            waverless
-                .UseDefaults("1.3")
-                .AddFunction("billing/mail", (Bill bill) => { }, f => f.OnMessage());
+            waverless.AddFunction("billing/mail", (Bill bill) => { }, f => f.OnMessage());
             waverless.Services.AddScoped<Billing>();
             waverless.AddBillFunctions();
         });
@@ -33,16 +31,14 @@ public sealed class ServicesGuide
     public async Task A_write_outside_the_transaction_survives_a_failure()
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
-            waverless
-                .UseDefaults("1.3")
-                .AddFunction(
-                    "billing/pay",
-                    async (IKvStore store) =>
-                    {
-                        await store.OutsideTransaction().SetTextAsync("last_attempt", "declined");
-                        throw new IOException();
-                    }
-                )
+            waverless.AddFunction(
+                "billing/pay",
+                async (IKvStore store) =>
+                {
+                    await store.OutsideTransaction().SetTextAsync("last_attempt", "declined");
+                    throw new IOException();
+                }
+            )
         );
         await Assert.ThrowsAnyAsync<Exception>(() => host.Invoke("billing/pay"));
         Assert.Equal("declined", await host.Store("billing").GetTextAsync("last_attempt"));
@@ -53,7 +49,7 @@ public sealed class ServicesGuide
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
         {
-            waverless.UseDefaults("1.3").AddReceiptFunctions();
+            waverless.AddReceiptFunctions();
             waverless.AddFunctionClient(caller => new ReceiptClient(caller));
             waverless.Services.AddScoped<Publisher>();
             waverless

@@ -14,7 +14,6 @@ public sealed class TenantsGuide
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
         {
-            waverless.UseDefaults("1.3");
             waverless.UseTenants(tenants => tenants.FromClaim("tid"));
             waverless.UseTenants(tenants => tenants.Share("billing", "price_{}"));
             waverless.AddBillingFunctions();

@@ -149,9 +149,7 @@ public sealed class TestingGuide
     public async Task A_test_host_can_add_functions_without_a_program()
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
-            waverless
-                .UseDefaults("1.3")
-                .AddFunction("text/upper", (string text) => text.ToUpperInvariant())
+            waverless.AddFunction("text/upper", (string text) => text.ToUpperInvariant())
         );
 
         var response = await host.Invoke("text/upper", "tea");

@@ -164,7 +164,7 @@ public sealed class WorkflowsGuide
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
         {
-            waverless.UseDefaults("1.3").AddFunction("rooms/release", (int room) => { });
+            waverless.AddFunction("rooms/release", (int room) => { });
             waverless.AddWorkflow(
                 "rooms/stay",
                 async (WorkflowContext flow, int room) =>

@@ -95,29 +95,27 @@ public sealed class JoinedServiceTests
     public async Task Steps_and_the_writes_of_their_workflow_keep_their_order()
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
-            waverless
-                .UseDefaults("1.2")
-                .AddWorkflow(
-                    "a/step",
-                    async (WorkflowContext flow, int _) =>
-                    {
-                        var store = flow.Services.GetRequiredService<IKvStore>();
-                        flow.Write(new KvBatch().Set("key", "a"u8));
-                        await Task.WhenAll(
-                            Enumerable.Range(0, 5).Select(_ => flow.Step("add", AddAsync))
-                        );
-                        flow.Write(new KvBatch().Set("key", "z"u8));
+            waverless.AddWorkflow(
+                "a/step",
+                async (WorkflowContext flow, int _) =>
+                {
+                    var store = flow.Services.GetRequiredService<IKvStore>();
+                    flow.Write(new KvBatch().Set("key", "a"u8));
+                    await Task.WhenAll(
+                        Enumerable.Range(0, 5).Select(_ => flow.Step("add", AddAsync))
+                    );
+                    flow.Write(new KvBatch().Set("key", "z"u8));
 
-                        async Task AddAsync()
-                        {
-                            var text = await store.GetTextAsync("key") + "b";
-                            await Task.Yield();
-                            await store.SetTextAsync("key", text);
-                            await store.SetTextAsync("copy", text);
-                        }
-                    },
-                    f => f.Reads("key").Writes("key").Writes("copy")
-                )
+                    async Task AddAsync()
+                    {
+                        var text = await store.GetTextAsync("key") + "b";
+                        await Task.Yield();
+                        await store.SetTextAsync("key", text);
+                        await store.SetTextAsync("copy", text);
+                    }
+                },
+                f => f.Reads("key").Writes("key").Writes("copy")
+            )
         );
 
         await RunAsync(host, isStep: true);
@@ -236,7 +234,6 @@ public sealed class JoinedServiceTests
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
             waverless
-                .UseDefaults("1.2")
                 .AddFunction("a/note", () => { }, f => f.OnMessage())
                 .AddFunction(
                     "a/set",
@@ -321,7 +318,6 @@ public sealed class JoinedServiceTests
     private Task<WaverlessTestHost> StartAsync(Func<Layer, Task> code, bool isSingleton = false) =>
         WaverlessTestHost.StartAsync(waverless =>
             waverless
-                .UseDefaults("1.2")
                 .AddFunction("a/note", (string text) => _notes.Enqueue(text), f => f.OnMessage())
                 .AddFunction("b/note", (string text) => _notes.Enqueue(text), f => f.OnMessage())
                 .AddWorkflow(

@@ -126,20 +126,19 @@ public sealed class LargeRunTests
     public async Task A_slow_call_becomes_an_export_although_the_clock_stands_still()
     {
         await using var host = await WaverlessTestHost.StartAsync(w =>
-            w.UseDefaults("1.2")
-                .AddFunction(
-                    "a/f",
-                    async (IKvStore store) =>
-                    {
-                        await store.ScanAsync(KvRange.Prefix("fee_"));
-                        await store.OutsideTransaction().SetTextAsync($"fee_{++_runs}", "");
+            w.AddFunction(
+                "a/f",
+                async (IKvStore store) =>
+                {
+                    await store.ScanAsync(KvRange.Prefix("fee_"));
+                    await store.OutsideTransaction().SetTextAsync($"fee_{++_runs}", "");
 
-                        // After 5 conflicts, a run gets the turn of its partition for a second.
-                        await Task.Delay(_runs > 5 ? 1_300 : 0);
-                        await store.SetTextAsync("file", "done");
-                    },
-                    f => f.Reads("fee_{id}").Writes("file")
-                )
+                    // After 5 conflicts, a run gets the turn of its partition for a second.
+                    await Task.Delay(_runs > 5 ? 1_300 : 0);
+                    await store.SetTextAsync("file", "done");
+                },
+                f => f.Reads("fee_{id}").Writes("file")
+            )
         );
 
         await host.Invoke("a/f");
@@ -152,12 +151,11 @@ public sealed class LargeRunTests
     {
         var lengths = new List<int?>();
         await using var host = await WaverlessTestHost.StartAsync(w =>
-            w.UseDefaults("1.2")
-                .AddFunction(
-                    "a/f",
-                    (FunctionContext c) => lengths.Add(c.Events[0].Value?.Length),
-                    f => f.OnSet("file").OnDelete("file").ValueAtEvent()
-                )
+            w.AddFunction(
+                "a/f",
+                (FunctionContext c) => lengths.Add(c.Events[0].Value?.Length),
+                f => f.OnSet("file").OnDelete("file").ValueAtEvent()
+            )
         );
         using var content = new MemoryStream(new byte[9]);
 
@@ -210,9 +208,7 @@ public sealed class LargeRunTests
     {
         const int Bytes = 8 << 20;
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
-            waverless
-                .UseDefaults("1.2")
-                .AddFunction("a/large", () => new byte[Bytes], f => f.OnMessage())
+            waverless.AddFunction("a/large", () => new byte[Bytes], f => f.OnMessage())
         );
         var jobs = host.Services.GetRequiredService<IJobs>();
         for (var bytes = 0; bytes <= BytesMax; bytes += Bytes)
@@ -236,9 +232,11 @@ public sealed class LargeRunTests
     {
         var host = await WaverlessTestHost.StartAsync(waverless =>
         {
-            waverless
-                .UseDefaults("1.2")
-                .AddFunction("a/note", () => Interlocked.Increment(ref _notes), f => f.OnMessage());
+            waverless.AddFunction(
+                "a/note",
+                () => Interlocked.Increment(ref _notes),
+                f => f.OnMessage()
+            );
             _ = isStep
                 ? waverless.AddWorkflow(
                     "a/work",

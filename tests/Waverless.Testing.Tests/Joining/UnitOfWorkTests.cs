@@ -303,9 +303,11 @@ public sealed class UnitOfWorkTests
     private Task<WaverlessTestHost> StartAsync(Action<IWaverlessBuilder>? add = null) =>
         WaverlessTestHost.StartAsync(waverless =>
         {
-            waverless
-                .UseDefaults("1.3")
-                .AddFunction("a/note", (string text) => _notes.Enqueue(text), f => f.OnMessage());
+            waverless.AddFunction(
+                "a/note",
+                (string text) => _notes.Enqueue(text),
+                f => f.OnMessage()
+            );
             add?.Invoke(waverless);
         });
 }

@@ -254,7 +254,7 @@ public sealed partial class UnmatchedPayloadTests : IAsyncLifetime
         void Receive(string name, Delegate code) =>
             waverless.AddFunction($"a/{name}", code, f => f.OnMessage().Rpc());
 
-        waverless.UseDefaults("1.3").AddUnmatchedFunctions();
+        waverless.AddUnmatchedFunctions();
         Receive("pair", ((int Library, bool Force) scan) => $"{scan.Library} {scan.Force}");
         Receive("scan", (Scan scan) => $"{scan.Library} {scan.Force}");
         Receive("class", (ScanSettings scan) => "");

@@ -48,7 +48,6 @@ internal sealed class ScriptCounterRow : IRow
         );
         services.AddWaverless(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .AddApps(data.At("counter"))
                 .Configure(options => options.DataFolder = data.At("node"))
                 .Configure(options => options.Durability = StorageDurability.Disk)

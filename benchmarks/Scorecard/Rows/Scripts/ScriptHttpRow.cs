@@ -27,7 +27,6 @@ internal sealed class ScriptHttpRow : IRow
         File.WriteAllText(data.At("rule/app.yaml"), "fns: {quote: {http.post: {call: indirect}}}");
         services.AddWaverless(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .AddApps(data.At("rule"))
                 .Configure(options => options.DataFolder = data.At("node"))
                 .AddScripts(scripts => scripts.AddJavaScript())

@@ -12,8 +12,7 @@ public sealed class JobErrorStatusTests
     public async Task A_job_whose_response_is_an_error_has_failed()
     {
         await using var node = await WebNode.StartAsync(w =>
-            w.UseDefaults("1.2")
-                .AddFunction(
+            w.AddFunction(
                     "app/find",
                     () => FunctionResponse.Problem(404, "no tea"),
                     f => f.OnMessage()

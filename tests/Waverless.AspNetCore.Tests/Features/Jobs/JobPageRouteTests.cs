@@ -142,9 +142,7 @@ public sealed class JobPageRouteTests
     public async Task The_list_of_timers_shows_the_last_run_of_a_timer_that_enqueues_jobs()
     {
         await using var node = await WebNode.StartAsync(waverless =>
-            waverless
-                .UseDefaults("1.3")
-                .AddFunction("app/tick", () => { }, f => JobBinding.Declare(f).Timer("300d"))
+            waverless.AddFunction("app/tick", () => { }, f => JobBinding.Declare(f).Timer("300d"))
         );
         var timers = node.Services.GetRequiredService<ITimers>();
         await Eventually.HoldsAsync(async () => (await timers.ListAsync()).Count == 1);
@@ -159,7 +157,6 @@ public sealed class JobPageRouteTests
 
     private static void Add(IWaverlessBuilder waverless) =>
         waverless
-            .UseDefaults("1.3")
             .AddFunction(
                 "app/login",
                 (Credentials given, FunctionContext job) =>

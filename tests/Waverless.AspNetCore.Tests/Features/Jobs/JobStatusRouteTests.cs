@@ -36,9 +36,7 @@ public sealed class JobStatusRouteTests
     [Fact]
     public async Task The_id_in_the_body_of_a_202_finds_the_job()
     {
-        await using var node = await WebNode.StartAsync(w =>
-            w.UseDefaults("1.2").AddFunction("app/work", () => 1)
-        );
+        await using var node = await WebNode.StartAsync(w => w.AddFunction("app/work", () => 1));
         node.Client.DefaultRequestHeaders.Add("Prefer", "respond-async");
 
         using var accepted = await node.Client.PostAsync("/app/work", null);

@@ -26,8 +26,7 @@ public sealed class OutputRouteTests
     {
         await using var node = await WebNode.StartAsync(
             w =>
-                w.UseDefaults("1.3")
-                    .UseTenants(tenants => tenants.FromHeader("Tenant"))
+                w.UseTenants(tenants => tenants.FromHeader("Tenant"))
                     .AddFunction("app/job", (FunctionContext job) => job.AppendOutput("a\r\n"))
                     .AddWorkflow(
                         "app/flow",
@@ -102,8 +101,7 @@ public sealed class OutputRouteTests
         {
             await using var node = await WebNode.StartAsync(
                 w =>
-                    w.UseDefaults("1.3")
-                        .Configure(options => options.DataFolder = folder.FullName)
+                    w.Configure(options => options.DataFolder = folder.FullName)
                         .ConfigureApp("app", app => app.Partitions(partitions))
                         .AddFunction(
                             "app/job",
@@ -138,12 +136,11 @@ public sealed class OutputRouteTests
     public async Task A_job_that_appends_beside_an_older_node_fails_and_stores_no_item()
     {
         await using var node = await WebNode.StartAsync(w =>
-            w.UseDefaults("1.3")
-                .AddFunction(
-                    "app/job",
-                    (FunctionContext job) => job.AppendOutput("row"),
-                    f => f.OnMessage().Retry(attempts: 1)
-                )
+            w.AddFunction(
+                "app/job",
+                (FunctionContext job) => job.AppendOutput("row"),
+                f => f.OnMessage().Retry(attempts: 1)
+            )
         );
         var jobs = node.Services.GetRequiredService<IJobs>();
         var gate = node.Services.GetRequiredService<ContextRule>().Formats;

@@ -343,7 +343,6 @@ public sealed class BulkActionTests : IAsyncDisposable
     private async Task StartAsync(bool hasTenants = false) =>
         _node = await WebNode.StartAsync(node =>
             (hasTenants ? node.UseTenants(_ => { }) : node)
-                .UseDefaults("1.3")
                 .AddFunction(
                     "shop/mail",
                     (string name) => Run(name, fails: true),

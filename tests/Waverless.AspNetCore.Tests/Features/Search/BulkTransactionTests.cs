@@ -20,15 +20,14 @@ public sealed class BulkTransactionTests
     )
     {
         await using var node = await WebNode.StartAsync(w =>
-            w.UseDefaults("1.3")
-                .AddFunction(
-                    "shop/purge",
-                    async (string id, IBulkActions bulk) =>
-                    {
-                        await (place == "inside" ? bulk : bulk.OutsideTransaction()).RunAsync(id);
-                    },
-                    f => f.OnMessage().Retry(attempts: 1)
-                )
+            w.AddFunction(
+                "shop/purge",
+                async (string id, IBulkActions bulk) =>
+                {
+                    await (place == "inside" ? bulk : bulk.OutsideTransaction()).RunAsync(id);
+                },
+                f => f.OnMessage().Retry(attempts: 1)
+            )
         );
         var jobs = node.Services.GetRequiredService<IJobs>();
         var target = await jobs.EnqueueTextAsync(
@@ -64,7 +63,6 @@ public sealed class BulkTransactionTests
     {
         await using var node = await WebNode.StartAsync(w =>
             (hasTenants ? w.UseTenants(_ => { }) : w)
-                .UseDefaults("1.3")
                 .AddWorkflow<int>("shop/bill", (flow, _) => flow.Sleep(TimeSpan.FromDays(9)))
                 .AddFunction(
                     "shop/begin",

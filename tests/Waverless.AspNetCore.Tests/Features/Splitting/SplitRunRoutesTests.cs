@@ -166,7 +166,6 @@ public sealed class SplitRunRoutesTests
     private static Task<WebNode> StartAsync() =>
         WebNode.StartAsync(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .AddFunction("app/load", (FunctionContext _) => "", f => f.Post().Writes("text_{}"))
                 .AddFunction(
                     "app/map",

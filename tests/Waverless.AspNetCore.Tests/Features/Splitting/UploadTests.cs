@@ -141,13 +141,11 @@ public sealed class UploadTests
     {
         var error = await Assert.ThrowsAnyAsync<Exception>(() =>
             WebNode.StartAsync(waverless =>
-                waverless
-                    .UseDefaults("1.3")
-                    .AddFunction(
-                        "app/map",
-                        (byte[] part, int min = 1) => { },
-                        f => f.Post().SplitsInput()
-                    )
+                waverless.AddFunction(
+                    "app/map",
+                    (byte[] part, int min = 1) => { },
+                    f => f.Post().SplitsInput()
+                )
             )
         );
 
@@ -157,7 +155,6 @@ public sealed class UploadTests
     private static Task<WebNode> StartAsync() =>
         WebNode.StartAsync(waverless =>
             waverless
-                .UseDefaults("1.3")
                 .AddFunction(
                     "app/map",
                     (string part) => part,

@@ -19,7 +19,6 @@ public sealed class ClusterErasureTests
             3,
             waverless =>
                 waverless
-                    .UseDefaults("1.2")
                     .UseTenants(_ => { })
                     .AddFunction("crm/on2", WorkAsync, f => f.OnMessage().Affinity([], null, [2]))
                     .AddFunction("crm/on3", WorkAsync, f => f.OnMessage().Affinity([], null, [3]))

@@ -12,8 +12,7 @@ public sealed class HostEndpointTests
     {
         await using var node = await WebNode.StartAsync(
             w =>
-                w.UseDefaults("1.2")
-                    .UseTenants(t => t.FromHeader("Tenant").Quota(bytes: 10))
+                w.UseTenants(t => t.FromHeader("Tenant").Quota(bytes: 10))
                     .AddFunction("crm/f", () => ""),
             host: app =>
                 app.MapPost(

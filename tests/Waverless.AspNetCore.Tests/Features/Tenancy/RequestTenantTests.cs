@@ -126,7 +126,6 @@ public sealed class RequestTenantTests
         WebNode.StartAsync(
             waverless =>
                 waverless
-                    .UseDefaults("1.2")
                     .UseTenants(tenants =>
                         _ = source switch
                         {

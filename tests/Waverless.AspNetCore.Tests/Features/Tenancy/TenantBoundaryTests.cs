@@ -236,7 +236,6 @@ public sealed class TenantBoundaryTests
         {
             waverless.Services.AddScoped(_ => new RelayTenant(isAmbient: false));
             waverless
-                .UseDefaults("1.2")
                 .CarryScoped<RelayTenant>(
                     "request",
                     one => one.Origin,
@@ -262,7 +261,6 @@ public sealed class TenantBoundaryTests
         return WebNode.StartAsync(
             waverless =>
                 waverless
-                    .UseDefaults("1.2")
                     .AddFunction("a/work", () => { }, f => f.OnMessage())
                     .AddFunction(
                         "a/start",

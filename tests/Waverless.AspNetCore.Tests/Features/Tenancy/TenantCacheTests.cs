@@ -19,8 +19,7 @@ public sealed class TenantCacheTests
     public async Task A_cached_blob_of_one_tenant_is_not_current_for_another()
     {
         await using var node = await WebNode.StartAsync(w =>
-            w.UseDefaults("1.2")
-                .UseTenants(tenants => tenants.FromHeader("Tenant"))
+            w.UseTenants(tenants => tenants.FromHeader("Tenant"))
                 .AddFunction(
                     "office/logo",
                     () => FunctionResponse.Blob("logo"),
@@ -126,8 +125,7 @@ public sealed class TenantCacheTests
         string Run(ICurrentTenant tenant) => $"{tenant.Id}{++runs}";
         await using var node = await WebNode.StartAsync(
             w =>
-                w.UseDefaults("1.2")
-                    .UseTenants(tenants =>
+                w.UseTenants(tenants =>
                         _ = isFoundLate
                             ? tenants.FromRequest(http => http.Items["tenant"] as string)
                             : tenants.FromHeader("Tenant")

@@ -162,7 +162,6 @@ public sealed class TenantClusterTests
 
     private static IWaverlessBuilder Configure(IWaverlessBuilder waverless) =>
         waverless
-            .UseDefaults("1.2")
             .UseTenants(tenants => tenants.FromHeader("Tenant"))
             .AddOfficeFunctions()
             .AddFunctionClient(caller => new OfficeClient(caller))

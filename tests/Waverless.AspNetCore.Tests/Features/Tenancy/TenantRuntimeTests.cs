@@ -121,9 +121,7 @@ public sealed class TenantRuntimeTests
     }
 
     private static Task<WebNode> StartAsync(Action<IWaverlessBuilder>? more = null) =>
-        WebNode.StartAsync(
-            more + (w => w.UseDefaults("1.2").UseTenants(tenants => tenants.FromHeader("Tenant")))
-        );
+        WebNode.StartAsync(more + (w => w.UseTenants(tenants => tenants.FromHeader("Tenant"))));
 
     private static async Task<string> AskAsync(
         WebNode node,

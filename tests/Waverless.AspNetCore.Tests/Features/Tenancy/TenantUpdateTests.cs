@@ -362,8 +362,7 @@ public sealed class TenantUpdateTests : IDisposable
     public async Task Health_names_a_misspelled_app(string shared, string excepted, string expected)
     {
         await using var node = await WebNode.StartAsync(w =>
-            w.UseDefaults("1.2")
-                .UseTenants(t => t.Share(shared, "plan").Except(excepted))
+            w.UseTenants(t => t.Share(shared, "plan").Except(excepted))
                 .AddFunction("crm/f", () => "")
         );
 
@@ -440,7 +439,6 @@ public sealed class TenantUpdateTests : IDisposable
                         ? w.CarryScoped<RelayTenant>("tenant", t => t.Id, (t, id) => t.Id = id)
                     : w
                 )
-                    .UseDefaults("1.2")
                     .Configure(options => options.DataFolder = _folder.FullName)
                     .ConfigureApp("crm", app => app.Partitions(hasTenants && !_isKeyed ? 4 : 1))
                     .AddFunction(

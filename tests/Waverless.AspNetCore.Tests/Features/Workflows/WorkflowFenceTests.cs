@@ -18,11 +18,7 @@ public sealed class WorkflowFenceTests
     public async Task A_node_of_release_1_2_prevents_scoped_runs_and_starting_events()
     {
         await using var node = await WebNode.StartAsync(w =>
-            w.UseDefaults("1.3")
-                .AddWorkflow(
-                    "shop/divide",
-                    (WorkflowContext flow, int by) => Task.FromResult(1 / by)
-                )
+            w.AddWorkflow("shop/divide", (WorkflowContext flow, int by) => Task.FromResult(1 / by))
         );
         var workflows = node.Services.GetRequiredService<IWorkflows>();
         var gate = node.Services.GetRequiredService<ContextRule>().Formats;

@@ -73,7 +73,6 @@ internal sealed class ContextRelay(bool isAmbient, bool usesTenants = false) : I
                 (tenant, id) => tenant.Id = id
             );
         waverless
-            .UseDefaults("1.2")
             .UseWorkHeaders(
                 (scope, headers) =>
                 {

@@ -87,8 +87,7 @@ public sealed class FailingStepTests : IDisposable
         await using var cluster = await WebCluster.StartAsync(
             2,
             w =>
-                w.UseDefaults("1.3")
-                    .AddFunction(
+                w.AddFunction(
                         "bank/charge",
                         (FunctionContext call, CancellationToken ct) =>
                         {

@@ -13,8 +13,7 @@ public sealed class TenantOptionTests
         await using var node = new ToolNode
         {
             Configure = w =>
-                w.UseDefaults("1.2")
-                    .UseTenants(tenants => tenants.Except("shop").Share("desk", "motto"))
+                w.UseTenants(tenants => tenants.Except("shop").Share("desk", "motto"))
                     .AddFunction(
                         "desk/say",
                         (string text, FunctionContext call) => call.Log(LogLevel.Information, text)

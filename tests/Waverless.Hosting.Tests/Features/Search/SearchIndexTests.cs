@@ -307,7 +307,6 @@ public sealed class SearchIndexTests : IDisposable
             waverless =>
             {
                 waverless
-                    .UseDefaults("1.3")
                     .UseTenants(_ => { })
                     .DecorateStorage((inner, _) => new ReadCounter(inner))
                     .ConfigureApp("desk", app => app.Partitions(partitions))

@@ -148,7 +148,6 @@ public sealed class TenantAdoptionTests : IDisposable
             waverless =>
             {
                 waverless
-                    .UseDefaults("1.2")
                     .ConfigureApp("desk", app => app.Partitions(partitions))
                     .AddFunction(
                         "desk/run",

@@ -117,7 +117,7 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
                 app =>
                     _bank.AddTo(waverless.Configure(o => o.Compatibility.DeclareCalls = false), app)
             );
-        await StartAsync(isPooled, waverless => AddApps(waverless.UseDefaults("1.3")));
+        await StartAsync(isPooled, waverless => AddApps(waverless));
         if (hasEarlierNode)
         {
             AssumeEarlierNode();
@@ -125,7 +125,7 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
 
         await using var second = await PostgresHost.StartAsync(
             _database,
-            waverless => AddApps(waverless.UseDefaults("1.3"))
+            waverless => AddApps(waverless)
         );
         await Eventually.HoldsAsync(() =>
             second.Shards >= 100 && _host.Shards + second.Shards == 256
@@ -232,7 +232,7 @@ public sealed class SqlDeadlockTests : IAsyncDisposable
     public async Task A_blocked_function_shows_in_health_and_leaves_connections_to_other_apps()
     {
         await StartAsync(
-            configure: waverless => _bank.AddTo(waverless.UseDefaults("1.2"), "other"),
+            configure: waverless => _bank.AddTo(waverless, "other"),
             settings: "Maximum Pool Size=5"
         );
         await using var holder = await LockRowAsync("report");

@@ -22,7 +22,7 @@ public abstract class JobHost : IAsyncLifetime
             waverless.Services.AddSingleton(Runs);
             waverless.Services.AddSingleton<IScanner, Scanner>();
             waverless.Services.AddScoped<IShelf, Shelf>();
-            waverless.UseDefaults("1.3").AddIScanner().AddScanner().AddIShelf();
+            waverless.AddIScanner().AddScanner().AddIShelf();
             Configure(waverless);
         });
 

@@ -137,10 +137,7 @@ public sealed class TimerJobTests : JobHost
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
         {
             waverless.Services.AddSingleton(Runs);
-            waverless
-                .UseDefaults("1.3")
-                .UseTenants(tenants => tenants.FromClaim("tid"))
-                .AddBilling();
+            waverless.UseTenants(tenants => tenants.FromClaim("tid")).AddBilling();
         });
         var timers = host.Services.GetRequiredService<ITimers>();
         var jobs = host.Services.GetRequiredService<IJobs>();

@@ -50,8 +50,7 @@ public abstract class OutputHost : IAsyncLifetime
 
     protected async Task StartAsync(Action<IWaverlessBuilder> add) =>
         Host = await WaverlessTestHost.StartAsync(
-            waverless =>
-                add(waverless.UseDefaults("1.3").DecorateStorage((inner, _) => Store = new(inner))),
+            waverless => add(waverless.DecorateStorage((inner, _) => Store = new(inner))),
             Ct
         );
 

@@ -44,7 +44,6 @@ internal sealed class Crm : IAsyncDisposable
         crm.Host = await WaverlessTestHost.StartAsync(waverless =>
         {
             waverless
-                .UseDefaults("1.2")
                 .UseTenants(tenants =>
                     tenants.Share("crm", "k_{}_all").Share<Tariff>("crm").Except("plain")
                 )

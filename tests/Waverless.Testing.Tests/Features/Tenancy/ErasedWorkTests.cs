@@ -17,7 +17,6 @@ public sealed class ErasedWorkTests
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
             waverless
-                .UseDefaults("1.2")
                 .UseTenants(_ => { })
                 .AddFunction("crm/work", WorkAsync, f => f.OnMessage().Rpc())
                 .AddWorkflow(

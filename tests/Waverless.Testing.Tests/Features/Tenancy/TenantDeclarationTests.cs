@@ -78,9 +78,11 @@ public sealed class TenantDeclarationTests
             var builder = Host.CreateEmptyApplicationBuilder(null);
             builder.Configuration["Waverless:DataFolder"] = folder.FullName;
             builder.Services.AddWaverless(w =>
-                (usesTenants ? w.UseTenants(_ => { }) : w)
-                    .UseDefaults("1.2")
-                    .AddFunction("crm/f", (Note _) => ++runs, f => f.Rpc().PartitionBy("tenant"))
+                (usesTenants ? w.UseTenants(_ => { }) : w).AddFunction(
+                    "crm/f",
+                    (Note _) => ++runs,
+                    f => f.Rpc().PartitionBy("tenant")
+                )
             );
             using var host = builder.Build();
             await host.StartAsync();
@@ -100,6 +102,6 @@ public sealed class TenantDeclarationTests
 
     private static Task<WaverlessTestHost> StartAsync(Action<IWaverlessBuilder> configure) =>
         WaverlessTestHost.StartAsync(w =>
-            configure(w.UseDefaults("1.2").UseTenants(tenants => tenants.FromClaim("tid")))
+            configure(w.UseTenants(tenants => tenants.FromClaim("tid")))
         );
 }

@@ -345,7 +345,7 @@ public sealed class TenantKeyTests
     {
         await using var node = await GuestNode.StartAsync(
             AppSource.FromFolder(Path.Combine(GuestNode.Folder, "conformance")),
-            waverless => waverless.UseDefaults("1.2").UseTenants(_ => { })
+            waverless => waverless.UseTenants(_ => { })
         );
 
         await Crm.ForBothAsync(async _ =>

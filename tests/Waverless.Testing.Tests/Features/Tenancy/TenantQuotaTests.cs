@@ -151,7 +151,6 @@ public sealed class TenantQuotaTests
         WaverlessTestHost.StartAsync(waverless =>
         {
             waverless
-                .UseDefaults("1.2")
                 .UseTenants(tenants)
                 .ConfigureApp("crm", app => app.Partitions(partitions))
                 .AddFunction(

@@ -21,7 +21,6 @@ public sealed class TenantScopeTests
         var seen = "";
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
             waverless
-                .UseDefaults("1.2")
                 .UseTenants(_ => { })
                 .AddFunction(
                     "crm/who",
@@ -145,7 +144,6 @@ public sealed class TenantScopeTests
         IFunctionInvoker? invoker = null;
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
             waverless
-                .UseDefaults("1.2")
                 .UseTenants(_ => { })
                 .AddFunction(
                     "crm/run",

@@ -437,7 +437,6 @@ public sealed class TenantWorkTests : IAsyncDisposable
         _host = await WaverlessTestHost.StartAsync(waverless =>
         {
             waverless
-                .UseDefaults("1.2")
                 .UseTenants(tenants => tenants.FromClaim("tid"))
                 .ConfigureApp("crm", app => app.Partitions(partitions))
                 .AddFunction(

@@ -348,7 +348,6 @@ public sealed class TenantWorkflowTests
             code,
             waverless =>
                 waverless
-                    .UseDefaults("1.2")
                     .UseTenants(tenants => tenants.Except("plain"))
                     .ConfigureApp("app", app => app.Partitions(partitions))
                     .AddWorkflow(

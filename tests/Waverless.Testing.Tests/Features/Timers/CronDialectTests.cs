@@ -197,7 +197,7 @@ public sealed class CronDialectTests : IDisposable
         WaverlessTestHost.StartAsync(waverless =>
         {
             waverless.Services.AddSingleton<ILoggerProvider>(_warnings);
-            waverless.UseDefaults("1.3").AddFunction("books/report", () => { }, f => f.OnMessage());
+            waverless.AddFunction("books/report", () => { }, f => f.OnMessage());
             configure(waverless);
         });
 

@@ -134,9 +134,7 @@ public sealed partial class PayloadRuleTests
     public async Task A_result_that_no_caller_reads_is_not_refused()
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
-            waverless
-                .UseDefaults("1.2")
-                .AddFunction("a/stack", () => new Stack<int>([1, 2]), f => f.OnMessage())
+            waverless.AddFunction("a/stack", () => new Stack<int>([1, 2]), f => f.OnMessage())
         );
 
         await host.Store("a").EnqueueTextAsync("a/stack", "");

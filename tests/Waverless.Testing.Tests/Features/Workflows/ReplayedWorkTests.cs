@@ -59,12 +59,10 @@ public sealed class ReplayedWorkTests
         FlowHost.StartAsync(
             async (flow, _) => (await flow.Call<string>("app/charge", ""))!,
             waverless =>
-                waverless
-                    .UseDefaults("1.2")
-                    .AddFunction(
-                        "app/charge",
-                        () => ++_runs == 1 ? throw new IOException("no bank") : "charged",
-                        f => f.Rpc().OnMessage().Retry(attempts: 1)
-                    )
+                waverless.AddFunction(
+                    "app/charge",
+                    () => ++_runs == 1 ? throw new IOException("no bank") : "charged",
+                    f => f.Rpc().OnMessage().Retry(attempts: 1)
+                )
         );
 }

@@ -131,28 +131,26 @@ public sealed class WorkflowReportTests : IDisposable
     public async Task An_exceeded_read_limit_is_retried_only_by_a_rule(bool hasRule, int attempts)
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
-            waverless
-                .UseDefaults("1.2")
-                .AddFunction(
-                    "app/read",
-                    async (FunctionContext context) =>
+            waverless.AddFunction(
+                "app/read",
+                async (FunctionContext context) =>
+                {
+                    for (var key = 0; key < 17_000; key++)
                     {
-                        for (var key = 0; key < 17_000; key++)
-                        {
-                            await context.GetAsync($"row_{key:D1000}");
-                        }
-
-                        await context.SetTextAsync("row_0", "");
-                    },
-                    f =>
-                    {
-                        f.OnMessage().Reads("row_{}").Writes("row_{}");
-                        if (hasRule)
-                        {
-                            f.RetryOn(Events.ErrorClass.TooLarge, attempts: 3);
-                        }
+                        await context.GetAsync($"row_{key:D1000}");
                     }
-                )
+
+                    await context.SetTextAsync("row_0", "");
+                },
+                f =>
+                {
+                    f.OnMessage().Reads("row_{}").Writes("row_{}");
+                    if (hasRule)
+                    {
+                        f.RetryOn(Events.ErrorClass.TooLarge, attempts: 3);
+                    }
+                }
+            )
         );
         var jobs = host.Services.GetRequiredService<IJobs>();
 

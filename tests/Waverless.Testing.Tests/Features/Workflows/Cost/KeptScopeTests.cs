@@ -185,7 +185,7 @@ public sealed class KeptScopeTests
             },
             waverless =>
             {
-                waverless.UseDefaults("1.3").Services.AddScoped<Ledger>().AddScoped<Depot>();
+                waverless.Services.AddScoped<Ledger>().AddScoped<Depot>();
                 configure?.Invoke(waverless);
             },
             f => f.Sends("flow")

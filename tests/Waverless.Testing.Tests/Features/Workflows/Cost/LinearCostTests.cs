@@ -61,7 +61,6 @@ public sealed class LinearCostTests
             (flow, _) => RunAsync(flow, shape, rounds),
             waverless =>
                 waverless
-                    .UseDefaults("1.3")
                     .AddWorkflow(
                         "app/child",
                         (WorkflowContext flow, int round) => SleepAsync(flow, round)

@@ -81,9 +81,7 @@ public sealed class LongHistoryTests
                 return events;
             },
             waverless =>
-                waverless
-                    .UseDefaults("1.3")
-                    .AddFunction("app/card", (int round) => new Card($"secret{round}"))
+                waverless.AddFunction("app/card", (int round) => new Card($"secret{round}"))
         );
 
         var held = await host.FindAsync(await host.BeginAsync());

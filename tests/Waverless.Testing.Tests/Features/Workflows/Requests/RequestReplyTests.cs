@@ -280,10 +280,7 @@ public sealed class RequestReplyTests
         await using var host = await FlowHost.StartAsync(
             SumAsync,
             waverless =>
-                waverless
-                    .UseDefaults("1.2")
-                    .UseTenants(_ => { })
-                    .ConfigureApp("app", app => app.Partitions(4))
+                waverless.UseTenants(_ => { }).ConfigureApp("app", app => app.Partitions(4))
         );
         var (tenants, type) = (
             host.Host.Services.GetRequiredService<ITenants>(),

@@ -75,10 +75,7 @@ public sealed class ChangedInputTests
     {
         await using var flow = await FlowHost.StartAsync(
             Starting("tea"),
-            waverless =>
-                waverless
-                    .UseDefaults("1.3")
-                    .AddWorkflow<string>("app/other", (_, _) => Task.CompletedTask),
+            waverless => waverless.AddWorkflow<string>("app/other", (_, _) => Task.CompletedTask),
             holds ? f => f.HoldsOnChangedInput() : null
         );
         await flow.BeginAsync(id: Id);
@@ -151,7 +148,7 @@ public sealed class ChangedInputTests
     {
         await using var flow = await FlowHost.StartAsync(
             CodeOf("tea", 1),
-            waverless => waverless.UseDefaults("1.3").UseTenants(_ => { })
+            waverless => waverless.UseTenants(_ => { })
         );
         using (TenantScope.Begin("acme"))
         {
@@ -198,10 +195,7 @@ public sealed class ChangedInputTests
         Assert.Equal($"{OtherInput} (tenant 'acme')", Assert.Single(changed.Workflows).Error);
 
         Task<FlowHost> StartAsync() =>
-            FlowHost.StartAsync(
-                CodeOf("tea", 1),
-                waverless => waverless.UseDefaults("1.3").UseTenants(_ => { })
-            );
+            FlowHost.StartAsync(CodeOf("tea", 1), waverless => waverless.UseTenants(_ => { }));
 
         Task<int> ReplayAsync() =>
             next.Host.ReplayWorkflowsAsync("app", new MemoryStream(export.ToArray()));

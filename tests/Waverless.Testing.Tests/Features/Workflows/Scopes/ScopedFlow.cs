@@ -40,9 +40,11 @@ public abstract class ScopedFlow : IAsyncDisposable
                 return "";
             },
             waverless =>
-                waverless
-                    .UseDefaults("1.3")
-                    .AddFunction("app/note", (string text) => Note(text), f => f.Concurrency(1)),
+                waverless.AddFunction(
+                    "app/note",
+                    (string text) => Note(text),
+                    f => f.Concurrency(1)
+                ),
             declare
         );
         await Flow.Workflows.StartAsync(FlowHost.Function, "", new WorkflowOptions { Id = Id });

@@ -25,7 +25,6 @@ internal sealed class ScriptedFlow(string kind = "step") : IAsyncDisposable
             },
             waverless =>
                 waverless
-                    .UseDefaults("1.2")
                     .AddLimit("scarce", limit => limit.Rate(2, TimeSpan.FromDays(1)))
                     .AddFunction("other/work", (string name) => WorkAsync(name), f => f.OnMessage())
                     .AddFunction(
