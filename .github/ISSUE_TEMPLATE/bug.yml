@@ -24,8 +24,8 @@ body:
   - type: input
     id: version
     attributes:
-      label: Version and level
-      description: The version of the packages, and the value of `Waverless:Defaults`. Name an earlier version if it worked there.
+      label: Version
+      description: The version of the packages. Name an earlier version if it worked there.
     validations:
       required: true
   - type: textarea

@@ -11,7 +11,7 @@ jobs:
   checks:
     uses: ./.github/workflows/ci.yml
 
-  released:
+  upgrade:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     # The same container as in ci.yml.
@@ -22,20 +22,14 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-          # The released programs come from earlier commits.
+          # The previous release is built from its commit.
           fetch-depth: 0
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/prepare-container
-      # Installs the programs that the tests start. A test that lacks one of them or libmsquic fails.
-      - run: .ci/deep released --seed 1
-      - if: failure()
-        uses: actions/upload-artifact@v4
-        with:
-          name: released-logs
-          path: artifacts/released/logs
+      - run: .ci/deep update manual --seed 1
 
   pack:
     runs-on: ubuntu-24.04
@@ -55,7 +49,7 @@ jobs:
           if-no-files-found: error
 
   publish:
-    needs: [checks, released, pack]
+    needs: [checks, upgrade, pack]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     environment: release

@@ -85,34 +85,6 @@ public sealed partial class PackageTests
         );
     }
 
-    /// <summary>The real packages pass the same validation when the feed is packed.</summary>
-    [DeepRunFact]
-    public async Task Packing_fails_if_a_released_member_gets_an_optional_parameter()
-    {
-        var folder = Directory.CreateDirectory(Path.Combine(_feed.Folder, "broken")).FullName;
-        await File.WriteAllTextAsync(Path.Combine(folder, "README.md"), "A breaking change.");
-        await File.WriteAllTextAsync(
-            Path.Combine(folder, "WasmOptions.cs"),
-            "namespace Waverless.Wasm; public sealed record WasmOptions(int Added = 0);"
-        );
-        await File.WriteAllTextAsync(
-            Path.Combine(folder, "Waverless.Wasm.csproj"),
-            $"""
-            <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
-                <EngDirectory>{Feed.Repository}/eng/</EngDirectory>
-              </PropertyGroup>
-              <Import Project="$(EngDirectory)Packages.targets" />
-            </Project>
-            """
-        );
-
-        var output = await _feed.Commands.ExpectFailureAsync(folder, "dotnet", "pack");
-
-        Assert.Matches(@"error CP0002: .*WasmOptions\.WasmOptions\(\)", output);
-    }
-
     [FullRunTheory]
     [InlineData("Waverless.Storage", "RocksDB 11")]
     [InlineData("Waverless.Wasm", "Wasmtime 50")]

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Xml.Linq;
 
 namespace Waverless.Tidy;
@@ -108,6 +109,25 @@ public sealed class DependencyTests
     [Fact]
     public void Core_has_no_framework_reference() =>
         Assert.Empty(Includes("Waverless.Core", "FrameworkReference"));
+
+    [Theory]
+    [InlineData("Wasmtime")]
+    [InlineData("RocksDB")]
+    public void The_build_of_a_host_expects_the_native_library_that_is_tested(string package)
+    {
+        using var file = JsonDocument.Parse(
+            Repository.Text("src/Waverless.Hosting/packages.lock.json")
+        );
+        var packages = file.RootElement.GetProperty("dependencies").EnumerateObject().First().Value;
+        var version = Version.Parse(
+            packages.GetProperty(package).GetProperty("resolved").GetString()!
+        );
+
+        Assert.Matches(
+            $"'{package}'\\)\\)\"\\s+Lowest=\"{version}\"\\s+Below=\"{version.Major}.{version.Minor + 1}\"",
+            Repository.Text("src/Waverless.Hosting/Build/Waverless.Hosting.targets")
+        );
+    }
 
     private static IEnumerable<string> Includes(string project, string element) =>
         XDocument

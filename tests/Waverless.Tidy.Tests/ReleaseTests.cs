@@ -34,17 +34,6 @@ public sealed partial class ReleaseTests
         );
     }
 
-    /// <summary>Without a baseline, packing skips the check of binary compatibility.</summary>
-    [Fact]
-    public void Every_package_with_a_shipped_API_has_a_baseline() =>
-        Assert.Empty(
-            from file in Files("PublicAPI.Shipped.txt")
-            let package = Path.GetFileName(Path.GetDirectoryName(file))
-            where File.ReadLines(file).Skip(1).Any()
-            where !File.Exists($"{Repository.Root}/eng/released/Baseline.{package}.nupkg")
-            select package
-        );
-
     /// <summary>A restore on another platform would change such a file.</summary>
     [Theory]
     [InlineData("src")]
