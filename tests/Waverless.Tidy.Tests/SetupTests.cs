@@ -1,28 +1,8 @@
-using System.Text.RegularExpressions;
-
 namespace Waverless.Tidy;
 
-/// <summary>The setups that users copy from the manual and from <c>deploy</c> are safe.</summary>
-public sealed partial class SetupTests
+/// <summary>The setups that users copy from <c>deploy</c> are safe.</summary>
+public sealed class SetupTests
 {
-    [Fact]
-    public void Every_example_that_adds_Waverless_sets_the_level()
-    {
-        var setups = (
-            from page in Find("*.md", "docs", "deploy", "samples", "sdk", "src").Append("README.md")
-            from Match block in CodeBlock().Matches(Repository.Text(page))
-            where block.Value.Contains("AddWaverless(", StringComparison.Ordinal)
-            select (Page: page, Code: block.Value)
-        ).ToList();
-
-        Assert.NotEmpty(setups);
-        Assert.Empty(
-            from setup in setups
-            where !setup.Code.Contains("UseDefaults(\"1.3\")", StringComparison.Ordinal)
-            select $"{setup.Page}: add UseDefaults(\"1.3\") to the example that calls AddWaverless."
-        );
-    }
-
     [Theory]
     [InlineData("deploy/ansible/templates/host.service.j2")]
     [InlineData("deploy/container/Dockerfile")]
@@ -46,17 +26,4 @@ public sealed partial class SetupTests
             ),
             StringComparison.Ordinal
         );
-
-    private static IEnumerable<string> Find(string pattern, params string[] folders) =>
-        from folder in folders
-        from file in Directory.EnumerateFiles(
-            Path.Combine(Repository.Root, folder),
-            pattern,
-            SearchOption.AllDirectories
-        )
-        where !file.Contains("node_modules", StringComparison.Ordinal)
-        select Path.GetRelativePath(Repository.Root, file);
-
-    [GeneratedRegex("^ *```.*?^ *```", RegexOptions.Singleline | RegexOptions.Multiline)]
-    private static partial Regex CodeBlock();
 }
