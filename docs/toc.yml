@@ -69,7 +69,6 @@
     - name: Deploy
       items:
         - { name: "Production checklist", href: guides/production.md }
-        - { name: "Upgrade", href: guides/upgrade.md }
         - { name: "Containers", href: ../deploy/container/README.md }
         - { name: "Kubernetes", href: ../deploy/kubernetes/README.md }
         - { name: "Ansible", href: ../deploy/ansible/README.md }
@@ -125,6 +124,7 @@
         - { name: "Cold starts", href: reference/warming.md }
         - { name: "Storage engines", href: reference/storage-engines.md }
         - { name: "Contract tests", href: reference/contracts.md }
+        - { name: "Data of earlier releases", href: reference/earlier-data.md }
     - name: Details of the guides
       items:
         - { name: ".NET functions", href: reference/delegates.md }
@@ -156,7 +156,6 @@
         - { name: "Outbound HTTP and secrets", href: reference/outbound-http.md }
         - { name: "Scripts", href: reference/scripts.md }
         - { name: "Processes", href: reference/processes.md }
-        - { name: "Upgrade", href: reference/upgrade.md }
         - { name: "PostgreSQL", href: reference/postgres.md }
         - { name: "Deploy and remove apps", href: reference/apps.md }
         - { name: "Confine customers' apps", href: reference/confinement.md }

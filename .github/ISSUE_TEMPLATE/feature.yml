@@ -13,7 +13,7 @@ body:
     id: proposal
     attributes:
       label: Proposal
-      description: The code that you would like to write. Existing programs must keep their behavior.
+      description: The code that you would like to write.
   - type: textarea
     id: alternatives
     attributes:

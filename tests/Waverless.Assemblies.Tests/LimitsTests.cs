@@ -12,7 +12,7 @@ public sealed partial class LimitsTests
     private static readonly string[] Pages =
     [
         "docs/reference/limits.md",
-        "docs/reference/upgrade.md",
+        "docs/reference/earlier-data.md",
         "docs/internals/membership.md",
         "docs/internals/schedulers.md",
     ];
@@ -64,7 +64,7 @@ public sealed partial class LimitsTests
     {
         var text =
             Repository.Text("docs/reference/limits.md")
-            + Repository.Text("docs/reference/upgrade.md");
+            + Repository.Text("docs/reference/earlier-data.md");
         Assert.Empty(
             from type in Assemblies.SelectMany(assembly => assembly.GetTypes())
             where

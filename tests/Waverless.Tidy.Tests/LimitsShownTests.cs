@@ -61,7 +61,7 @@ public sealed partial class LimitsShownTests
     {
         var text =
             Repository.Text("docs/reference/limits.md")
-            + Repository.Text("docs/reference/upgrade.md");
+            + Repository.Text("docs/reference/earlier-data.md");
         Assert.Contains($"| `{bound}` |", text, Ordinal);
         TestNames.AssertExist(tests, bound);
     }
