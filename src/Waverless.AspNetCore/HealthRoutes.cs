@@ -11,7 +11,6 @@ using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Waverless.AspNetCore.Problems;
-using Waverless.Compatibility;
 
 namespace Waverless.AspNetCore;
 
@@ -26,10 +25,7 @@ internal static class HealthRoutes
 
     public static void Map(RouteGroupBuilder group, WaverlessHttpOptions options)
     {
-        var behaviors = (
-            (IEndpointRouteBuilder)group
-        ).ServiceProvider.GetRequiredService<Behaviors>();
-        var routes = behaviors.RestrictHealthChecks ? group : WithoutRestrictions(group);
+        var routes = WithoutRestrictions(group);
         Map(routes, "live");
         Map(routes, "ready");
         MapAll(routes, options);

@@ -2,7 +2,6 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Hosting;
 
 namespace Waverless.AspNetCore;
@@ -32,21 +31,14 @@ internal static class HttpSettings
     )
     {
         services.GetService<SettingsCheck>()?.MarkRead("Http");
-        var behaviors = services.GetService<Behaviors>() ?? new();
-        var options = new WaverlessHttpOptions { StrictBinding = behaviors.StrictBinding };
+        var options = new WaverlessHttpOptions();
         var configuration = services.GetService<IConfiguration>();
         if (configuration?.GetSection(Section) is { } section && section.Exists())
         {
             CreateShape().Normalize(section).Bind(options);
         }
 
-        options.IsBindingChosen = configuration?[$"{Section}:StrictBinding"] is { Length: > 0 };
         configure?.Invoke(options);
-        if (options.IsBindingChosen)
-        {
-            behaviors.Traps.Silence(nameof(Behaviors.StrictBinding));
-        }
-
         ApplyNodeLimits(options, services.GetService<IOptions<WaverlessOptions>>()?.Value);
         return options;
     }

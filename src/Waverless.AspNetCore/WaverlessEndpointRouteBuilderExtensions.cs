@@ -60,7 +60,7 @@ public static class WaverlessEndpointRouteBuilderExtensions
         HostTelemetry.Start(services, ServerSpans.Add);
         var options = HttpSettings.Read(services, configure);
         var requests = services.GetService<RequestSettings>();
-        requests?.UseMapped(new WebFramework(), options.StrictBinding, options.BackupFolder);
+        requests?.UseMapped(new WebFramework(), options.BackupFolder);
         requests?.TrustsUnknownUsers = LoopbackRules.TrustsUnknownUsers(options);
         var routes = endpoints.MapGroup("");
         var node = new NodeAccess(services);

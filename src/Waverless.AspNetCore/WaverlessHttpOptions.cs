@@ -22,21 +22,6 @@ public sealed class WaverlessHttpOptions
     public bool OwnsRoot { get; set; }
 
     /// <summary>
-    /// Whether the parameters of .NET functions are bound exactly as in a minimal API. If false, a single
-    /// simple parameter can also receive the body, and JSON is accepted under any media type and as the
-    /// query string. Use the same value on all hosts of a cluster.
-    /// </summary>
-    /// <value>Default: true if <c>Waverless:Defaults</c> is 1.2 or later, otherwise false.</value>
-    public bool StrictBinding
-    {
-        get;
-        set => (field, IsBindingChosen) = (value, true);
-    }
-
-    /// <summary>Whether the host has set <see cref="StrictBinding"/>.</summary>
-    internal bool IsBindingChosen { get; set; }
-
-    /// <summary>
     /// API keys that grant all permissions. Clients send a key as <c>Authorization: Bearer KEY</c>
     /// or <c>X-Api-Key: KEY</c>. If no keys or policies are configured, only local callers can manage the
     /// node (see <see cref="LoopbackRole"/>).

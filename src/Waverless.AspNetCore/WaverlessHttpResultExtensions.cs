@@ -4,7 +4,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
-using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
 
@@ -38,14 +37,14 @@ public static class WaverlessHttpResultExtensions
     {
         public async Task ExecuteAsync(HttpContext httpContext)
         {
-            var (result, services) = (await call.AsResultAsync(), httpContext.RequestServices);
+            var result = await call.AsResultAsync();
             if (
                 call.Contract is { } declared
                 && result is { IsCompleted: true, HttpStatus: 200, Body.IsEmpty: false }
-                && services?.GetService<Behaviors>() is { UseHostJson: true }
+                && httpContext.RequestServices?.GetService<HostJson>() is { } host
             )
             {
-                var type = services.GetRequiredService<HostJson>().ContractOf(declared);
+                var type = host.ContractOf(declared);
                 try
                 {
                     result = result with

@@ -49,11 +49,11 @@ internal static class WebServices
         services.AddSingleton<IWebFramework>(new WebFramework());
         services
             .AddOptions<JsonOptions>()
-            .PostConfigure<RequestSettings, IJsonScope>(
-                (json, settings, scope) =>
+            .PostConfigure<RequestSettings>(
+                (json, settings) =>
                 {
                     settings.Configure(json.SerializerOptions);
-                    scope.AddResolvers(json.SerializerOptions, [DescribedJson.Default]);
+                    json.SerializerOptions.TypeInfoResolverChain.Add(DescribedJson.Default);
                 }
             );
         services.AddSingleton<MatcherPolicy>(new HostRoutesPolicy());

@@ -6,7 +6,6 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Matching;
 using Microsoft.Extensions.DependencyInjection;
 using ModelContextProtocol.Protocol;
-using Waverless.AspNetCore.Users;
 
 namespace Waverless.Mcp;
 
@@ -50,7 +49,7 @@ internal sealed class ToolEndpoints : MatcherPolicy, IEndpointSelectorPolicy
 
     public async Task ApplyAsync(HttpContext httpContext, CandidateSet candidates)
     {
-        var (request, services) = (httpContext.Request, httpContext.RequestServices);
+        var request = httpContext.Request;
         var best = Enumerable
             .Range(0, candidates.Count)
             .Where(candidates.IsValidCandidate)
@@ -63,11 +62,6 @@ internal sealed class ToolEndpoints : MatcherPolicy, IEndpointSelectorPolicy
 
         // The stateless transport of the SDK refuses this header.
         request.Headers.Remove(ClientSession.Header, out var id);
-        if (!services.GetRequiredService<FunctionCatalog>().HasStrictTools)
-        {
-            return;
-        }
-
         httpContext.Features.Set(httpContext.Features.Get<ClientSession>() ?? new(id.ToString()));
         if (
             request.Headers.Origin is [{ } origin, ..]

@@ -31,8 +31,7 @@ internal sealed class ToolHealth(
                 .OfType<string>()
                 .ToList();
             if (
-                catalog.HasStrictTools
-                && tools.Count > 0
+                tools.Count > 0
                 && routes?.Endpoints is [_, ..] endpoints
                 && !endpoints.Any(ToolEndpoints.IsServer)
             )

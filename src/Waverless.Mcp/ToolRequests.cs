@@ -48,7 +48,7 @@ internal sealed class ToolRequests
             {
                 result.Tools = [.. result.Tools, .. await ListAsync(server, ct)];
             }
-            else if (list is null && _catalog.HasStrictTools)
+            else if (list is null)
             {
                 throw new McpProtocolException(
                     "The cursor is not valid. The list of tools has one page.",

@@ -72,7 +72,7 @@ internal sealed class ToolTasks(
                 mode == "url"
                     ? declared is { Url: not null }
                     : declared is { Form: not null } or { Url: null };
-            if (!canShow && catalog.HasStrictTools)
+            if (!canShow)
             {
                 throw new MissingRequiredClientCapabilityException(
                     new()
@@ -195,8 +195,7 @@ internal sealed class ToolTasks(
     {
         var retry = tool.Function.Manifest.Retry;
         var isFailing =
-            catalog.HasStrictTools
-            && job is { State: JobState.Retrying, Attempts: >= AwaitedAttemptsMax }
+            job is { State: JobState.Retrying, Attempts: >= AwaitedAttemptsMax }
             && retry.On.Values.Append(retry.Always).All(rule => rule.Attempts is null);
         var changedAt = job.EndedAt ?? job.StartedAt ?? job.CreatedAt;
         var state = new TaskState(McpTaskStatus.Completed, job.CreatedAt, changedAt);

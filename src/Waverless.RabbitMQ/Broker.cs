@@ -14,9 +14,6 @@ internal sealed record Broker(ConnectionFactory Factory, MessageMapping Mapping)
     public static CreateChannelOptions Consuming { get; } =
         new(false, false, consumerDispatchConcurrency: 1);
 
-    /// <summary>Whether priority and expiry are passed on, and streams are refused.</summary>
-    public bool HasStrictDelivery { get; init; }
-
     /// <summary>Runs a passive declaration, which closes its channel if the name does not exist.</summary>
     public static async Task<bool> ExistsAsync(
         IConnection connection,

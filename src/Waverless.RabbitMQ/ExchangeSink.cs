@@ -91,11 +91,7 @@ internal sealed class ExchangeSink(Broker broker, string exchange, string routin
     )
     {
         var properties = broker.Mapping.Write(message);
-        if (broker.HasStrictDelivery)
-        {
-            DeliveryTerms.Write(message, properties);
-        }
-
+        DeliveryTerms.Write(message, properties);
         var body = broker.Mapping.Writer?.Wrap(message, properties) ?? message.Payload;
         var link = await OpenAsync().WaitAsync(ct);
         ct.ThrowIfCancellationRequested();

@@ -41,11 +41,8 @@ internal sealed record MessageMapping(string TenantHeader, string OrderingHeader
         TraceState,
     ];
 
-    /// <summary>Whether the host has level 1.3 or later.</summary>
-    public bool IsStrict { get; init; }
-
-    /// <summary>The headers of work that are published. Null for all.</summary>
-    public HashSet<string>? PublishedHeaders { get; init; }
+    /// <summary>The headers of work that are published.</summary>
+    public HashSet<string> PublishedHeaders { get; init; } = [];
 
     /// <summary>The format of published messages. Null to publish payloads unchanged.</summary>
     public IEnvelopeWriter? Writer { get; init; }
@@ -96,9 +93,7 @@ internal sealed record MessageMapping(string TenantHeader, string OrderingHeader
         Add("content-encoding", properties.ContentEncoding);
         Add("type", envelope.Types.FirstOrDefault());
         envelope.Properties.ForEach(one => Add(one.Name, one.Value));
-        parent ??= format.IsChecked
-            ? headers.GetValueOrDefault(MassTransitFormat.TraceHeader)
-            : null;
+        parent ??= headers.GetValueOrDefault(MassTransitFormat.TraceHeader);
         ActivityContext.TryParse(parent, state, isRemote: true, out var trace);
         return new()
         {
@@ -133,7 +128,7 @@ internal sealed record MessageMapping(string TenantHeader, string OrderingHeader
         var headers = new Dictionary<string, object?>(StringComparer.OrdinalIgnoreCase);
         foreach (var (name, value) in ReceivedIdentity.Remove(message))
         {
-            if (!IsOfHop(name) && PublishedHeaders?.Contains(name) != false)
+            if (!IsOfHop(name) && PublishedHeaders.Contains(name))
             {
                 headers[name] = value;
             }

@@ -32,7 +32,7 @@ public sealed class QueueOptions
         }
     } = 500;
 
-    /// <summary>The lowest AMQP priority that runs with high priority, from level 1.3.</summary>
+    /// <summary>The lowest AMQP priority that runs with high priority.</summary>
     /// <value>Default: 5.</value>
     public byte HighPriorityMin { get; set; } = 5;
 

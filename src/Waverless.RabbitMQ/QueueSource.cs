@@ -19,15 +19,13 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
 
     private const string StreamOffset = "x-stream-offset";
 
-    private long? _nextOffset;
-
     public async Task RunAsync(SourceInbox inbox, CancellationToken ct)
     {
         var connection = await broker.ConnectAsync($"from {queue}", ct);
         try
         {
             await DeclareAsync(connection, ct);
-            var isStream = await CheckStreamAsync(connection, inbox, ct);
+            await RefuseStreamAsync(connection, inbox, ct);
             var channel = await connection.CreateChannelAsync(Broker.Consuming, ct);
 
             // The prefetch limit bounds this buffer.
@@ -37,10 +35,7 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
             var oversized = new OversizedQueue(broker, queue + OversizedSuffix, channel, inbox);
             var storing = StoreAllAsync();
 
-            // Without an offset, a stream could not be continued after a pause.
-            await storing
-                .WaitAsync(isStream && _nextOffset is null ? inbox.Aborted : ct)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await storing.WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
             // After a cancellation, the next consumer of an ordered queue could overtake the buffer.
             if (!storing.IsCompleted && options.Order == QueueOrder.None)
@@ -72,9 +67,6 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
                     }
 
                     await StoreAsync(channel, inbox, oversized, batch);
-                    _nextOffset = isStream
-                        ? (batch[^1].Properties.Headers?[StreamOffset] as long?) + 1
-                        : null;
                 }
             }
         }
@@ -84,9 +76,9 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
         }
     }
 
-    /// <summary>Returns whether the queue is a stream. Only a stream accepts an offset.</summary>
-    /// <exception cref="NotSupportedException">The host refuses streams.</exception>
-    private async Task<bool> CheckStreamAsync(
+    /// <summary>Probes the queue with an offset, which only a stream accepts.</summary>
+    /// <exception cref="NotSupportedException">The queue is a stream.</exception>
+    private async Task RefuseStreamAsync(
         IConnection connection,
         SourceInbox inbox,
         CancellationToken ct
@@ -100,27 +92,21 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
         catch (OperationInterruptedException e)
             when (e.ShutdownReason?.ReplyCode == Constants.PreconditionFailed)
         {
-            _nextOffset = null;
             inbox.ReportProblem(null);
-            return false;
+            return;
         }
 
         var problem =
-            $"The queue '{queue}' is a stream, "
-            + (
-                broker.HasStrictDelivery
-                    ? "and is not consumed"
-                    : "so the host skips messages at a restart"
-            )
-            + ". Bind a quorum queue to the same exchange, and consume that queue.";
+            $"The queue '{queue}' is a stream, and is not consumed. Bind a quorum queue to the same "
+            + "exchange, and consume that queue.";
         inbox.ReportProblem(problem);
-        return broker.HasStrictDelivery ? throw new NotSupportedException(problem) : true;
+        throw new NotSupportedException(problem);
     }
 
     private async Task<string> SubscribeAsync(
         AsyncDefaultBasicConsumer consumer,
         int prefetch,
-        object? offset,
+        string? offset,
         CancellationToken ct
     )
     {
@@ -219,20 +205,12 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
         CancellationToken ct
     )
     {
-        var format = new QueueFormat(
-            options,
-            body => inbox.FindPayloadType(body.Span),
-            broker.Mapping.IsStrict
-        );
+        var format = new QueueFormat(options, inbox.FindPayloadType()?.Type);
         var consumer = new AsyncEventingBasicConsumer(channel);
         consumer.ReceivedAsync += (_, delivery) =>
         {
             var message = broker.Mapping.Read(delivery, format, inbox.HasTenants);
-            if (broker.HasStrictDelivery)
-            {
-                message = DeliveryTerms.Read(message, delivery.BasicProperties, options);
-            }
-
+            message = DeliveryTerms.Read(message, delivery.BasicProperties, options);
             buffer.Writer.TryWrite(new(delivery.DeliveryTag, message, delivery.BasicProperties));
             return Task.CompletedTask;
         };
@@ -244,7 +222,7 @@ internal sealed class QueueSource(Broker broker, string queue, QueueOptions opti
             );
         channel.ChannelShutdownAsync += (_, reason) => EndAsync(reason.ReplyText);
         ct.ThrowIfCancellationRequested();
-        return await SubscribeAsync(consumer, options.Prefetch, _nextOffset, inbox.Aborted);
+        return await SubscribeAsync(consumer, options.Prefetch, offset: null, inbox.Aborted);
 
         Task EndAsync(string reason)
         {

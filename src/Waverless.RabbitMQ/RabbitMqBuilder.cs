@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
-using Microsoft.Extensions.DependencyInjection;
 using RabbitMQ.Client;
 using Waverless.Hosting;
 using Waverless.Hosting.Connectors;
@@ -14,7 +13,7 @@ public sealed class RabbitMqBuilder
     private const int NameBytesMax = 255;
 
     private readonly IWaverlessBuilder _waverless;
-    private HashSet<string>? _headers;
+    private readonly HashSet<string> _headers = new(StringComparer.OrdinalIgnoreCase);
 
     internal RabbitMqBuilder(IWaverlessBuilder waverless, ConnectionFactory connection)
     {
@@ -69,7 +68,7 @@ public sealed class RabbitMqBuilder
         _waverless.AddMessageSource(
             $"rabbitmq:{queue}",
             function,
-            services => new QueueSource(Build(services, null), queue, options)
+            _ => new QueueSource(Build(null), queue, options)
         );
         return this;
     }
@@ -179,7 +178,6 @@ public sealed class RabbitMqBuilder
     public RabbitMqBuilder PublishHeaders(params string[] names)
     {
         ArgumentNullException.ThrowIfNull(names);
-        _headers ??= new(StringComparer.OrdinalIgnoreCase);
         foreach (var name in names)
         {
             ArgumentException.ThrowIfNullOrEmpty(name, nameof(names));
@@ -210,7 +208,7 @@ public sealed class RabbitMqBuilder
         _waverless.AddMessageSink(
             $"rabbitmq:{(exchange is "" ? routingKey : exchange)}",
             function,
-            services => new ExchangeSink(Build(services, writer), exchange, routingKey),
+            _ => new ExchangeSink(Build(writer), exchange, routingKey),
             configure
         );
         return this;
@@ -228,20 +226,17 @@ public sealed class RabbitMqBuilder
         }
     }
 
-    private Broker Build(IServiceProvider services, IEnvelopeWriter? writer)
+    private Broker Build(IEnvelopeWriter? writer)
     {
-        var defaults = services.GetRequiredService<ConnectorDefaults>();
-        var isStrict = defaults.HasStrictFormats;
         var mapping = new MessageMapping(TenantHeader, OrderingHeader)
         {
-            IsStrict = isStrict,
             Writer = writer,
-            PublishedHeaders = _headers ?? (isStrict || writer is not null ? [] : null),
+            PublishedHeaders = _headers,
         };
         return Connection.AutomaticRecoveryEnabled
             ? throw new InvalidOperationException(
                 "Waverless reconnects to RabbitMQ by itself. Do not set AutomaticRecoveryEnabled."
             )
-            : new(Connection, mapping) { HasStrictDelivery = defaults.HasStrictDelivery };
+            : new(Connection, mapping);
     }
 }

@@ -1,7 +1,6 @@
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps.Packaging;
-using Waverless.Compatibility;
 using Waverless.Scripts.Grants;
 using Waverless.Scripts.JavaScript.Engine;
 using Waverless.Scripts.JavaScript.Modules;
@@ -67,10 +66,6 @@ internal sealed class JavaScriptLanguage(IServiceProvider services) : IScriptLan
             .ReadPrelude(".d.ts")
             .Values.Select(file => Encoding.UTF8.GetString(file.Span));
         var grants = GrantCatalog.Of(services).For(app);
-        var isTyped = services.GetRequiredService<Behaviors>().TypedScripts;
-        return new(
-            "waverless.d.ts",
-            string.Join('\n', parts.Prepend(isTyped ? grants.TypedTypeScript : grants.TypeScript))
-        );
+        return new("waverless.d.ts", string.Join('\n', parts.Prepend(grants.TypeScript)));
     }
 }

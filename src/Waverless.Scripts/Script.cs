@@ -185,7 +185,7 @@ public sealed class Script : AppSource
     public Script KeepSettings() => new(Parts with { KeepsSettings = true });
 
     /// <summary>Starts from the default settings, and drops those of the app's active version.</summary>
-    /// <remarks>With the defaults of 1.2, a script otherwise keeps that version's restrictions.</remarks>
+    /// <remarks>A script otherwise keeps that version's restrictions.</remarks>
     public Script ResetSettings() => new(Parts with { KeepsSettings = false });
 
     /// <summary>

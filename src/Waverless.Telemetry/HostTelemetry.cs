@@ -2,7 +2,6 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using OpenTelemetry.Trace;
-using Waverless.Compatibility;
 using Waverless.Hosting;
 using Waverless.Hosting.Logs;
 using Waverless.Telemetry.Loki;
@@ -28,10 +27,7 @@ internal sealed class HostTelemetry : IDisposable
         var options = OptionsOf(services);
 
         // An export is labelled with the node's id, for which the node connects to its database.
-        if (
-            services.GetService<DeferredStart>() is { HasDatabase: true } start
-            && services.GetRequiredService<Behaviors>().JoinAfterHostedServices
-        )
+        if (services.GetService<DeferredStart>() is { HasDatabase: true } start)
         {
             start.WhenJoined(() => Export(services, options, trace));
         }

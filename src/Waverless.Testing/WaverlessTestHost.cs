@@ -379,7 +379,7 @@ public sealed class WaverlessTestHost : IAsyncDisposable
         var address = CallTarget.Parse(function).Address;
         var type = (JsonTypeInfo<T>)_session.Recorder.Json.TypeOf(address, typeof(T));
         type = ITypedApp.Of(_node.Catalog.Current, address)?.ContractOf(result, type) ?? type;
-        return ScriptPeer.Of(_node.Catalog.Current, address).Accept(result, type).ReadBody(type);
+        return ScriptPeer.Of(_node.Catalog.Current, address).Accept(result).ReadBody(type);
     }
 
     private InvocationRequest ToRequest(string function, object? input, ClaimsPrincipal? user)

@@ -22,7 +22,7 @@ public sealed class RoleTests
     [DeepRunTheory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_worker_applies_the_JSON_options_and_strict_binding(bool hasWebPackage)
+    public async Task A_worker_applies_the_JSON_options_of_requests(bool hasWebPackage)
     {
         await using var cluster = await HeadlessCluster.StartAsync(
             (waverless, _) =>
@@ -31,8 +31,7 @@ public sealed class RoleTests
                         json.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower
                     )
                     .AddFunction("app/echo", (Person person) => person, f => f.Http(HttpVerb.Post)),
-            hasWebPackage,
-            ("Http:StrictBinding", "true")
+            hasWebPackage
         );
 
         using var response = await cluster.Client.PostAsJsonAsync(

@@ -38,13 +38,12 @@ public sealed class SettingFormTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Durations))]
-    [ExpectsLog(LogId.SettingDoubtful)]
-    public void Every_duration_accepts_all_forms_and_reports_an_ambiguous_one(string key)
+    public void Every_duration_accepts_all_forms_and_refuses_an_ambiguous_one(string key)
     {
         var (prefix, _, read) = Classes.First(one =>
             key.StartsWith(one.Prefix, StringComparison.Ordinal)
         );
-        foreach (var text in (string[])["1m", "60.0s", "00:01:00", "00:01"])
+        foreach (var text in (string[])["1m", "60.0s", "00:01:00"])
         {
             Assert.Empty(_log.Entries);
             using var host = Build($"{key}={text}", waverless => waverless.AddScripts(_ => { }));
@@ -58,7 +57,9 @@ public sealed class SettingFormTests : IDisposable
             Assert.Equal(TimeSpan.FromMinutes(1), value);
         }
 
-        AssertLogged(LogLevel.Warning, $"'Waverless:{key}' is '00:01', which is ambiguous");
+        using var ambiguous = Build($"{key}=00:01", waverless => waverless.AddScripts(_ => { }));
+        var refusal = Assert.Throws<OptionsValidationException>(() => CheckKeys(ambiguous));
+        Assert.Contains($"'Waverless:{key}' is '00:01', which is ambiguous", refusal.Message);
     }
 
     [Theory]
@@ -83,23 +84,18 @@ public sealed class SettingFormTests : IDisposable
     [InlineData("Outbound:AlowedHosts=x", "Waverless:Outbound:AlowedHosts is invalid")]
     [InlineData("FairnessWeights:a:b=0", "The weight of 'a:b'")]
     [InlineData("Apps:0=apps", "passes to AddWaverless")]
-    [InlineData("Greeting=sesame", "'Waverless:Greeting' does not exist", LogLevel.Information)]
-    [ExpectsLog(LogId.SettingDoubtful, LogId.SettingMisspelled)]
-    public async Task A_doubtful_setting_is_logged_and_stops_only_a_strict_host(
-        string settings,
-        string expected,
-        LogLevel level = LogLevel.Warning
-    )
+    [InlineData("Greeting=sesame", "'Waverless:Greeting' does not exist")]
+    [InlineData("Http:StrictBinding=true", "'Waverless:Http:StrictBinding' does not exist")]
+    public async Task A_doubtful_setting_stops_the_host(string settings, string expected)
     {
-        using var lenient = Build(settings);
-        CheckKeys(lenient);
-        AssertLogged(level, expected);
+        using var host = Build(settings);
 
-        using var strict = Build($"Defaults=1.2 {settings}");
         var refusal = await Assert.ThrowsAsync<OptionsValidationException>(() =>
-            strict.StartAsync(Ct)
+            host.StartAsync(Ct)
         );
-        Assert.Equal(_log.Entries.Single().Text, refusal.Message);
+
+        Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("sesame", refusal.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -118,7 +114,7 @@ public sealed class SettingFormTests : IDisposable
     )
     {
         using var host = Build(
-            $"Defaults=1.2 Limits:SMS-API:Rate=1 Limits:db:Rate=1 {settings}",
+            $"Limits:SMS-API:Rate=1 Limits:db:Rate=1 {settings}",
             waverless =>
                 waverless
                     .AddLimit("sms-api", limit => limit.Concurrency(1))
@@ -135,21 +131,19 @@ public sealed class SettingFormTests : IDisposable
     }
 
     [Theory]
-    [InlineData("Http:ApiKeys:0=sesame", "MapWaverless.", LogLevel.Information)]
-    [InlineData("Defaults=1.2 Http:ApiKeys:0=sesame", "MapWaverless.")]
-    [InlineData("Http:StrictBinding=true Telemetry:LokiTenant=a", "MapWaverless or AddTelemetry.")]
-    [InlineData("Defaults=1.2 Scripts:Any=1", "AddScripts.")]
+    [InlineData("Http:ApiKeys:0=sesame", "MapWaverless.")]
+    [InlineData("Http:OwnsRoot=true Telemetry:LokiTenant=a", "MapWaverless or AddTelemetry.")]
+    [InlineData("Scripts:Any=1", "AddScripts.")]
     [ExpectsLog(LogId.SettingDoubtful)]
     public async Task A_setting_of_a_feature_that_the_host_lacks_is_logged(
         string settings,
-        string method,
-        LogLevel level = LogLevel.Warning
+        string method
     )
     {
         using var host = Build(settings);
         await host.StartAsync(Ct);
 
-        AssertLogged(level, $"this host does not call {method}");
+        AssertLogged(LogLevel.Warning, $"this host does not call {method}");
         await host.StopAsync(Ct);
     }
 
@@ -166,14 +160,12 @@ public sealed class SettingFormTests : IDisposable
         await host.StopAsync(Ct);
     }
 
-    [Theory]
-    [InlineData("AttemptMax=3")]
-    [InlineData("Defaults=1.2 AttemptMax=")]
+    [Fact]
     [ExpectsLog(LogId.SettingMisspelled)]
-    public void A_misspelled_setting_keeps_its_released_event_and_category(string settings)
+    public void A_misspelled_setting_without_a_value_is_logged()
     {
         using var host = Build(
-            settings,
+            "AttemptMax=",
             waverless =>
                 waverless.Services.AddLogging(log =>
                     log.AddFilter((category, _) => category == "Waverless.Hosting.NodeLifetime")
@@ -238,16 +230,13 @@ public sealed class SettingFormTests : IDisposable
             ["JobRetention"] = "2d",
             ["Own:Http:MapHealth"] = "false",
         };
-        using var whole = Build(
-            "Defaults=1.2 DrainTimeout=0 Old=",
-            w => w.Services.AddWaverless(root)
-        );
+        using var whole = Build("DrainTimeout=0 Old=", w => w.Services.AddWaverless(root));
         CheckKeys(whole);
         Assert.Empty(_log.Entries);
         Assert.Equal(2, OptionsOf<WaverlessOptions>(whole.Services).JobRetention.Days);
 
         using var part = Build(
-            "Defaults=1.2",
+            "DrainTimeout=0",
             w => w.Services.AddWaverless(root.GetSection("Own"))
         );
         var refusal = Assert.Throws<OptionsValidationException>(() => CheckKeys(part));

@@ -63,6 +63,13 @@ public sealed class JavaScriptNode : IAsyncLifetime
     internal async Task<string> CallAsync(string body, string? json = null) =>
         await (await DeployAsync(Wrap(body))).CallAsync("run", json);
 
+    /// <summary>Like <see cref="CallAsync"/>, with the rules of a script that 1.1.0 has stored.</summary>
+    internal async Task<string> CallUntypedAsync(string body, string? json = null) =>
+        await (await DeployUntypedAsync(Wrap(body))).CallAsync("run", json);
+
+    internal Task<DeployedScript> DeployUntypedAsync(string source) =>
+        DeployAsync(Script.JavaScript(source).WithFile("waverless.defaults", "1.1"));
+
     /// <summary>Returns the reason why the script is not deployed.</summary>
     internal async Task<string> RefuseAsync(Script script)
     {

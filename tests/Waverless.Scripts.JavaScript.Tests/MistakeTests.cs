@@ -60,27 +60,11 @@ public sealed class MistakeTests(JavaScriptNode node)
     [InlineData("return input[0].toPrecision(2) === '0.33';")]
     [InlineData("return String(new Date(0)).endsWith('GMT+0000');")]
     [InlineData("console.log('saving ' + context.store.set('a', 1)); return true;")]
-    public async Task Correct_code_works_without_the_defaults(string body)
+    public async Task Correct_code_of_an_untyped_script_works(string body)
     {
         Assert.Equal(
             "true",
-            await node.CallAsync(body, "[0.33333333333333333333,0.33333333333333333333]")
+            await node.CallUntypedAsync(body, "[0.33333333333333333333,0.33333333333333333333]")
         );
-    }
-
-    [Fact]
-    [ExpectsLog(LogId.TrapMet)]
-    public async Task A_missing_member_is_reported_without_the_defaults()
-    {
-        var script = await node.DeployAsync("export const run = () => ({ id: 1 });");
-
-        var line = await node.Host.Functions.CallAsync<TypedValueTests.Line>(
-            $"{script.App}/run",
-            null,
-            TestContext.Current.CancellationToken
-        );
-
-        Assert.Equal(new(1, 0), line);
-        Assert.Contains(node.Host.Lines, one => one.Contains("no value for '$.net'"));
     }
 }

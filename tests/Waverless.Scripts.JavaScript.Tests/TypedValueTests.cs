@@ -432,8 +432,7 @@ public sealed class TypedValueTests(TypedValueTests.TypedNode node)
                                 FlowResult.TrySetResult(await flow.Call<decimal>("rule/run", line)),
                             function => function.Sends("rule/run").Rpc()
                         );
-                    },
-                    new() { ["Waverless:Defaults"] = "1.2" }
+                    }
                 );
             }
         }

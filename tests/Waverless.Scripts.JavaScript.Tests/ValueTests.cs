@@ -131,16 +131,9 @@ public sealed class ValueTests(JavaScriptNode node)
     [InlineData("[...'123456789'].sort((a, b) => a % 3 > b % 3 ? 1 : -1)", "9,6,3,7,4,1,8,5,2")]
     [InlineData("[...'123456789'].toSorted((a, b) => a % 3 < b % 3 ? -1 : 1)", "3,6,9,1,4,7,2,5,8")]
     [InlineData("[[2, 10].sort(), [2, , 1].sort((a, b) => a > b ? 1 : -1)]", "10,2,1,2,")]
-    public async Task Dates_and_ties_follow_Node_under_the_latest_rules(
-        string expression,
-        string expected
-    )
+    public async Task Dates_and_ties_follow_Node(string expression, string expected)
     {
-        var app = await node.DeployAsync(
-            Script
-                .JavaScript($"export const run = () => String({expression});")
-                .WithFile("waverless.defaults", "1.2")
-        );
+        var app = await node.DeployAsync($"export const run = () => String({expression});");
 
         Assert.Equal($"\"{expected}\"", await app.CallAsync("run"));
     }

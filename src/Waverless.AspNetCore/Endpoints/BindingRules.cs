@@ -12,7 +12,7 @@ namespace Waverless.AspNetCore.Endpoints;
 internal static class BindingRules
 {
     /// <exception cref="InvalidOperationException">A parameter cannot be bound.</exception>
-    public static void Check(OwnRoute route, bool hasSignIn)
+    public static void Check(OwnRoute route)
     {
         if (route.Splits && FindBesideBody(route) is { } value)
         {
@@ -48,14 +48,13 @@ internal static class BindingRules
         // The caller could otherwise choose a value that BindAsync takes from the signed-in user.
         if (HasCustomBinding(Nullable.GetUnderlyingType(type) ?? type) && !IsMarkedAsBody(route))
         {
-            route.RejectOrWarn(
+            throw route.Invalid(
                 $"has a parameter of the type {type.Name} with a BindAsync method, which functions do not "
-                    + "call. Use [AsParameters] or TryParse, or mark the parameter [FromBody] to read JSON.",
-                isUnsafe: hasSignIn || route.IsStrict
+                    + "call. Use [AsParameters] or TryParse, or mark the parameter [FromBody] to read JSON."
             );
         }
 
-        if (route is { IsStrict: true, Declared.HasOnlyGet: true })
+        if (route.Declared.HasOnlyGet)
         {
             throw route.Invalid(
                 $"reads {type.Name} from the body, but GET requests have no body. Mark the parameter "

@@ -102,7 +102,7 @@ internal sealed class EndpointFilters(
             endpoint.ApplicationServices
         );
         endpoint.Metadata.Add(filters);
-        if (route is not { Behaviors.RunFiltersInFunction: true, Function: var address })
+        if (route is not { Function: var address })
         {
             return;
         }

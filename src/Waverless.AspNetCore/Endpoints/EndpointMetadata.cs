@@ -24,7 +24,7 @@ internal static class EndpointMetadata
         IServiceProvider services
     )
     {
-        InheritedMethods.Check(route, services);
+        InheritedMethods.Check(route);
 
         // Later metadata takes precedence.
         var declared = route.Declared;
@@ -105,10 +105,9 @@ internal static class EndpointMetadata
     {
         if (item is Attribute && IsControllerFilter(item))
         {
-            route.RejectOrWarn(
+            throw route.Invalid(
                 $"has the attribute {item.GetType().Name}, which is a filter for MVC controllers and "
-                    + "has no effect. Use an authorization policy or an IEndpointFilter instead.",
-                isUnsafe: IsGuard(item) || route.Declared.Metadata.Contains(item)
+                    + "has no effect. Use an authorization policy or an IEndpointFilter instead."
             );
         }
 
@@ -147,16 +146,11 @@ internal static class EndpointMetadata
             return true;
         }
 
-        // 1.1.0 started with this attribute.
-        if (
-            item is not IDisableCorsAttribute
-            && route.Behaviors is not { StrictEndpoints: true, StrictStartup: false }
-        )
+        if (item is not IDisableCorsAttribute)
         {
-            route.RejectOrWarn(
+            throw route.Invalid(
                 $"has the attribute {item.GetType().Name}, which has no effect without AddCors() and "
-                    + "UseCors().",
-                isUnsafe: false
+                    + "UseCors()."
             );
         }
 

@@ -5,7 +5,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
-using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Tenancy;
@@ -34,11 +33,9 @@ internal sealed class FunctionExceptions
     /// <summary>Returns a task with the exception of a result. Null if the node responds itself.</summary>
     public static Task? Rethrow(HttpContext context, in InvocationResult result)
     {
-        // The result can come from a node with other settings.
         if (
             result.Exception is not { } exception
             || StatusTable.Of(result.Status).Status is not (409 or 500)
-            || context.RequestServices?.GetService<Behaviors>() is not { RethrowExceptions: true }
         )
         {
             return null;
@@ -53,19 +50,12 @@ internal sealed class FunctionExceptions
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) =>
         app =>
         {
-            if (
-                app.ApplicationServices.GetRequiredService<Behaviors>()
-                is { RethrowExceptions: true }
-                    or { ThrowOnRefusedWrites: true }
-            )
-            {
-                app.Use(rest =>
-                    context =>
-                        rest(context) is { IsCompletedSuccessfully: false } running
-                            ? CatchAsync(context, running)
-                            : Task.CompletedTask
-                );
-            }
+            app.Use(rest =>
+                context =>
+                    rest(context) is { IsCompletedSuccessfully: false } running
+                        ? CatchAsync(context, running)
+                        : Task.CompletedTask
+            );
 
             next(app);
         };
@@ -105,7 +95,6 @@ internal sealed class FunctionExceptions
         context.Features.Get<Failure>() is { } failure && failure.Result.Exception == exception
             ? failure.Result
         : exception is KvWriteException { Result.Status: CommitStatus.ConditionFailed } refusal
-        && context.RequestServices?.GetService<Behaviors>() is { ThrowOnRefusedWrites: true }
             ? CommitFailures.ToResult(refusal)
         : StatusOf(exception)
             is { } status

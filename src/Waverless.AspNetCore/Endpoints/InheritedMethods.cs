@@ -1,8 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using Microsoft.AspNetCore.Authorization;
-using Microsoft.Extensions.DependencyInjection;
 using Waverless.Runtime.Managed;
 
 namespace Waverless.AspNetCore.Endpoints;
@@ -29,7 +27,7 @@ internal static class InheritedMethods
     /// makes the compiler keep them.
     /// </summary>
     /// <exception cref="InvalidOperationException">The attributes cannot be read.</exception>
-    public static void Check(OwnRoute route, IServiceProvider services)
+    public static void Check(OwnRoute route)
     {
         if (
             !RuntimeFeature.IsDynamicCodeSupported
@@ -37,11 +35,10 @@ internal static class InheritedMethods
             && (method.IsFinal || !method.Attributes.HasFlag(MethodAttributes.NewSlot))
         )
         {
-            route.RejectOrWarn(
+            throw route.Invalid(
                 $"is the method {method.Name}, which overrides or implements another method. A native host "
                     + "cannot read the attributes of that method, such as [Authorize]. Call the method from "
-                    + "a lambda that has the attributes, or use [Functions].",
-                isUnsafe: services.GetService<IAuthorizationPolicyProvider>() is not null
+                    + "a lambda that has the attributes, or use [Functions]."
             );
         }
     }

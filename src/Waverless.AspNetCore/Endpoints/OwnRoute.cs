@@ -2,9 +2,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Template;
 using Waverless.Apps;
-using Waverless.AspNetCore.Compatibility;
-using Waverless.Compatibility;
-using Waverless.Hosting;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
 
@@ -14,12 +11,10 @@ namespace Waverless.AspNetCore.Endpoints;
 /// <param name="function">Address of the function.</param>
 /// <param name="trigger">Trigger with the method and the route.</param>
 /// <param name="declared">The function's method, metadata and parameters.</param>
-/// <param name="isStrict">Whether requests are bound exactly as in a minimal API.</param>
 internal sealed class OwnRoute(
     FunctionAddress function,
     HttpTrigger trigger,
-    EndpointDeclaration declared,
-    bool isStrict
+    EndpointDeclaration declared
 )
 {
     public FunctionAddress Function => function;
@@ -28,20 +23,14 @@ internal sealed class OwnRoute(
 
     public EndpointDeclaration Declared => declared;
 
-    public required Behaviors Behaviors { get; init; }
-
-    private IStartupRules Rules => field ??= WebAdapters.DeclarationRulesOf(Behaviors);
-
     /// <summary>Whether a named limit can refuse requests.</summary>
     public bool IsLimited { get; init; }
 
     /// <summary>Whether a request starts a run, whose parts the function receives.</summary>
     public bool Splits { get; init; }
 
-    /// <summary>
-    /// Whether binding is strict. False for a function that reads the request only through its context.
-    /// </summary>
-    public bool IsStrict { get; } = isStrict && !declared.Parameters.IsEmpty;
+    /// <summary>False for a function that reads the request only through its context.</summary>
+    public bool HasParameters { get; } = !declared.Parameters.IsEmpty;
 
     /// <summary>The parameter that receives the whole body. Null if there is none.</summary>
     public EndpointParameter? Body { get; } =
@@ -55,8 +44,8 @@ internal sealed class OwnRoute(
     /// <summary>Whether the function always sends its response in parts.</summary>
     public bool Streams { get; } = ReturnTypes.Streams(declared.Method);
 
-    /// <summary>Whether the body must be JSON. With strict binding, this includes a string.</summary>
-    public bool TakesJson => Body is { IsJson: true } || (IsStrict && Body?.Type == typeof(string));
+    /// <summary>Whether the body must be JSON. This includes a string.</summary>
+    public bool TakesJson => Body is { IsJson: true } || Body?.Type == typeof(string);
 
     /// <summary>The complete route, beginning with a slash.</summary>
     public string Path { get; } = trigger.PathOf(function);
@@ -78,19 +67,4 @@ internal sealed class OwnRoute(
     /// <summary>Creates the exception for a function that cannot be mapped.</summary>
     public InvalidOperationException Invalid(string reason) =>
         new($"The function '{function}' {reason}");
-
-    /// <summary>Rejects or reports a doubtful declaration with which 1.0.0 started.</summary>
-    /// <param name="reason">Completes a sentence that begins with the function's name.</param>
-    /// <param name="isUnsafe">Whether the declaration is rejected regardless of the host's options.</param>
-    /// <exception cref="InvalidOperationException">The declaration is rejected.</exception>
-    public void RejectOrWarn(string reason, bool isUnsafe)
-    {
-        var failure = Invalid(reason);
-        if (isUnsafe)
-        {
-            throw failure;
-        }
-
-        Rules.RejectDeclaration(failure);
-    }
 }

@@ -6,7 +6,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Problems;
-using Waverless.Compatibility;
 using Waverless.Hosting;
 using Waverless.Runtime.Managed;
 
@@ -26,16 +25,10 @@ internal static class OwnRoutes
         var sources = services.GetRequiredService<AppSources>();
         List<OwnRoute> own =
         [
-            .. from function in sources.FunctionsFor(services.GetRequiredService<Behaviors>())
+            .. from function in sources.FunctionsFor(new())
             from trigger in function.Manifest.Http
-            select new OwnRoute(
-                function.Address,
-                trigger,
-                Describe(function, known),
-                options.StrictBinding
-            )
+            select new OwnRoute(function.Address, trigger, Describe(function, known))
             {
-                Behaviors = services.GetRequiredService<Behaviors>(),
                 Splits = function.Manifest.Split is not null,
                 IsLimited = !(
                     sources

@@ -5,7 +5,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Management;
 using Waverless.AspNetCore.Problems;
-using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Serialization;
 
@@ -27,14 +26,9 @@ internal static class RequestChecks
             );
         }
 
-        if (route is { IsStrict: false, TakesJson: true } && !IsJson(request))
-        {
-            ReportLenientJson(context, route);
-        }
-
         var isWrong = route.ReadsForm
             ? !request.HasFormContentType
-            : route is { IsStrict: true, TakesJson: true } && !IsJson(request);
+            : route.TakesJson && !IsJson(request);
         var isSent = request.ContentType is not null || RequestBody.HasBody(context);
         return isWrong && isSent && !HttpHead.HasNoBody(request.Method)
             ? RejectMediaTypeAsync(context, route)
@@ -73,7 +67,7 @@ internal static class RequestChecks
     {
         var request = context.Request;
         var hasBody = RequestBody.HasBody(context) && !HttpHead.HasNoBody(request.Method);
-        if (route is { Declared.Parameters.IsEmpty: false } && (route.Body is null || hasBody))
+        if (route is { HasParameters: true } && (route.Body is null || hasBody))
         {
             return route.TakesJson;
         }
@@ -122,21 +116,6 @@ internal static class RequestChecks
             )
             && context.Request.Headers.Origin is [{ } origin]
             && policy.IsOriginAllowed(origin);
-    }
-
-    private static void ReportLenientJson(HttpContext context, OwnRoute route)
-    {
-        var hasBody = RequestBody.HasBody(context);
-        if (hasBody || context.Request.QueryString.Value is ['?', '{' or '[', ..])
-        {
-            StrictBinding.Report(
-                route.Behaviors.Traps,
-                route.Function,
-                hasBody
-                    ? "accepted JSON under another media type"
-                    : "accepted JSON as its query string"
-            );
-        }
     }
 
     private static bool IsJson(HttpRequest request) =>

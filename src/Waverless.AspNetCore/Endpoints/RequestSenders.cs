@@ -1,11 +1,9 @@
-using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Net.Http.Headers;
 using Waverless.AspNetCore.Users;
-using Waverless.Compatibility;
 using Waverless.Flow;
 using Waverless.Hosting;
 using Waverless.Invocations;
@@ -19,27 +17,11 @@ internal sealed class RequestSenders : IStartupFilter
         app =>
         {
             var services = app.ApplicationServices;
-            var behaviors = services.GetRequiredService<Behaviors>();
-            var isolation =
-                behaviors.HideHttpContext && services.GetService<IHttpContextAccessor>() is not null
-                    ? ContextServices.EmptyContext
-                    : null;
-            var hasUsers =
-                behaviors.PropagateContext
-                && services.GetService<IAuthenticationSchemeProvider>() is not null;
-            if (
-                isolation is not null
-                || hasUsers
-                || (behaviors.JoinServices && ContextServices.AreBound(services))
-                || services.GetRequiredService<ContextRule>()
-                    is { ReadsScopes: true }
-                        or { HasOwners: true }
-            )
-            {
-                var rules = services.GetRequiredService<MappedRules>();
-                app.Use((http, rest) => RunAsync(http, rest, rules, isolation));
-            }
-
+            var isolation = services.GetService<IHttpContextAccessor>() is null
+                ? null
+                : ContextServices.EmptyContext;
+            var rules = services.GetRequiredService<MappedRules>();
+            app.Use((http, rest) => RunAsync(http, rest, rules, isolation));
             next(app);
         };
 

@@ -19,12 +19,7 @@ internal sealed class ResultServices(IServiceProvider scope, IOptions<JsonOption
     /// <remarks>Host code can pass a result on as its own HTTP response.</remarks>
     public static IServiceProvider For(FunctionContext context) =>
         !WebPayload.IsRequest(context)
-        && context
-            is {
-                Behaviors.UseHostJson: true,
-                Call.Trigger: not TriggerKind.Host,
-                Inputs: { } function
-            }
+        && context is { Call.Trigger: not TriggerKind.Host, Inputs: { } function }
             ? new ResultServices(
                 context.Services,
                 _options.GetOrAdd(function, Create, context.HostJson)

@@ -341,12 +341,9 @@ internal sealed class FunctionCalls(
             Baggage = contexts
                 .OfRequest(
                     contexts.Carried is null ? null : context.RequestServices,
-                    contexts.HasCallers ? CallerIdentity.UserOf(context) : null
+                    CallerIdentity.UserOf(context)
                 )
-                .With(
-                    BaggageTag.Owner,
-                    contexts.HasOwners ? jobUser ?? callers.OwnerOfWork(identity) : null
-                ),
+                .With(BaggageTag.Owner, jobUser ?? callers.OwnerOfWork(identity)),
             JobUser = jobUser,
             Trace = TraceHeaders.Incoming(context),
             HttpMethod = context.Request.Method,
@@ -414,7 +411,7 @@ internal sealed class FunctionCalls(
         await (
             enqueued.Failure is { } failure
                 ? RespondAsync(context, request, failure)
-                : AcceptedResponse.WriteAsync(context, enqueued, node.Detached.Behaviors)
+                : AcceptedResponse.WriteAsync(context, enqueued)
         );
     }
 
@@ -501,7 +498,7 @@ internal sealed class FunctionCalls(
 
         /// <summary>Whether the query string contains parameters, and is never the payload.</summary>
         public bool ReadsQuery =>
-            Route is { IsStrict: true } or { ReadsForm: true }
+            Route is { HasParameters: true }
             || Function.App.Traits.QueryReaders.Contains(Function.Address.Function);
     }
 }

@@ -9,7 +9,6 @@ using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Outputs;
 using Waverless.AspNetCore.Problems;
 using Waverless.AspNetCore.Users;
-using Waverless.Compatibility;
 
 namespace Waverless.AspNetCore.Functions;
 
@@ -31,7 +30,7 @@ internal static class FunctionRoutes
     {
         var own = OwnRoutes.Find(routes.ServiceProvider, options);
         var callers = new CallerIdentity(routes.ServiceProvider, options);
-        own.ForEach(route => BindingRules.Check(route, callers.HasSignIn));
+        own.ForEach(BindingRules.Check);
         var access = new FunctionRules(routes.ServiceProvider, options, callers) { Routes = root };
         routes.ServiceProvider.GetService<MappedRules>()?.Add(access);
         var endpoint = new FunctionEndpoint(
@@ -43,8 +42,7 @@ internal static class FunctionRoutes
         var known = new RouteValueDictionary();
         if (!options.OwnsRoot)
         {
-            var behaviors = routes.ServiceProvider.GetRequiredService<Behaviors>();
-            known.Add(App, new KnownAppConstraint(node, behaviors.RouteOnlyHttpApps));
+            known.Add(App, new KnownAppConstraint(node));
         }
 
         var details = access.Details;
@@ -128,10 +126,10 @@ internal static class FunctionRoutes
 }
 
 /// <summary>
-/// Matches only the names of deployed apps, so that all other paths reach the host's own endpoints
-/// and fallbacks.
+/// Matches only the names of apps with HTTP triggers, so that all other paths reach the host's own
+/// endpoints and fallbacks.
 /// </summary>
-internal sealed class KnownAppConstraint(NodeAccess node, bool needsTrigger) : IRouteConstraint
+internal sealed class KnownAppConstraint(NodeAccess node) : IRouteConstraint
 {
     public bool Match(
         HttpContext? httpContext,
@@ -143,7 +141,7 @@ internal sealed class KnownAppConstraint(NodeAccess node, bool needsTrigger) : I
         values[routeKey] is string app
         && (
             node.Catalog.Apps.TryGetValue(app, out var deployed)
-                ? deployed.HasHttpTriggers || !needsTrigger
+                ? deployed.HasHttpTriggers
                 : node.Cluster?.Inherits(app) == true
         );
 }

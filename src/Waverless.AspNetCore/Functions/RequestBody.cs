@@ -3,10 +3,8 @@ using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.Metadata;
-using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.AspNetCore.Problems;
-using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Runtime;
 
@@ -179,7 +177,6 @@ internal readonly struct RequestBody
         if (
             function.Manifest.Limits.Body != FunctionLimits.BodyDefault
             && context.GetEndpoint()?.Metadata.GetMetadata<IRequestSizeLimitMetadata>() is null
-            && !context.RequestServices.GetRequiredService<Behaviors>().KeepServerBodyLimit
         )
         {
             LiftServerLimit(context);

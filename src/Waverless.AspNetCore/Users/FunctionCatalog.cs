@@ -13,9 +13,6 @@ public sealed class FunctionCatalog
     internal FunctionCatalog(MappedRules rules, IServiceProvider scope) =>
         (_rules, _scope) = (rules, rules.IsRoot(scope) ? null : scope);
 
-    /// <summary>Whether a server of tools applies the protocol rules of level 1.3.</summary>
-    public bool HasStrictTools => _rules.Behaviors.StrictTools;
-
     /// <summary>Returns all deployed functions, ordered by address, without any authorization.</summary>
     /// <param name="ct">Cancels the wait until the node is ready.</param>
     public async ValueTask<IReadOnlyList<FunctionDescription>> ListAsync(

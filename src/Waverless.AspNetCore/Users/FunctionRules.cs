@@ -9,7 +9,6 @@ using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Functions;
 using Waverless.AspNetCore.Management;
 using Waverless.AspNetCore.Problems;
-using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Workflows;
@@ -50,11 +49,6 @@ internal sealed class FunctionRules
     public FailureDetails Details { get; }
 
     public FunctionCalls Calls { get; }
-
-    public Behaviors Behaviors => _services.GetRequiredService<Behaviors>();
-
-    /// <summary>Whether work belongs to the user whose request has led to it.</summary>
-    public bool HasOwners => _services.GetRequiredService<ContextRule>().HasOwners;
 
     /// <summary>The endpoints, which have the conventions of all groups around them.</summary>
     private List<Endpoint> Endpoints =>
@@ -135,7 +129,6 @@ internal sealed class FunctionRules
             ? (caller with { User = user ?? caller.User }).Identify(one => Callers.Owns(one, owner))
             : user is not null
                 && !user.Identities.Any(one => one.IsAuthenticated)
-                && HasOwners
                 && Guid.TryParseExact(workflow.Id, "N", out _);
     }
 

@@ -13,9 +13,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Waverless.Apps;
 using Waverless.AspNetCore.Endpoints;
 using Waverless.AspNetCore.Management;
-using Waverless.Compatibility;
 using Waverless.Hosting;
-using Waverless.Hosting.Cluster;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
 using Waverless.Serialization;
@@ -40,11 +38,10 @@ internal sealed class FunctionTarget
     )
     {
         (Function, _services) = (function, services);
-        var behaviors = services.GetRequiredService<Behaviors>();
         var code = services
             .GetRequiredService<AppSources>()
             .Functions.Find(one => one.Address == function.Address)
-            ?.For(behaviors);
+            ?.For(new());
         var bound = code?.Bind(KnownServices.Of(services));
         var declared = bound is null ? new() : EndpointMetadata.DeclarationOf(bound);
         List<object> own = [.. EndpointMetadata.Of(declared)];
@@ -61,11 +58,10 @@ internal sealed class FunctionTarget
                 .MaxBy(one => one.Metadata.GetRequiredMetadata<OwnRoute>().Trigger == Trigger)
             ?? Extend(endpoints, own, declared.Method);
         Route = EndpointFilters.IsManaged(function)
-            ? new(function.Address, Trigger, declared, isStrict: true) { Behaviors = behaviors }
+            ? new(function.Address, Trigger, declared)
             : null;
         var (host, context) = (services.GetRequiredService<HostJson>(), code?.Declaration.Json);
-        var scope = services.GetRequiredService<IJsonScope>();
-        _json = () => context is null ? host.Options : scope.OptionsFor(host, context());
+        _json = () => context is null ? host.Options : host.OptionsFor(context());
         _isPublished =
             function.Manifest.TakesRequests
             || own.Exists(item => IsRule(item) || item is IAllowAnonymous);
@@ -73,9 +69,7 @@ internal sealed class FunctionTarget
             own.Exists(item => item is not IEndpointFilter && EndpointMetadata.IsGuard(item))
             || (bound is { Endpoint.Method: null } && MayLackAttributes(declared.Method));
         _jobFilters =
-            behaviors.RunFiltersInFunction
-            && bound is not null
-            && EndpointFilters.AddTo(bound).Filter is EndpointFilters filters
+            bound is not null && EndpointFilters.AddTo(bound).Filter is EndpointFilters filters
                 ? filters.Factories.Count
                 : 0;
     }

@@ -1,7 +1,6 @@
 using System.Security.Claims;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.AspNetCore.Endpoints;
-using Waverless.Compatibility;
 using Waverless.Hosting;
 using Waverless.Hosting.Views;
 using Waverless.Invocations;
@@ -31,8 +30,6 @@ internal sealed class MappedRules(IServiceProvider services) : IUserAuthorizatio
 
     /// <summary>Null if the host has no tenants.</summary>
     public TenantSettings? Tenants { get; } = services.GetService<TenantSettings>();
-
-    public Behaviors Behaviors => services.GetRequiredService<Behaviors>();
 
     public OpenCalls OpenCalls => services.GetRequiredService<OpenCalls>();
 

@@ -194,7 +194,7 @@ public sealed class UserFunctions
         return await FindJobAsync(id, ct) is not null && await rules.Node.Jobs.CancelAsync(id, ct);
     }
 
-    /// <summary>Starts a workflow that belongs to the user. Needs the defaults of 1.2.</summary>
+    /// <summary>Starts a workflow that belongs to the user.</summary>
     /// <inheritdoc cref="CallAsync" path="/param"/>
     /// <returns>The id of the workflow, which every node can read.</returns>
     /// <exception cref="InvocationRefusedException">The user is denied, or the start is rejected.</exception>
@@ -207,16 +207,14 @@ public sealed class UserFunctions
     {
         CallerContext.Leave();
         var rules = await _mapped.OpenAsync(ct);
-        var isOther =
+        if (
             FunctionAddress.TryParse(function, out var address)
-            && !rules.Get(address).Function.Manifest.IsWorkflow;
-        if (isOther || !rules.HasOwners)
+            && !rules.Get(address).Function.Manifest.IsWorkflow
+        )
         {
             throw new InvocationRefusedException(
                 InvocationStatus.NotCallable,
-                isOther
-                    ? $"'{function}' is not a workflow."
-                    : $"The workflow '{function}' would have no owner. Set 'Waverless:Defaults' to 1.3."
+                $"'{function}' is not a workflow."
             );
         }
 

@@ -22,7 +22,7 @@ internal sealed class NodeUsage(NodeClient node, TimeProvider time) : IUsageSour
         }
         catch (ToolException)
         {
-            // Older nodes do not support the request, and some API keys do not allow it.
+            // Some API keys do not allow the request.
             return null;
         }
 

@@ -63,8 +63,7 @@ internal static class SupportBundle
             }
             catch (ToolException e)
             {
-                // Store the error instead of failing. A single node has no member list, and older nodes
-                // lack some routes.
+                // Store the error instead of failing. A single node has no member list.
                 text = JsonSerializer.Serialize(e.Message, SupportJson.Default.String);
             }
 

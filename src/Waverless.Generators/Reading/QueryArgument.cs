@@ -48,9 +48,7 @@ internal static class QueryArgument
         var queried = Read(parameter, "Query", parameter.Name).Value;
         if (IsArray(parameter))
         {
-            var isQueried =
-                $"{Names.Binding}.IsQueryArray(context, {Names.Literal(parameter.Name)}, "
-                + $"{RequestArgument.IsOptional(parameter)})";
+            var isQueried = $"{Names.Binding}.IsQueryArray(context)";
             return payload with { Value = $"{isQueried} ? {queried} : {payload.Value}" };
         }
 

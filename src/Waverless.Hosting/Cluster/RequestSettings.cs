@@ -6,7 +6,6 @@ using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Cluster.Calls;
-using Waverless.Compatibility;
 using Waverless.Hosting.Logs;
 using Waverless.Runtime.Managed;
 
@@ -19,6 +18,9 @@ namespace Waverless.Hosting.Cluster;
 internal sealed class RequestSettings(IServiceProvider services) : IRequestSettings
 {
     private const string Problems = "CustomizeProblemDetails";
+
+    /// <summary>A node of 1.4.0 warns about a sender whose summary lacks this entry.</summary>
+    private const string Binding = "StrictBinding";
 
     private readonly HostJson _json = services.GetRequiredService<HostJson>();
     private bool _isMapped;
@@ -37,7 +39,7 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
             ", ",
             Describe(_json.Options)
                 .Except(Describe(new(JsonSerializerDefaults.Web)))
-                .Concat(_json.IsStrict ? ["StrictBinding"] : [])
+                .Append(Binding)
                 .Concat(
                     services.GetService<IWebFramework>()?.CustomizesProblems(services) == true
                         ? [Problems]
@@ -68,10 +70,10 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
     }
 
     /// <summary>Uses the settings of <c>MapWaverless()</c>.</summary>
-    public void UseMapped(IWebFramework framework, bool isStrict, string? backupFolder)
+    public void UseMapped(IWebFramework framework, string? backupFolder)
     {
         _isMapped = true;
-        Use(framework, isStrict, backupFolder);
+        Use(framework, backupFolder);
     }
 
     /// <summary>Uses the host's configuration, unless the host has mapped its endpoints.</summary>
@@ -80,22 +82,7 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
         if (!_isMapped)
         {
             var http = services.GetService<IConfiguration>()?.GetSection("Waverless:Http");
-            if (http?["StrictBinding"] is { Length: > 0 })
-            {
-                services
-                    .GetRequiredService<Behaviors>()
-                    .Traps.Silence(nameof(Behaviors.StrictBinding));
-            }
-
-            Use(
-                services.GetService<IWebFramework>(),
-                http?["StrictBinding"] is not { Length: > 0 } text ? _json.IsStrict
-                    : bool.TryParse(text, out var isStrict) ? isStrict
-                    : throw new ClusterSetupException(
-                        $"'Waverless:Http:StrictBinding' is '{text}'; expected true or false."
-                    ),
-                http?["BackupFolder"]
-            );
+            Use(services.GetService<IWebFramework>(), http?["BackupFolder"]);
         }
 
         return this;
@@ -112,20 +99,14 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
         // Without the package, no function writes problem details.
         _compared = sender;
         var hasResults = services.GetService<IWebFramework>() is not null;
-        var needed = string.Join(
-            ", ",
-            sender.Split(", ").Where(one => hasResults || one != Problems)
-        );
-        if (needed != Summary && Interlocked.Exchange(ref _hasWarned, 1) == 0)
+        var needed = ListOf(sender.Split(", ").Where(one => hasResults || one != Problems));
+        var own = ListOf(Summary.Split(", "));
+        if (needed != own && Interlocked.Exchange(ref _hasWarned, 1) == 0)
         {
             var logger = services
                 .GetRequiredService<NodeLoggers>()
                 .CreateLogger("Waverless.Cluster");
-            Log.RequestSettingsDiffer(
-                logger,
-                needed.Length > 0 ? needed : "the defaults",
-                Summary.Length > 0 ? Summary : "the defaults"
-            );
+            Log.RequestSettingsDiffer(logger, needed, own);
         }
     }
 
@@ -148,10 +129,17 @@ internal sealed class RequestSettings(IServiceProvider services) : IRequestSetti
                 .. json.Converters.Select(converter => converter.GetType().Name),
             ];
 
-    private void Use(IWebFramework? framework, bool isStrict, string? backupFolder)
+    private static string ListOf(IEnumerable<string> settings) =>
+        string.Join(
+            ", ",
+            settings.Where(one => one is not ("" or Binding)).DefaultIfEmpty("the defaults")
+        );
+
+    private void Use(IWebFramework? framework, string? backupFolder)
     {
         services.GetRequiredService<HostResults>().Framework = framework;
-        (_json.IsStrict, BackupFolder, _summary) = (isStrict, backupFolder, null);
+        BackupFolder = backupFolder;
+        _summary = null;
         if (
             (framework is null ? CreateJson() : framework.JsonOptionsOf(services)) is
             { TypeInfoResolver: not null } own

@@ -32,7 +32,7 @@ internal static class HostAdapters
             (on, host) =>
                 on.EraseHistory ? new HistoryEraser(host) : new KeptHistory(host, on.Traps)
         );
-        Add((on, _) => new HostJson { IsStrict = on.StrictBinding });
+        Add((on, _) => new HostJson());
         services.AddSingleton<IFunctionInvoker>(provider =>
             provider
                 .GetRequiredService<NodeSource>()

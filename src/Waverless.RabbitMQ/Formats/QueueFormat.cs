@@ -1,16 +1,9 @@
-using System.Text.Json.Serialization.Metadata;
-
 namespace Waverless.RabbitMQ;
 
 /// <summary>Selects the format of each message of a queue, and checks the message's type.</summary>
 /// <param name="options">The declarations of the queue.</param>
-/// <param name="contractOf">Returns the contract with which the function reads a body, or null.</param>
-/// <param name="isStrict">Whether the host has level 1.3 or later.</param>
-internal sealed class QueueFormat(
-    QueueOptions options,
-    Func<ReadOnlyMemory<byte>, JsonTypeInfo?> contractOf,
-    bool isStrict
-)
+/// <param name="parameter">The type as which the function reads a body. Null if it has none.</param>
+internal sealed class QueueFormat(QueueOptions options, Type? parameter)
 {
     // The inbox refuses a larger body, which is then set aside with its envelope.
     private const int BodyBytesMax = 1024 * 1024;
@@ -18,27 +11,13 @@ internal sealed class QueueFormat(
     private const string RawHint =
         "To receive bodies unchanged, set IsRaw in the options of the queue.";
 
-    private readonly Type? _parameter = contractOf(default)?.Type;
-    private readonly UnreadEnvelopes _unread = new(contractOf);
-
     public QueueOrder Order => options.Order;
 
-    /// <summary>Whether the level or a declaration selects the rules of level 1.3.</summary>
-    public bool IsChecked => isStrict || options.HasTypes;
-
-    private string? Urn => field ??= _parameter is null ? null : MassTransitNames.UrnOf(_parameter);
+    private string? Urn => field ??= parameter is null ? null : MassTransitNames.UrnOf(parameter);
 
     public Envelope Read(Envelope raw, string? encoding, Dictionary<string, string> headers)
     {
-        var isWrapped =
-            JsonBody.MediaTypeOf(raw.ContentType)
-            is MassTransitFormat.MediaType
-                or CloudEventFormat.MediaType;
-        if (
-            options.IsRaw
-            || raw.Payload.Length > BodyBytesMax
-            || !(IsChecked || (isWrapped && _parameter is not null))
-        )
+        if (options.IsRaw || raw.Payload.Length > BodyBytesMax)
         {
             return raw;
         }
@@ -50,11 +29,6 @@ internal sealed class QueueFormat(
             var opened = Open(raw, headers);
             RequireKnownContent(opened);
 
-            if (!IsChecked && !opened.Types.Contains(Urn) && !_unread.LosesValues(raw, opened))
-            {
-                return raw;
-            }
-
             // The dead letter of another type has the content, so that its replay runs with values.
             return opened with
             {
@@ -64,7 +38,7 @@ internal sealed class QueueFormat(
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             // An exception would return the message to the queue, and block the later ones.
-            return IsChecked ? raw with { Error = $"{e.Message.TrimEnd('.')}. {RawHint}" } : raw;
+            return raw with { Error = $"{e.Message.TrimEnd('.')}. {RawHint}" };
         }
     }
 
@@ -142,11 +116,9 @@ internal sealed class QueueFormat(
             return null;
         }
 
-        var isAccepted =
-            options.HasTypes
-                ? (opened.IsCloudEvent ? options.EventTypes : options.Urns).Overlaps(opened.Types)
-            : opened.IsCloudEvent ? isStrict
-            : Urn is null || opened.Types.Contains(Urn);
+        var isAccepted = options.HasTypes
+            ? (opened.IsCloudEvent ? options.EventTypes : options.Urns).Overlaps(opened.Types)
+            : opened.IsCloudEvent || Urn is null || opened.Types.Contains(Urn);
         if (isAccepted)
         {
             return null;
@@ -154,7 +126,7 @@ internal sealed class QueueFormat(
 
         var expected = options.HasTypes
             ? string.Join("' or '", options.Urns.Concat(options.EventTypes))
-            : $"{_parameter}";
+            : $"{parameter}";
         var method = opened.IsCloudEvent
             ? nameof(options.FromCloudEvents)
             : nameof(options.FromMassTransit);

@@ -133,7 +133,7 @@ declare var Decimal: {
   readonly roundUp: 3;
 };
 
-/** Without the defaults of 1.2, a JSON number with more digits than a `number` has. */
+/** In a script whose `waverless.defaults` is 1.1, a JSON number with more digits than a `number` has. */
 declare class ExactNumber {
   constructor(text: string);
   readonly text: string;

@@ -1,6 +1,5 @@
 using Waverless.Apps;
 using Waverless.Apps.Packaging;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Hosting;
 using Waverless.Invocations;
@@ -12,8 +11,7 @@ namespace Waverless.Scripts.Editing;
 
 /// <summary>Checks and tries drafts on this node.</summary>
 internal sealed class NodeScripts(NodeSource nodes, ScriptRuntime runtime, ScriptPackager packager)
-    : IScripts,
-        IHasLossPolicy
+    : IScripts
 {
     /// <summary>Maximum number of trials that run on a node at the same time.</summary>
     public const int TrialsMax = 32;
@@ -24,8 +22,6 @@ internal sealed class NodeScripts(NodeSource nodes, ScriptRuntime runtime, Scrip
     private readonly List<string> _trials = [];
 
     private Node Node => nodes.Node;
-
-    public LossPolicy Losses => runtime.Behaviors.Losses;
 
     public IReadOnlyList<ScriptLanguage> Languages =>
         [.. Enum.GetValues<ScriptLanguage>().Where(language => Find(language) is not null)];

@@ -62,10 +62,7 @@ internal sealed class ScriptPackager(
             throw LanguageMissing(app, parts.Entry);
         }
 
-        if (
-            parts.Manifest is null
-            && (parts.KeepsSettings ?? Node.Parts.Settings.Behaviors.KeepScriptRestrictions)
-        )
+        if (parts.Manifest is null && parts.KeepsSettings != false)
         {
             var current = await FindPackageAsync(app, null, ct);
             var stored = ToScript(current)?.Script.Manifest;
@@ -109,7 +106,7 @@ internal sealed class ScriptPackager(
         }
 
         return new(
-            runtime.Typing.Pin(package),
+            ScriptDefaults.Pin(package),
             template.Text,
             [.. warnings, .. package.Warnings.Select(ScriptProblem.Of)]
         );
@@ -127,7 +124,15 @@ internal sealed class ScriptPackager(
         }
 
         var files = package.Files.ToDictionary();
-        runtime.Typing.ToSource(files);
+        if (ScriptDefaults.IsTyped(files))
+        {
+            files.Remove(ScriptDefaults.File);
+        }
+        else if (ScriptDefaults.IsJavaScript(files))
+        {
+            // An edit of the source must not change the types of its values.
+            files.TryAdd(ScriptDefaults.File, Encoding.UTF8.GetBytes(ScriptDefaults.Untyped));
+        }
 
         if (files.Remove(ScriptFiles.Template, out var template))
         {

@@ -34,7 +34,7 @@ public static class ScriptTrialJsonExtensions
     )
     {
         var json = Encoding.UTF8.GetString(
-            JsonCodec.WritePayload(input, type, LossPolicy.Of(scripts))
+            JsonCodec.WritePayload(input, type, LossPolicy.RefuseStale)
         );
         return Own(scripts)
             .RunAsync(app, draft, functionName, json, new(input, type), partitionKey, ct);
@@ -53,7 +53,7 @@ public static class ScriptTrialJsonExtensions
         CancellationToken ct = default
     )
     {
-        var json = Encoding.UTF8.GetString(WebJson.Write(input, LossPolicy.Of(scripts)));
+        var json = Encoding.UTF8.GetString(WebJson.Write(input, LossPolicy.RefuseStale));
         var type = WebJson.TypeOf(input);
         return Own(scripts)
             .RunAsync(app, draft, functionName, json, new(input, type), partitionKey, ct);

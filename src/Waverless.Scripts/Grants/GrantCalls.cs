@@ -275,7 +275,7 @@ internal sealed class GrantCalls(OperationContext context)
         var mayHaveWritten =
             grant.TakesContext
             || (grant.IsScoped && function.Resources.Transaction is not null)
-            || (function.Behaviors.CompleteContexts && function.Resources.NeedsSave)
+            || function.Resources.NeedsSave
             || function.Resources.IsJoined;
         var message =
             $"The grant '{grant.Name}' failed. See invocation {Call.Id} in the host's log.";

@@ -69,10 +69,6 @@ internal sealed class GrantSet(IReadOnlyList<BoundGrant> grants)
     /// <summary>Declares the interface <c>Grants</c> and the namespace <c>Host</c>.</summary>
     public string TypeScript => field ??= new TypeScriptDeclarations(grants).Write();
 
-    /// <summary>Like <see cref="TypeScript"/>, for scripts whose numbers follow the .NET types.</summary>
-    public string TypedTypeScript =>
-        field ??= new TypeScriptDeclarations(grants, isTyped: true).Write();
-
     /// <summary>Source that is compiled with a C# script. Empty without grants.</summary>
     public string CSharp =>
         field ??= grants.Count == 0 ? "" : new CSharpDeclarations(grants).Write();

@@ -3,7 +3,6 @@ using Waverless.Concurrency;
 using Waverless.Invocations;
 using Waverless.Runtime;
 using Waverless.Runtime.Middleware;
-using Waverless.Scripts.Compatibility;
 using Waverless.Scripts.Languages;
 using Waverless.Scripts.Operations;
 using Waverless.Wasm.Settings;
@@ -52,7 +51,7 @@ internal sealed class LoadedScript(ScriptRuntime runtime, LanguageEngine engine,
     public AppTraits Traits { get; private set; } =
         CommonTraits.WithSettings(package.Manifest) with
         {
-            Script = new ScriptTypes(package, UntypedResults.Of(package, runtime.Behaviors.Traps)),
+            Script = new ScriptTypes(package),
         };
 
     /// <summary>Whether the version is only checked or tried.</summary>

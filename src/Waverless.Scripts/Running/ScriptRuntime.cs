@@ -4,7 +4,6 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Waverless.Apps;
 using Waverless.Apps.Packaging;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Hosting;
 using Waverless.Hosting.Extending;
@@ -82,10 +81,6 @@ internal sealed class ScriptRuntime : IBuiltInRuntime, ISandboxRuntime, IHostedS
 
     public ScriptOptions Options { get; }
 
-    public IScriptTyping Typing => field ??= Services.GetRequiredService<IScriptTyping>();
-
-    public Behaviors Behaviors => field ??= Services.GetRequiredService<Behaviors>();
-
     public TimeProvider Time { get; }
 
     public ILogger Logger { get; }
@@ -120,7 +115,7 @@ internal sealed class ScriptRuntime : IBuiltInRuntime, ISandboxRuntime, IHostedS
         var engine =
             EngineOf(files)
             ?? throw new ArgumentException("The files are not a script.", nameof(files));
-        var source = new ScriptSource(app, engine, Typing.Pin(files), memoryBytes);
+        var source = new ScriptSource(app, engine, ScriptDefaults.Pin(files), memoryBytes);
         source.Check(Options, Languages);
         var cached = await Cache.AcquireAsync(source, isForCall: false, ct);
         var summary = new ScriptSummary(cached.Script!.Exports, cached.Script.Warnings);
@@ -138,7 +133,7 @@ internal sealed class ScriptRuntime : IBuiltInRuntime, ISandboxRuntime, IHostedS
         var app = new LoadedScript(
             this,
             EngineOf(package.Files)!,
-            isOfHost ? Typing.Pin(package) : package
+            isOfHost ? ScriptDefaults.Pin(package) : package
         );
 
         // A stored version was checked when it was deployed. The host's folders can change between starts.

@@ -7,13 +7,12 @@ using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Runtime;
 using Waverless.Runtime.Managed;
-using Waverless.Scripts.Compatibility;
 using Waverless.Serialization;
 
 namespace Waverless.Scripts.Running;
 
 /// <summary>Applies the types of .NET callers to the input and result of a script.</summary>
-internal sealed class ScriptTypes(AppPackage package, UntypedResults? untyped) : IScriptTypes
+internal sealed class ScriptTypes(AppPackage package) : IScriptTypes
 {
     /// <summary>Number of sensitive names above which a function's values are hidden as a whole.</summary>
     private const int SensitiveNamesMax = 256;
@@ -83,19 +82,5 @@ internal sealed class ScriptTypes(AppPackage package, UntypedResults? untyped) :
         return input is null || names.IsEmpty
             ? json
             : ScriptMarks.AddSensitive(json.Span, names.Distinct());
-    }
-
-    public InvocationResult Accept(
-        FunctionAddress function,
-        in InvocationResult result,
-        JsonTypeInfo output
-    )
-    {
-        untyped?.Check(function, result, output);
-
-        return result with
-        {
-            IsFromTypedScript = IsTyped,
-        };
     }
 }

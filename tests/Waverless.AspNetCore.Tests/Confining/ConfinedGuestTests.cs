@@ -17,18 +17,11 @@ public sealed class ConfinedGuestTests
     private const string Grow = "(drop (memory.grow (i32.const 600)))";
 
     [Theory]
-    [InlineData(App, false, true)]
-    [InlineData("free", true, true)]
-    [InlineData("free", false, false)]
-    public async Task Memories_count_toward_the_share_of_their_app(
-        string app,
-        bool isLatest,
-        bool counts
-    )
+    [InlineData(App)]
+    [InlineData("free")]
+    public async Task Memories_count_toward_the_share_of_their_app(string app)
     {
-        await using var node = await StartAsync(w =>
-            (isLatest ? w.UseDefaults("1.2") : w).ConfineApps(App, _ => { })
-        );
+        await using var node = await StartAsync(w => w.ConfineApps(App, _ => { }));
         var budget = BudgetOf(node);
         var held = (budget.BytesMax * 7 / 16) - (30 << 20);
         Assert.True(budget.TryHold(app, held));
@@ -42,7 +35,7 @@ public sealed class ConfinedGuestTests
         {
             await node.DeployAsync(Wat(Rpc, code), app);
 
-            Assert.Equal(counts, (await node.RunAsync($"{app}/run")).Contains(Share));
+            Assert.Contains(Share, await node.RunAsync($"{app}/run"));
             Assert.Equal(held, budget.Bytes);
         }
     }
@@ -80,15 +73,10 @@ public sealed class ConfinedGuestTests
         );
     }
 
-    [FullRunTheory]
-    [InlineData(false, InvocationStatus.Completed)]
-    [InlineData(true, InvocationStatus.Overloaded)]
-    public async Task Temporary_files_count_only_with_the_defaults(
-        bool isLatest,
-        InvocationStatus expected
-    )
+    [FullRunFact]
+    public async Task Temporary_files_count_toward_the_share_of_their_app()
     {
-        await using var node = await StartAsync(w => _ = isLatest ? w.UseDefaults("1.2") : w);
+        await using var node = await StartAsync(_ => { });
         var module = await File.ReadAllBytesAsync(
             Path.Combine(AppContext.BaseDirectory, "guests/files.wasm")
         );
@@ -105,7 +93,7 @@ public sealed class ConfinedGuestTests
                 )
             );
 
-        Assert.Equal(expected, result.Status);
+        Assert.Equal(InvocationStatus.Overloaded, result.Status);
     }
 
     [Fact]

@@ -171,7 +171,7 @@ public sealed class ConfinementTests
     }
 
     [Fact, ExpectsLog(Faults.Functions)]
-    public async Task The_defaults_require_calls_to_other_apps_to_be_declared()
+    public async Task Calls_to_other_apps_must_be_declared()
     {
         await using var node = await StartAsync(w =>
             w.AddFunction("a/none", QuoteAsync)
@@ -294,7 +294,7 @@ public sealed class ConfinementTests
     }
 
     [FullRunFact]
-    public async Task With_the_defaults_a_redeployed_script_keeps_its_restrictions()
+    public async Task A_redeployed_script_keeps_its_restrictions()
     {
         JavaScriptEngine.Require();
         await using var node = await StartAsync(w =>

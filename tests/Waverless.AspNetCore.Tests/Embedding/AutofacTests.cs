@@ -151,40 +151,13 @@ public sealed class AutofacTests
         );
     }
 
-    [Fact]
-    public async Task At_level_1_2_a_job_gets_its_list_and_a_request_binds_as_in_a_minimal_API()
-    {
-        var count = (Line[] all, IReadOnlyList<IFormattable> optional) =>
-            all.Length + optional.Count;
-        await using var node = await StartAsync(
-            w =>
-                w.AddFunction("shop/job", count, f => f.OnMessage())
-                    .AddFunction("shop/post", count, f => f.Post()),
-            host: app => app.MapPost("/own", count),
-            level: "1.2"
-        );
-        Line[] lines = [new(1), new(2)];
-        var jobs = node.Services.GetRequiredService<IJobs>();
-
-        var job = await jobs.WaitAsync(await jobs.EnqueueJsonAsync("shop/job", lines));
-        using var own = await node.Client.PostAsJsonAsync("/own", lines);
-        using var posted = await node.Client.PostAsJsonAsync("/shop/post", lines);
-
-        Assert.Equal("2", job?.Result?.Text);
-        Assert.Equal(
-            await own.Content.ReadAsStringAsync(),
-            await posted.Content.ReadAsStringAsync()
-        );
-    }
-
     private static Task<WebNode> StartAsync(
         Action<IWaverlessBuilder> waverless,
         Action<ContainerBuilder>? container = null,
-        Action<WebApplication>? host = null,
-        string level = "1.3"
+        Action<WebApplication>? host = null
     ) =>
         WebNode.StartAsync(
-            w => waverless(w.UseDefaults(level)),
+            waverless,
             host: host,
             build: builder =>
                 builder.Host.UseServiceProviderFactory(new AutofacServiceProviderFactory(container))

@@ -8,27 +8,21 @@ namespace Waverless.AspNetCore.Embedding;
 
 public sealed class FailingFunctionTests
 {
-    [Theory]
-    [InlineData("1.2", "Healthy")]
-    [InlineData("1.3", "Degraded")]
-    public async Task Consecutive_failures_degrade_the_node_until_a_run_succeeds(
-        string level,
-        string failing
-    )
+    [Fact]
+    public async Task Consecutive_failures_degrade_the_node_until_a_run_succeeds()
     {
         await using var node = await WebNode.StartAsync(w =>
-            w.UseDefaults(level)
-                .AddFunction("shop/pay", (int status) => Results.StatusCode(status), f => f.Get())
+            w.AddFunction("shop/pay", (int status) => Results.StatusCode(status), f => f.Get())
         );
         (string Status, int Calls, string Health)[] steps =
         [
             ("500", 2, "Healthy"),
             ("404", 3, "Healthy"),
             ("invalid", 3, "Healthy"),
-            ("500", 1, failing),
+            ("500", 1, "Degraded"),
             ("200", 1, "Healthy"),
             ("500", 19, "Healthy"),
-            ("500", 1, failing),
+            ("500", 1, "Degraded"),
         ];
 
         foreach (var (status, calls, health) in steps)

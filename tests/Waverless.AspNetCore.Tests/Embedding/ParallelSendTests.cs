@@ -12,7 +12,7 @@ public sealed class ParallelSendTests
     [Fact]
     public async Task Threads_of_one_request_get_the_same_service_scope()
     {
-        await using var node = await WebNode.StartAsync(w => w.UseDefaults("1.3"));
+        await using var node = await WebNode.StartAsync(_ => { });
         var app = new ApplicationBuilder(node.Services);
         IServiceProvider?[] scopes = [];
         new RequestSenders().Configure(inner =>

@@ -113,18 +113,6 @@ public sealed class EndpointFilterTests
     }
 
     [Fact]
-    public async Task Without_the_defaults_filters_surround_only_the_request()
-    {
-        await using var node = await WebNode.StartAsync(w =>
-            w.AddFunction("app/f", [Modes("stop")] () => "ok")
-        );
-        var invoker = node.Services.GetRequiredService<IFunctionInvoker>();
-
-        Assert.StartsWith("403", await SendAsync(node.Client, "/app/f"), StringComparison.Ordinal);
-        Assert.Equal("ok", (await invoker.InvokeAsync(new("app/f"))).Text);
-    }
-
-    [Fact]
     public async Task A_failure_that_a_filter_catches_is_rolled_back()
     {
         await using var node = await StartAsync(w =>

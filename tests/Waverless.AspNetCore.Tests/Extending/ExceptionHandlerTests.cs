@@ -51,14 +51,6 @@ public sealed class ExceptionHandlerTests
         Assert.Matches("^400 .*urn:waverless", await SendAsync(node.Client, "bank/refuse?id=x"));
     }
 
-    [Fact]
-    public async Task A_host_without_the_defaults_responds_before_its_handlers()
-    {
-        await using var node = await StartAsync("catch", hasDefaults: false);
-
-        Assert.Matches("^500 .*urn:waverless", await SendAsync(node.Client, "bank/late"));
-    }
-
     [FullRunFact]
     public async Task A_handler_receives_a_copy_of_an_exception_on_another_node()
     {
@@ -98,9 +90,9 @@ public sealed class ExceptionHandlerTests
         return $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}";
     }
 
-    private static Task<WebNode> StartAsync(string kind, bool hasDefaults = true) =>
+    private static Task<WebNode> StartAsync(string kind) =>
         WebNode.StartAsync(
-            waverless => Add(hasDefaults ? waverless.UseDefaults("1.2") : waverless),
+            waverless => Add(waverless),
             http => http.DetailedErrors = false,
             app =>
             {

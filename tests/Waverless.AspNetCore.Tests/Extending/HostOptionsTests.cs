@@ -106,14 +106,6 @@ public sealed class HostOptionsTests
         Assert.Equal(Value, job.Result.Value.ReadJson<Posting>());
     }
 
-    [Fact, ExpectsLog(LogId.TrapMet)]
-    public async Task A_host_without_the_defaults_keeps_the_options_of_the_context()
-    {
-        await using var node = await WebNode.StartAsync(waverless => Add(waverless));
-
-        Assert.Equal(Stored, await PostAsync(node.Client, "journal/plain", Stored));
-    }
-
     private static async Task CheckAsync(HttpClient client)
     {
         foreach (

@@ -11,6 +11,7 @@ using Waverless.Hosting;
 using Waverless.Invocations;
 using Waverless.Jobs;
 using Waverless.Kv;
+using Waverless.Permissions;
 using Waverless.Runtime;
 using Waverless.Runtime.Middleware;
 using Waverless.Scripts;
@@ -268,14 +269,14 @@ public sealed class MiddlewareRuntimeTests
         var node = await WebNode.StartAsync(waverless =>
             AddRuntime(
                 waverless
-                    .Configure(options => options.Compatibility.DeclareCalls = false)
                     .Configure(options => options.Processes.StartTimeout = TimeSpan.FromMinutes(10))
                     .UseFunctionMiddleware(middleware)
                     .AddFunction("other/echo", () => "echo", f => f.Rpc())
                     .AddFunction(
                         "other/call",
                         (FunctionContext context) =>
-                            context.CallAsync(new("app", "get"), Payload.FromText("1"))
+                            context.CallAsync(new("app", "get"), Payload.FromText("1")),
+                        f => f.Calls("app/get")
                     ),
                 runtime
             )

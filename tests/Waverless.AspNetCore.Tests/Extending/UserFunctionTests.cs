@@ -52,12 +52,10 @@ public sealed class UserFunctionTests
         bool Fits(string json) => input.Evaluate(JsonElement.Parse(json)).IsValid;
     }
 
-    [Theory]
-    [InlineData("1.2")]
-    [InlineData(null)]
-    public async Task Calls_and_jobs_bind_named_arguments(string? defaults)
+    [Fact]
+    public async Task Calls_and_jobs_bind_named_arguments()
     {
-        await using var node = await StartAsync(defaults);
+        await using var node = await StartAsync();
         var ada = For(node, "ada");
         (string, string, string)[] cases =
         [
@@ -184,24 +182,19 @@ public sealed class UserFunctionTests
         );
     }
 
-    [Theory]
-    [InlineData("1.2", false)]
-    [InlineData(null, true)]
-    public async Task The_defaults_protect_calls_with_a_user_and_jobs_without_one(
-        string? defaults,
-        bool isOpen
-    )
+    [Fact]
+    public async Task A_policy_protects_calls_with_a_user_and_jobs_without_one()
     {
-        await using var node = await StartAsync(defaults);
+        await using var node = await StartAsync();
         var invoker = node.Services.GetRequiredService<IFunctionInvoker>();
         var id = await node
             .Services.GetRequiredService<IJobs>()
             .EnqueueTextAsync("guarded/echo", "x");
 
-        Assert.Equal(isOpen, await CanCallAsync(UserOf(null)));
+        Assert.False(await CanCallAsync(UserOf(null)));
         Assert.True(await CanCallAsync(UserOf("ada")));
         Assert.True(await CanCallAsync(null));
-        Assert.Equal(isOpen, await ReadJobAsync(node, id, null) == HttpStatusCode.OK);
+        Assert.NotEqual(HttpStatusCode.OK, await ReadJobAsync(node, id, null));
         Assert.Equal(HttpStatusCode.OK, await ReadJobAsync(node, id, "ada"));
         Assert.Null(await For(node, null).FindJobAsync(id));
 
@@ -250,10 +243,7 @@ public sealed class UserFunctionTests
         return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
-    private static Task<WebNode> StartAsync(
-        string? defaults = "1.2",
-        Action<WaverlessHttpOptions>? http = null
-    ) =>
+    private static Task<WebNode> StartAsync(Action<WaverlessHttpOptions>? http = null) =>
         WebNode.StartAsync(
             Add,
             http,
@@ -261,7 +251,6 @@ public sealed class UserFunctionTests
             builder =>
             {
                 var services = builder.Services;
-                builder.Configuration["Waverless:Defaults"] = defaults;
                 services.ConfigureHttpJsonOptions(json =>
                     json.SerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower
                 );

@@ -66,7 +66,6 @@ public sealed class WorkHeaderTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.TrapMet)]
     public async Task Each_event_of_a_batch_passes_on_its_own_headers()
     {
         await using var node = await WebNode.StartAsync(w =>

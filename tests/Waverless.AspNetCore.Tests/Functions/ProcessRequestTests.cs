@@ -16,7 +16,7 @@ public sealed class ProcessRequestTests
         """;
 
     [Fact]
-    [ExpectsLog(LogId.FunctionOutput, LogId.TrapMet)]
+    [ExpectsLog(LogId.FunctionOutput)]
     public async Task A_process_reads_the_request_in_sync_and_async_calls_but_no_headers_in_a_replay()
     {
         await using var node = await DirectNode.StartAsync();

@@ -16,33 +16,18 @@ public sealed class CgiHeaderTests
     [InlineData("stream: true", "&fill=300000", "500")]
     [InlineData("call: indirect, answer: body", "", Page)]
     [InlineData("call: indirect, answer: cgi", "", "<p>")]
-    public async Task With_the_defaults_headers_need_an_answer(
+    public async Task CGI_headers_need_a_declared_answer(
         string trigger,
         string query,
         string expected
     )
     {
-        await using var node = await WebNode.StartAsync(w => w.UseDefaults("1.2"));
+        await using var node = await WebNode.StartAsync(_ => { });
         await node.Client.DeployAsync("fns: {web: {http.post: {" + trigger + "}}}");
 
         Assert.Equal(
             expected,
             await node.Client.AskAsync($"POST /app/web?echo{query}", Encoding.UTF8.GetBytes(Page))
-        );
-    }
-
-    [Fact, ExpectsLog(LogId.TrapMet)]
-    public async Task Without_the_defaults_headers_stay_in_the_body()
-    {
-        await using var node = await WebGuest.StartAsync("fns: {web: {http.any: }}");
-
-        Assert.Equal(
-            Page,
-            await node.Client.AskAsync("POST /app/web?echo", Encoding.UTF8.GetBytes(Page))
-        );
-        Assert.False(
-            node.Services.GetRequiredService<Waverless.Compatibility.Behaviors>()
-                .Traps.IsWatched("RequireCgiAnswer")
         );
     }
 

@@ -69,7 +69,6 @@ public sealed class CallKeyTests
     [InlineData(1, true)]
     [InlineData(1, false)]
     [InlineData(3, true)]
-    [ExpectsLog(LogId.TrapMet)]
     public async Task Requests_have_the_same_key_on_every_node_and_with_both_bindings(
         int nodes,
         bool isGenerated

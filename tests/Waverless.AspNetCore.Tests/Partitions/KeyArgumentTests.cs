@@ -18,18 +18,8 @@ public sealed record ShopRefund(int Shop) : ShopCommand;
 
 public sealed class KeyArgumentTests
 {
-    [Theory]
-    [InlineData("1.1", "8", "0", "0")]
-    [InlineData(null, "400", "7", "7")]
-    [InlineData("1.2", "400", "7", "7")]
-    [InlineData("1.3", "400", "7", "400")]
-    [ExpectsLog(LogId.TrapMet)]
-    public async Task A_value_that_differs_from_the_key_arrives_or_is_refused(
-        string? level,
-        string other,
-        string missing,
-        string zero
-    )
+    [Fact]
+    public async Task A_value_that_differs_from_the_key_is_refused()
     {
         static Action<FunctionBuilder> Key(string name = "shop") =>
             f =>
@@ -67,8 +57,7 @@ public sealed class KeyArgumentTests
                         );
                         return next(context);
                     }
-                ),
-            build: host => host.Configuration["Waverless:Defaults"] = level
+                )
         );
         node.Client.DefaultRequestHeaders.Add("X-Shop", "7");
         async Task<string> PostAsync(string path, string? body = null)
@@ -82,19 +71,16 @@ public sealed class KeyArgumentTests
         }
 
         Assert.Equal("7", await PostAsync("body", """{"shop":7}"""));
-        Assert.Equal(other, await PostAsync("body", """{"shop":8}"""));
-        Assert.Equal(other, await PostAsync("nested", """{"to":{"shop":8}}"""));
-        Assert.Equal(other, await PostAsync("query?shop=8"));
-        Assert.Equal(other, await PostAsync("r/8"));
-        Assert.Equal(other, await PostAsync("form", "shop=8"));
+        Assert.Equal("400", await PostAsync("body", """{"shop":8}"""));
+        Assert.Equal("400", await PostAsync("nested", """{"to":{"shop":8}}"""));
+        Assert.Equal("400", await PostAsync("query?shop=8"));
+        Assert.Equal("400", await PostAsync("r/8"));
+        Assert.Equal("400", await PostAsync("form", "shop=8"));
         Assert.Equal("403", await PostAsync("claim", """{"shop":8}"""));
         Assert.Equal("7", await PostAsync("subtype", """{"$type":"refund","shop":7}"""));
-        Assert.Equal(
-            level == "1.3" ? "400" : "8",
-            await PostAsync("subtype", """{"$type":"refund","shop":8}""")
-        );
-        Assert.Equal(missing, await PostAsync("body", "{}"));
-        Assert.Equal(zero, await PostAsync("body", """{"shop":0}"""));
-        Assert.Equal(zero, await PostAsync("form", "shop=0"));
+        Assert.Equal("400", await PostAsync("subtype", """{"$type":"refund","shop":8}"""));
+        Assert.Equal("7", await PostAsync("body", "{}"));
+        Assert.Equal("400", await PostAsync("body", """{"shop":0}"""));
+        Assert.Equal("400", await PostAsync("form", "shop=0"));
     }
 }

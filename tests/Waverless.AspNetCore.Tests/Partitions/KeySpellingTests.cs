@@ -14,8 +14,7 @@ using Waverless.Timers;
 
 namespace Waverless.AspNetCore.Partitions;
 
-/// <summary>Level 1.1 stores the key 007 as it was sent, and other levels store it as 7.</summary>
-[ExpectsLog(LogId.TrapMet)]
+/// <summary>A key without a type stores 007 as it was sent, and an integer key stores it as 7.</summary>
 public sealed class KeySpellingTests : IDisposable
 {
     private static readonly NamedTimer Daily = new(
@@ -28,21 +27,14 @@ public sealed class KeySpellingTests : IDisposable
     private readonly ConcurrentQueue<string> _notes = new();
     private int _runs;
 
-    public static TheoryData<string?, string?> Changes =>
-        new()
-        {
-            { "1.1", null },
-            { "1.1", "1.3" },
-            { null, "1.1" },
-        };
-
     public void Dispose() => _folder.Dispose();
 
     [Theory]
-    [MemberData(nameof(Changes))]
-    public async Task Idempotent_work_is_not_repeated_after_a_change_of_the_level(
-        string? before,
-        string? after
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public async Task Idempotent_work_is_not_repeated_after_a_change_of_the_key_type(
+        bool before,
+        bool after
     )
     {
         Assert.Equal(await RunAsync(before), await RunAsync(after));
@@ -51,9 +43,9 @@ public sealed class KeySpellingTests : IDisposable
             _notes.Where(one => !one.StartsWith("end", StringComparison.Ordinal)).Order()
         );
 
-        async Task<string?[]> RunAsync(string? level)
+        async Task<string?[]> RunAsync(bool isTyped)
         {
-            await using var node = await StartAsync(level);
+            await using var node = await StartAsync(isTyped);
             var store = node.Services.GetRequiredKeyedService<IKvStore>("a");
             var options = new MessageOptions { PartitionKey = "007", OrderingKey = "o" };
             var call = await node
@@ -73,7 +65,7 @@ public sealed class KeySpellingTests : IDisposable
                         new() { PartitionKey = "007", IdempotencyKey = "job" }
                     ),
             ];
-            Assert.Equal(level == "1.1" ? "007" : "7", await PostAsync(node, "send"));
+            Assert.Equal(isTyped ? "7" : "007", await PostAsync(node, "send"));
             await store.EnqueueTextAsync(
                 "note",
                 "given",
@@ -92,18 +84,19 @@ public sealed class KeySpellingTests : IDisposable
             );
 
             // A repeated message would run before these two.
-            await store.EnqueueTextAsync("note", $"end{level}", options);
-            await store.EnqueueTextAsync("named", $$"""{"text":"end{{level}}"}""", options);
-            await Eventually.HoldsAsync(() => _notes.Count(one => one == $"end{level}") == 2);
+            await store.EnqueueTextAsync("note", $"end{isTyped}", options);
+            await store.EnqueueTextAsync("named", $$"""{"text":"end{{isTyped}}"}""", options);
+            await Eventually.HoldsAsync(() => _notes.Count(one => one == $"end{isTyped}") == 2);
             return results;
         }
     }
 
     [Theory]
-    [MemberData(nameof(Changes))]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
     public async Task A_function_cannot_change_a_respelled_timer_until_host_code_moves_it(
-        string? before,
-        string? after
+        bool before,
+        bool after
     )
     {
         await using (var first = await StartAsync(before))
@@ -117,7 +110,7 @@ public sealed class KeySpellingTests : IDisposable
         await using var node = await StartAsync(after);
         var timers = node.Services.GetRequiredKeyedService<ITimers>("a");
         Assert.Contains("ForKey(\"007\")", await PostAsync(node, "stop"));
-        if (before == "1.1")
+        if (after)
         {
             var invoker = node.Services.GetRequiredService<IFunctionInvoker>();
             await Eventually.HoldsAsync(async () =>
@@ -134,27 +127,21 @@ public sealed class KeySpellingTests : IDisposable
         Assert.Empty(await timers.ListAsync());
     }
 
-    [Theory]
-    [InlineData(null, "007", "7")]
-    [InlineData("1.1", "7", "007")]
-    public async Task A_rule_applies_to_all_spellings_of_its_key(
-        string? level,
-        string stored,
-        string key
-    )
+    [Fact]
+    public async Task A_rule_applies_to_all_spellings_of_its_key()
     {
-        await using var node = await StartAsync(level);
+        await using var node = await StartAsync(isTyped: true);
         var flow = node.Services.GetRequiredService<IFlowControl>();
         var rules = node.Services.GetRequiredService<Node>().RuleStore.Rules;
         var function = new FunctionAddress("a", "note");
         Assert.Equal(3, rules.WeightOf(function, "9"));
 
-        await flow.PauseAsync(FlowTarget.ForKey(stored));
-        Assert.True(rules.IsPaused(function, key));
+        await flow.PauseAsync(FlowTarget.ForKey("007"));
+        Assert.True(rules.IsPaused(function, "7"));
         Assert.False(rules.IsPaused(function, "8"));
-        Assert.False(rules.IsPaused(new("untyped", "note"), key));
+        Assert.False(rules.IsPaused(new("untyped", "note"), "7"));
 
-        await flow.ResumeAsync(FlowTarget.ForKey(key));
+        await flow.ResumeAsync(FlowTarget.ForKey("7"));
         Assert.Empty(await flow.ListRulesAsync());
     }
 
@@ -205,14 +192,17 @@ public sealed class KeySpellingTests : IDisposable
         return isJob ? response.Headers.Location!.ToString() : text;
     }
 
-    private Task<WebNode> StartAsync(string? level)
+    private Task<WebNode> StartAsync(bool isTyped)
     {
-        static void Key(FunctionBuilder f) =>
-            f.Post()
-                .OnMessage()
-                .PartitionBy("shop", header: "X-Shop")
-                .Sends("note")
-                .Reads<ShopRow>();
+        void Key(FunctionBuilder f)
+        {
+            f.Post().OnMessage().PartitionBy("shop", header: "X-Shop").Sends("note");
+            if (isTyped)
+            {
+                f.Reads<ShopRow>();
+            }
+        }
+
         return WebNode.StartAsync(
             w =>
                 w.Configure(options => options.DataFolder = _folder["data"])
@@ -257,7 +247,6 @@ public sealed class KeySpellingTests : IDisposable
                     ),
             build: host =>
             {
-                host.Configuration["Waverless:Defaults"] = level;
                 host.Configuration["Waverless:FairnessWeights:009"] = "3";
             }
         );

@@ -35,10 +35,8 @@ public sealed class TenantKeyTests
     private const string Json = "application/json";
     private const string Form = "application/x-www-form-urlencoded";
 
-    [FullRunTheory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_claim_fills_values_with_its_name_and_no_other_value_arrives(bool isStrict)
+    [FullRunFact]
+    public async Task A_claim_fills_values_with_its_name_and_no_other_value_arrives()
     {
         static void Key(FunctionBuilder f) =>
             f.Post()
@@ -68,7 +66,6 @@ public sealed class TenantKeyTests
                             Task.FromResult(seen.Writer.TryWrite(order.Shop)),
                         Key
                     ),
-            options => options.StrictBinding = isStrict,
             host: app =>
                 app.Use(
                     (context, next) =>
@@ -105,19 +102,22 @@ public sealed class TenantKeyTests
         foreach (var path in new[] { "field", "model" })
         {
             Assert.Equal("7", await PostAsync(path, "x=1", Form));
-            Assert.Equal("7", await PostAsync(path, "shop=0", Form));
+            Assert.Equal("403", await PostAsync(path, "shop=0", Form));
             Assert.Equal("403", await PostAsync(path, "SHOP=8", Form));
         }
 
         Assert.Equal("7", await PostAsync("header"));
         node.Client.DefaultRequestHeaders.Add("shop", "8");
         Assert.Equal("403", await PostAsync("header"));
-        node.Client.DefaultRequestHeaders.Add("Prefer", "respond-async");
-        foreach (var path in new[] { "job", "flow" })
+        foreach (var path in new[] { "flow", "job" })
         {
+            if (path == "job")
+            {
+                node.Client.DefaultRequestHeaders.Add("Prefer", "respond-async");
+            }
+
             Assert.Equal("403", await PostAsync(path, """{"shop":8}"""));
-            Assert.Equal("202", await PostAsync(path, """{"shop":0}"""));
-            Assert.Equal(7, await seen.Reader.ReadAsync());
+            Assert.Equal("403", await PostAsync(path, """{"shop":0}"""));
             Assert.Equal("202", await PostAsync(path, "{}"));
             Assert.Equal(7, await seen.Reader.ReadAsync());
         }
@@ -214,30 +214,22 @@ public sealed class TenantKeyTests
     }
 
     [FullRunTheory]
-    [InlineData("shop", true, false)]
-    [InlineData("user", true, true)]
-    [InlineData("user", false, false)]
-    public async Task A_strict_query_refuses_a_key_with_another_name(
-        string name,
-        bool isStrict,
-        bool isRefused
-    )
+    [InlineData("shop", false)]
+    [InlineData("user", true)]
+    public async Task A_query_refuses_a_key_with_another_name(string name, bool isRefused)
     {
-        await using var node = await WebNode.StartAsync(
-            w =>
-                w.AddFunction(
-                    "a/count",
-                    async (FunctionContext c) =>
-                        (
-                            await Record.ExceptionAsync(async () =>
-                                await c.Query<ShopRow>().CountAsync()
-                            )
-                        )?.Message
-                        ?? "counted",
-                    f => f.Get($"r/{{{name}}}").PartitionBy(name).Reads<ShopRow>()
-                ),
-            build: host =>
-                host.Configuration["Waverless:Compatibility:StrictEntities"] = $"{isStrict}"
+        await using var node = await WebNode.StartAsync(w =>
+            w.AddFunction(
+                "a/count",
+                async (FunctionContext c) =>
+                    (
+                        await Record.ExceptionAsync(async () =>
+                            await c.Query<ShopRow>().CountAsync()
+                        )
+                    )?.Message
+                    ?? "counted",
+                f => f.Get($"r/{{{name}}}").PartitionBy(name).Reads<ShopRow>()
+            )
         );
 
         Assert.Contains(

@@ -114,7 +114,6 @@ public sealed class ResultSchemaTests
         await using var host = await WebHost.StartAsync(waverless =>
         {
             waverless
-                .UseDefaults(seed % 2 == 0 ? "1.2" : "1.3")
                 .Services.ConfigureHttpJsonOptions(json =>
                     options.ForEach(set => set(json.SerializerOptions))
                 )

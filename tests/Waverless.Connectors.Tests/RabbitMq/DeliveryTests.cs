@@ -36,7 +36,6 @@ public sealed class DeliveryTests(RabbitServer server) : IClassFixture<RabbitSer
         await FillAsync(channel, 60);
         var gate = new TaskCompletionSource();
         await using var host = await StartAsync(
-            "1.2",
             gate.Task,
             queue => (queue.Order, queue.Arguments["x-delivery-limit"]) = (order, limit)
         );
@@ -66,7 +65,6 @@ public sealed class DeliveryTests(RabbitServer server) : IClassFixture<RabbitSer
         await FillAsync(channel, 60);
         await using (
             var host = await StartAsync(
-                "1.2",
                 Task.FromException(new RetryLaterException(TimeSpan.FromSeconds(1)))
             )
         )
@@ -94,7 +92,7 @@ public sealed class DeliveryTests(RabbitServer server) : IClassFixture<RabbitSer
         );
         await channel.SendAsync($"{_queue}.oversized", "first");
         await channel.SendAsync(_queue, new string('x', (1024 * 1024) + 1), "large");
-        await using var host = await StartAsync("1.2");
+        await using var host = await StartAsync();
         await Eventually.ReadAsync(host.ReadProblemsAsync, text => text.Contains("cannot move"));
 
         await channel.SendAsync(_queue, "small");
@@ -107,19 +105,17 @@ public sealed class DeliveryTests(RabbitServer server) : IClassFixture<RabbitSer
         );
     }
 
-    [DeepRunTheory]
-    [InlineData("1.2", "skips")]
-    [InlineData("1.3", "is not consumed")]
+    [DeepRunFact]
     [ExpectsLog(LogId.SourceProblem, LogId.SourceFailed)]
-    public async Task A_stream_shows_in_health(string level, string consequence)
+    public async Task A_stream_shows_in_health()
     {
         await using var channel = await server.OpenAsync();
         await DeclareAsync(channel, "", ("x-queue-type", "stream"));
 
-        await using var host = await StartAsync(level);
+        await using var host = await StartAsync();
 
         Assert.Contains(
-            consequence,
+            "is not consumed",
             await Eventually.ReadAsync(host.ReadProblemsAsync, text => text.Contains("stream"))
         );
     }
@@ -132,7 +128,7 @@ public sealed class DeliveryTests(RabbitServer server) : IClassFixture<RabbitSer
         await DeclareAsync(channel, "-full", ("x-max-length", 0), ("x-overflow", "reject-publish"));
         await channel.QueueBindAsync($"{_queue}-out", "amq.direct", _queue);
         await channel.QueueBindAsync($"{_queue}-full", "amq.direct", _queue);
-        await using var host = await StartAsync("1.2");
+        await using var host = await StartAsync();
         for (var number = 0; number < 8; number++)
         {
             await PublishAsync(host, new());
@@ -145,20 +141,14 @@ public sealed class DeliveryTests(RabbitServer server) : IClassFixture<RabbitSer
         Assert.InRange(await channel.MessageCountAsync($"{_queue}-out"), 9u, 30u);
     }
 
-    [DeepRunTheory]
-    [InlineData("1.2", "0 ,0 ", "Normal")]
-    [InlineData("1.3", "9 ,3 600000", "High")]
-    public async Task Priority_and_expiry_are_passed_on_from_level_1_3(
-        string level,
-        string published,
-        string received
-    )
+    [DeepRunFact]
+    public async Task Priority_and_expiry_are_passed_on()
     {
         await using var channel = await server.OpenAsync();
         await DeclareAsync(channel, "");
         await DeclareAsync(channel, "-out");
         await channel.QueueBindAsync($"{_queue}-out", "amq.direct", _queue);
-        await using var host = await StartAsync(level);
+        await using var host = await StartAsync();
         var headers = new Dictionary<string, string>
         {
             ["amqp-priority"] = "3",
@@ -188,7 +178,7 @@ public sealed class DeliveryTests(RabbitServer server) : IClassFixture<RabbitSer
         );
 
         await Eventually.HoldsAsync(() => !_runs.IsEmpty);
-        Assert.Equal((published, received), (string.Join(',', seen), Assert.Single(_runs)));
+        Assert.Equal(("9 ,3 600000", "High"), (string.Join(',', seen), Assert.Single(_runs)));
     }
 
     private static async Task PublishAsync(WebHost host, MessageOptions options) =>
@@ -217,14 +207,9 @@ public sealed class DeliveryTests(RabbitServer server) : IClassFixture<RabbitSer
         }
     }
 
-    private Task<WebHost> StartAsync(
-        string level,
-        Task? gate = null,
-        Action<QueueOptions>? configure = null
-    ) =>
+    private Task<WebHost> StartAsync(Task? gate = null, Action<QueueOptions>? configure = null) =>
         WebHost.StartAsync(waverless =>
             waverless
-                .UseDefaults(level)
                 .AddRabbitMq(
                     server.Address,
                     rabbit =>

@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Json;
 using RabbitMQ.Client;
 using Waverless.Hosting.Connectors;
 using Waverless.RabbitMQ;
@@ -55,27 +54,6 @@ public sealed class FormatTests
     }
 
     [Theory]
-    [InlineData(Wrapped, Transit, typeof(Bill), true)]
-    [InlineData(Event, Cloud, typeof(Computed), false)]
-    [InlineData(Wrapped, Transit, typeof(OwnEnvelope), false)]
-    [InlineData(Event, Cloud, typeof(OwnEnvelope), false)]
-    [InlineData(Wrapped, Transit, typeof(Audit), false)]
-    [InlineData(Event, Cloud, typeof(Audit), false)]
-    [InlineData(Wrapped, Transit, null, false)]
-    [InlineData("<a/>", "text/xml", typeof(Bill), false)]
-    public void Below_the_level_only_an_envelope_that_names_the_parameters_type_is_opened(
-        string body,
-        string type,
-        Type? parameter,
-        bool isOpened
-    )
-    {
-        var message = Read(body, type, FormatOf(new(), parameter, isStrict: false));
-
-        Assert.Equal((isOpened ? Content : body, null), (TextOf(message), message.Error));
-    }
-
-    [Theory]
     [InlineData(Wrapped, Transit, "FromMassTransit(\"urn:")]
     [InlineData(Event, Cloud, "FromCloudEvents(\"billed\")")]
     public void A_message_of_another_type_is_refused_with_its_content(
@@ -85,14 +63,8 @@ public sealed class FormatTests
     ) =>
         Assert.All(
             [
-                FormatOf(new(), typeof(Parcel), isStrict: false),
-                FormatOf(new(), typeof(Refund), isStrict: false),
                 FormatOf(new QueueOptions().FromCloudEvents("paid"), null),
-                FormatOf(
-                    new QueueOptions().FromMassTransit<Audit>(),
-                    typeof(Bill),
-                    isStrict: false
-                ),
+                FormatOf(new QueueOptions().FromMassTransit<Audit>(), typeof(Bill)),
             ],
             format =>
             {
@@ -103,7 +75,7 @@ public sealed class FormatTests
         );
 
     [Fact]
-    public void At_the_level_the_members_of_a_parameter_decide_nothing() =>
+    public void The_members_of_a_parameter_decide_nothing() =>
         Assert.All(
             [typeof(Parcel), typeof(Audit), typeof(OwnEnvelope)],
             parameter =>
@@ -124,7 +96,7 @@ public sealed class FormatTests
     {
         var options = new QueueOptions().FromMassTransit<Bill>().FromCloudEvents("billed");
 
-        var message = Read(body, null, FormatOf(options, null, isStrict: false));
+        var message = Read(body, null, FormatOf(options, null));
 
         Assert.Equal((Content, null), (TextOf(message), message.Error));
     }
@@ -188,11 +160,7 @@ public sealed class FormatTests
     public void A_received_id_or_type_is_not_published_but_a_new_value_is(string name)
     {
         var headers = new Dictionary<string, object?> { [name] = "old", ["color"] = "red" };
-        var received = Receive(
-            Content,
-            new() { Headers = headers },
-            FormatOf(new(), null, isStrict: false)
-        );
+        var received = Receive(Content, new() { Headers = headers }, FormatOf(new(), null));
         var changed = received with
         {
             Headers = new Dictionary<string, string>(received.Headers) { [name] = "new" },
@@ -200,28 +168,9 @@ public sealed class FormatTests
         };
         var declared = _mapping with { PublishedHeaders = [name] };
 
-        Assert.Equal(["color"], _mapping.Write(received).Headers!.Keys);
+        Assert.Empty(_mapping.Write(received).Headers!);
         Assert.Empty(declared.Write(received).Headers!);
         Assert.Equal([name], declared.Write(changed).Headers!.Keys);
-    }
-
-    [Fact]
-    public void Below_the_level_the_headers_of_MassTransit_add_no_header_and_no_trace()
-    {
-        var headers = new Dictionary<string, object?>
-        {
-            ["MessageId"] = "m1",
-            ["MT-Activity-Id"] = Trace,
-        };
-
-        var message = Receive(
-            Content,
-            new() { Headers = headers },
-            FormatOf(new(), typeof(Bill), isStrict: false)
-        );
-
-        Assert.Equal(headers.Keys, message.Headers.Keys);
-        Assert.Equal((default, "tenant-id"), (message.Trace, message.TenantHeader));
     }
 
     [Theory]
@@ -244,16 +193,8 @@ public sealed class FormatTests
         Assert.Equal(expires, message.ExpiresAt is not null);
     }
 
-    private static QueueFormat FormatOf(
-        QueueOptions options,
-        Type? parameter,
-        bool isStrict = true
-    ) =>
-        new(
-            options,
-            _ => parameter is null ? null : JsonSerializerOptions.Web.GetTypeInfo(parameter),
-            isStrict
-        );
+    private static QueueFormat FormatOf(QueueOptions options, Type? parameter) =>
+        new(options, parameter);
 
     private static ConnectorMessage Read(string body, string? type, QueueFormat? format = null) =>
         Receive(body, new() { ContentType = type }, format);
@@ -277,13 +218,6 @@ public sealed class FormatTests
     public sealed record OwnEnvelope(Bill? Message, Bill? Data);
 
     public sealed record Parcel(int Weight);
-
-    public sealed record Refund(string Id, decimal Amount);
-
-    public sealed record Computed(string Source)
-    {
-        public int Amount => Source.Length;
-    }
 
     public sealed record Audit(string? MessageId, string? Source);
 }

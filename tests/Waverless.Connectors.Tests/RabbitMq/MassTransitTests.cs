@@ -119,14 +119,10 @@ public sealed class MassTransitTests(RabbitServer server) : IClassFixture<Rabbit
     }
 
     [DeepRunTheory]
-    [InlineData("1.2", false)]
-    [InlineData("1.3", false)]
-    [InlineData("1.3", true)]
+    [InlineData(false)]
+    [InlineData(true)]
     [ExpectsLog(Faults.Functions)]
-    public async Task Without_a_declaration_only_the_type_of_the_parameter_runs(
-        string level,
-        bool isRaw
-    )
+    public async Task Without_a_declaration_only_the_type_of_the_parameter_runs(bool isRaw)
     {
         await using var channel = await server.OpenAsync();
         await using var bus = await StartBusAsync(rabbit =>
@@ -138,7 +134,6 @@ public sealed class MassTransitTests(RabbitServer server) : IClassFixture<Rabbit
         });
         await using var host = await WebHost.StartAsync(waverless =>
             waverless
-                .UseDefaults(level)
                 .AddOrderFunctions()
                 .AddRabbitMq(
                     server.Address,
@@ -156,7 +151,7 @@ public sealed class MassTransitTests(RabbitServer server) : IClassFixture<Rabbit
 
         var sent = await channel.ReceiveAsync($"{_queue}-out");
         Assert.Equal("""{"id":"7","item":"tea"}"""u8.ToArray(), sent.Body.ToArray());
-        Assert.Equal(level == "1.2" ? "red" : null, sent.HeaderOf("color"));
+        Assert.Null(sent.HeaderOf("color"));
         var letter = Assert.Single((await host.Get<IDeadLetters>().ListAsync(new())).Letters);
         Assert.Contains(MessageUrn.ForTypeString<Invoice>(), letter.LastError!.Value.Text);
     }

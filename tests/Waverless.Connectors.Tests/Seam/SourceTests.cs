@@ -335,22 +335,16 @@ public sealed class SourceTests
         Assert.Equal(["kind"], sent.TrackedHeaders);
     }
 
-    [Theory]
-    [InlineData("1.2", "late,new,other", 0)]
-    [InlineData("1.3", "new,other", 1)]
+    [Fact]
     [ExpectsLog(LogId.DeadLetter, LogId.MessageForErasedTenant)]
-    public async Task A_message_for_an_erased_tenant_is_reported_until_the_tenant_has_a_key(
-        string level,
-        string runs,
-        int letters
-    )
+    public async Task A_message_for_an_erased_tenant_is_refused_until_the_tenant_has_a_key()
     {
         var connected = new TaskCompletionSource<SourceInbox>(
             TaskCreationOptions.RunContinuationsAsynchronously
         );
         var source = new Source(inbox => Task.FromResult(connected.TrySetResult(inbox)));
         await using var host = await WebHost.StartAsync(waverless =>
-            Add(waverless.UseDefaults(level).UseTenants(_ => { }), source)
+            Add(waverless.UseTenants(_ => { }), source)
         );
         var inbox = await connected.Task;
         using (TenantScope.BeginAcross())
@@ -368,9 +362,9 @@ public sealed class SourceTests
         }
 
         await inbox.StoreAsync([Text("new") with { Tenant = "acme", OrderingKey = "k" }]);
-        await Eventually.HoldsAsync(() => string.Join(',', _runs.Order()) == runs);
+        await Eventually.HoldsAsync(() => string.Join(',', _runs.Order()) == "new,other");
         using var across = TenantScope.BeginAcross();
-        Assert.Equal(letters, (await host.Get<IDeadLetters>().ListAsync(new())).Letters.Count);
+        Assert.Single((await host.Get<IDeadLetters>().ListAsync(new())).Letters);
     }
 
     private static ConnectorMessage Text(string text) =>

@@ -88,7 +88,6 @@ public abstract class KeyValueTests(ComponentNode fixture)
     [Fact]
     public async Task A_queued_request_with_a_client_error_commits_like_a_direct_one()
     {
-        NodeLog.Expect(LogId.TrapMet);
         using var request = new HttpRequestMessage(
             HttpMethod.Post,
             "/wasi/web/write-and-respond?web-queued"

@@ -99,27 +99,22 @@ public sealed class SpinModuleTests(PooledComponentNode fixture)
     }
 
     [FullRunFact]
-    public async Task A_host_can_deny_a_component_its_undeclared_buckets()
+    public async Task A_component_is_denied_its_undeclared_buckets()
     {
-        await using var node = await LiveNode.StartAsync(waverless =>
-            waverless.Configure(options => options.Compatibility.DenyUndeclaredBuckets = true)
-        );
+        await using var node = await LiveNode.StartAsync();
         const string Manifest = "fns: {web: {http.any: , kvs: {'a{}/{}': [get, set]}}}";
         await node.DeployAsync("wasi", Zip.App(Manifest, TestApps.Wasm("wasi_interfaces")));
         NodeLog.Expect(LogId.FunctionOutput);
 
         Assert.Equal("1 ", await node.TextAsync("wasi/web/count?a1"));
 
-        // Without the option, the list is empty.
         using var denied = await node.CallAsync("wasi/web/list?a_1");
         Assert.False(denied.IsSuccessStatusCode);
     }
 
     [FullRunFact]
-    public async Task A_module_with_another_trigger_in_the_hosts_folder_stops_only_a_strict_start()
+    public async Task A_module_with_another_trigger_in_the_hosts_folder_stops_the_start()
     {
-        NodeLog.Expect(LogId.DeployedWithWarning);
-        NodeLog.Expect(LogId.DeploymentWarning);
         var root = Directory.CreateTempSubdirectory();
         try
         {
@@ -136,8 +131,9 @@ public sealed class SpinModuleTests(PooledComponentNode fixture)
                 ]
             );
 
-            await using var node = await StartAsync(isStrict: false);
-            var refusal = await Assert.ThrowsAnyAsync<Exception>(() => StartAsync(isStrict: true));
+            var refusal = await Assert.ThrowsAnyAsync<Exception>(() =>
+                LiveNode.StartAsync(waverless => waverless.AddApps(root.FullName))
+            );
 
             Assert.Contains("other than HTTP", refusal.Message, StringComparison.Ordinal);
         }
@@ -145,13 +141,6 @@ public sealed class SpinModuleTests(PooledComponentNode fixture)
         {
             root.Delete(recursive: true);
         }
-
-        Task<LiveNode> StartAsync(bool isStrict) =>
-            LiveNode.StartAsync(waverless =>
-                waverless
-                    .AddApps(root.FullName)
-                    .Configure(options => options.Compatibility.StrictStartup = isStrict)
-            );
     }
 
     private Task DeployAsync(string app, string guest = "spin_module")

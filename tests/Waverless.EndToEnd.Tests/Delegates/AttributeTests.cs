@@ -165,7 +165,6 @@ public sealed class AttributeTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.TrapMet)]
     public async Task Each_invocation_creates_and_disposes_its_own_instance()
     {
         await using var host = await DelegateHost.StartAsync();

@@ -19,15 +19,13 @@ public sealed class InputTests
     [InlineData("GET optional_number?a=", "200 null")]
     [InlineData("GET optional_number?other=1", "200 null")]
     [InlineData("GET default_number?a=", "200 7")]
-    [InlineData("GET choice?a=large", "200 Large")]
-    [InlineData("GET text?tea", "200 tea")]
+    [InlineData("GET choice?a=Large", "200 Large")]
+    [InlineData("GET text?a=tea", "200 tea")]
     [InlineData("POST optional_text?a=tea", "200 tea")]
     [InlineData("GET numbers?a=1&a=2", "200 [1|2]")]
     [InlineData("GET numbers", "200 []")]
-    [InlineData("GET numbers?[1,2]", "200 [1|2]")]
     [InlineData("GET optional_texts?b=1&a=x&a=y", "200 1|[x|y]")]
     [InlineData("GET record?a=x", "200 x|1|null")]
-    [ExpectsLog(LogId.TrapMet)]
     public async Task Generated_functions_and_delegates_bind_the_same_values(
         string request,
         string expected
@@ -181,7 +179,7 @@ public sealed class InputTests
     [InlineData("null", "it is null")]
     public async Task A_json_error_names_the_member_and_the_cause(string json, string expected)
     {
-        await using var host = await StartBookingsAsync(isStrict: json is "" or "null");
+        await using var host = await StartBookingsAsync();
 
         foreach (var path in (string[])["/a/function", "/a/workflow"])
         {
@@ -227,26 +225,21 @@ public sealed class InputTests
         foreach (var (handler, reason) in cases)
         {
             var failure = await Assert.ThrowsAnyAsync<Exception>(() =>
-                WebHost.StartAsync(
-                    w => w.AddFunction("a/f", handler, f => f.Get()),
-                    http: o => o.StrictBinding = true
-                )
+                WebHost.StartAsync(w => w.AddFunction("a/f", handler, f => f.Get()))
             );
 
             Assert.Contains(reason, failure.Message, StringComparison.Ordinal);
         }
     }
 
-    private static Task<WebHost> StartBookingsAsync(bool isStrict = false) =>
-        WebHost.StartAsync(
-            w =>
-                w.AddFunction("a/function", (Booking booking) => booking, f => f.Post())
-                    .AddWorkflow(
-                        "a/workflow",
-                        (WorkflowContext _, Booking booking) => Task.FromResult(booking),
-                        f => f.Post()
-                    ),
-            http: o => o.StrictBinding = isStrict
+    private static Task<WebHost> StartBookingsAsync() =>
+        WebHost.StartAsync(w =>
+            w.AddFunction("a/function", (Booking booking) => booking, f => f.Post())
+                .AddWorkflow(
+                    "a/workflow",
+                    (WorkflowContext _, Booking booking) => Task.FromResult(booking),
+                    f => f.Post()
+                )
         );
 
     public sealed record Booking(

@@ -45,7 +45,7 @@ public sealed class KiotaTests : IDisposable
     public async Task The_client_sends_bodies_and_parameters_and_reads_problems()
     {
         var ct = TestContext.Current.CancellationToken;
-        await using var host = await OpenApiTests.StartAsync(isStrict: true);
+        await using var host = await OpenApiTests.StartAsync();
         await File.WriteAllTextAsync(
             Path.Combine(_folder, "api.json"),
             (await host.SendAsync("GET /openapi/v1.json")).Body,

@@ -46,12 +46,10 @@ public sealed class OpenApiTests
         Assert.Equal(Json, (await host.PostAsync("/a/echo", Json)).Body);
     }
 
-    [FullRunTheory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task The_document_describes_parameters_bodies_and_responses(bool isStrict)
+    [FullRunFact]
+    public async Task The_document_describes_parameters_bodies_and_responses()
     {
-        await using var host = await StartAsync(isStrict);
+        await using var host = await StartAsync();
         var paths = await PathsAsync(host);
 
         Assert.Equal("query a required, query b required", Parameters("/generated/two", "get"));
@@ -138,7 +136,7 @@ public sealed class OpenApiTests
     [Fact]
     public async Task An_uploaded_app_appears_after_its_deployment()
     {
-        await using var host = await StartAsync(isStrict: true);
+        await using var host = await StartAsync();
         Assert.DoesNotContain(
             await PathsAsync(host),
             path => path.Key.StartsWith("/word_count", StringComparison.Ordinal)
@@ -157,7 +155,7 @@ public sealed class OpenApiTests
         Assert.NotNull((await PathsAsync(host))["/word_count/split_file"]!["post"]);
     }
 
-    internal static Task<WebHost> StartAsync(bool isStrict) =>
+    internal static Task<WebHost> StartAsync() =>
         WebHost.StartAsync(
             w =>
                 w.AddOracleHandlers()
@@ -187,8 +185,7 @@ public sealed class OpenApiTests
                             .Strict
                     ),
             app => app.MapOpenApi(),
-            options =>
-                (options.StrictBinding, options.LoopbackRole) = (isStrict, ManagementRole.Deploy)
+            options => options.LoopbackRole = ManagementRole.Deploy
         );
 
     private static string NameOf(JsonNode schema) =>

@@ -109,8 +109,7 @@ public sealed class OracleTests
                             handler.Methods,
                             handler.Delegate
                         )
-                ),
-            http: options => options.StrictBinding = true
+                )
         );
 
         var differences = new List<string>();

@@ -58,7 +58,6 @@ public sealed class StreamTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.TrapMet)]
     public async Task A_function_that_has_read_its_body_stream_is_not_retried_after_a_conflict()
     {
         var lengths = new List<long>();

@@ -13,19 +13,10 @@ public sealed class CombinedQueryTests
     private readonly Random _random = new(TestSeed.Value);
 
     [Fact]
-    [ExpectsLog(LogId.TrapMet)]
-    public async Task Mixed_directions_are_refused_with_the_defaults_of_1_2()
+    public async Task Mixed_directions_are_refused()
     {
-        await using var strict = await GuideHost.StartAsync(waverless =>
-            waverless.UseDefaults("1.2")
-        );
-        using var log = new TestLog();
-        await using var earlier = await GuideHost.StartAsync(waverless =>
-            waverless.Services.AddSingleton<ILoggerProvider>(log)
-        );
-        var query = strict.Store("shop").Query<Item>();
-        await earlier.Store("shop").SaveAsync(new Item("a", 1, "x", 1));
-        await earlier.Store("shop").SaveAsync(new Item("a", 2, "x", 2));
+        await using var host = await GuideHost.StartAsync(_ => { });
+        var query = host.Store("shop").Query<Item>();
 
         Assert.Throws<InvalidOperationException>(() =>
             query.OrderByDescending(Item.By.Group).ThenBy(Item.By.Price)
@@ -33,14 +24,6 @@ public sealed class CombinedQueryTests
         Assert.Throws<InvalidOperationException>(() =>
             query.OrderBy(Item.By.Group).ThenByDescending(Item.By.Price)
         );
-        var page = await earlier
-            .Store("shop")
-            .Query<Item>()
-            .OrderByDescending(Item.By.Group)
-            .ThenBy(Item.By.Price)
-            .PageAsync(1, 2);
-        Assert.Equal([2, 1], page.Items.Select(item => item.Number));
-        Assert.Contains("Call ThenByDescending", Assert.Single(log.Of(LogLevel.Warning)));
     }
 
     [FullRunTheory]

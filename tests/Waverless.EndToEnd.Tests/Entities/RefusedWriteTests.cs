@@ -103,13 +103,12 @@ public sealed class RefusedWriteTests
     }
 
     [Theory]
-    [InlineData(false, false)]
-    [InlineData(true, false)]
-    [InlineData(true, true)]
-    public async Task Single_writes_throw_only_with_the_defaults(bool throws, bool isDecorated)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Single_writes_throw_if_they_are_refused(bool isDecorated)
     {
         await using var host = await GuideHost.StartAsync(waverless =>
-            (throws ? waverless.UseDefaults("1.2") : waverless).AddFunction("shop/ping", () => "")
+            waverless.AddFunction("shop/ping", () => "")
         );
         var store = isDecorated ? Decorator.Of(host.Store("shop")) : host.Store("shop");
         var timer = new NamedTimer(
@@ -131,10 +130,8 @@ public sealed class RefusedWriteTests
 
         foreach (var write in writes)
         {
-            var result = throws
-                ? (await Assert.ThrowsAsync<KvWriteException>(async () => await write())).Result
-                : await write();
-            Assert.False(result.IsCommitted);
+            var refusal = await Assert.ThrowsAsync<KvWriteException>(async () => await write());
+            Assert.False(refusal.Result.IsCommitted);
         }
 
         Assert.Equal(2, (await store.TrySaveAsync(new Member(2, "ANN"))).FailedCondition);

@@ -55,7 +55,7 @@ public sealed class RoundTripTests : IAsyncLifetime
         await Store.SaveAsync<Vehicle>(new Truck(1, 3));
 
         Assert.Equal(new Truck(1, 3), await Store.GetAsync(Vehicle.KeyOf(1)));
-        Assert.Contains("typeof(Bicycle)", await StrictRefusalAsync<Vehicle>(new Bicycle(2)));
+        Assert.Contains("typeof(Bicycle)", await RefusalAsync<Vehicle>(new Bicycle(2)));
     }
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class RoundTripTests : IAsyncLifetime
 
         Assert.Contains(
             "Depot",
-            await StrictRefusalAsync(new Tour(1, default) { Stops = { new Depot() } })
+            await RefusalAsync(new Tour(1, default) { Stops = { new Depot() } })
         );
         Assert.Contains(
             "'stops[0].cargo'",
@@ -141,20 +141,11 @@ public sealed class RoundTripTests : IAsyncLifetime
         Assert.Equal("Name\n=Name 0=text", await Store.GetTextAsync("~index/compiled_*/.ready"));
     }
 
-    private async Task<string> StrictRefusalAsync<T>(T entity)
-        where T : class, IEntity<T>
-    {
-        await using var strict = await GuideHost.StartAsync(waverless =>
-            waverless.UseDefaults("1.2")
-        );
-        return await RefusalAsync(entity, strict.Store("shop"));
-    }
-
-    private async Task<string> RefusalAsync<T>(T entity, IKvStore? store = null)
+    private async Task<string> RefusalAsync<T>(T entity)
         where T : class, IEntity<T> =>
         (
             await Assert.ThrowsAsync<NotSupportedException>(async () =>
-                await (store ?? Store).SaveAsync(entity)
+                await Store.SaveAsync(entity)
             )
         ).Message;
 

@@ -9,7 +9,6 @@ namespace Waverless.EndToEnd.Entities;
 public sealed class SaveManyTests
 {
     [Fact]
-    [ExpectsLog(LogId.TrapMet)]
     public async Task A_function_can_import_more_entities_than_its_read_limit()
     {
         var saved = Channel.CreateUnbounded<long>();

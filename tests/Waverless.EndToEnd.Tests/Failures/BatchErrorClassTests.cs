@@ -10,21 +10,16 @@ namespace Waverless.EndToEnd.Failures;
 public sealed class BatchErrorClassTests
 {
     [Theory]
-    [InlineData(InvocationStatus.PermissionDenied, true, 1)]
-    [InlineData(InvocationStatus.BadPayload, true, 1)]
-    [InlineData(InvocationStatus.TooLarge, true, 1)]
-    [InlineData(InvocationStatus.Failed, true, 2)]
-    [InlineData(InvocationStatus.PermissionDenied, false, 2)]
+    [InlineData(InvocationStatus.PermissionDenied, 1)]
+    [InlineData(InvocationStatus.BadPayload, 1)]
+    [InlineData(InvocationStatus.TooLarge, 1)]
+    [InlineData(InvocationStatus.Failed, 2)]
     [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public async Task A_permanent_error_is_retried_only_without_the_defaults(
-        InvocationStatus status,
-        bool hasDefaults,
-        int attempts
-    )
+    public async Task A_permanent_error_is_not_retried(InvocationStatus status, int attempts)
     {
         var calls = 0;
         await using var host = await GuideHost.StartAsync(waverless =>
-            (hasDefaults ? waverless.UseDefaults("1.2") : waverless).AddFunction(
+            waverless.AddFunction(
                 "shop/f",
                 async (FunctionContext context) => await context.ForEachAsync(_ => Refuse()),
                 f => f.OnMessage().Batch(10, TimeSpan.FromMilliseconds(20)).Retry(attempts: 2)

@@ -16,9 +16,7 @@ public sealed class EntitiesGuide
     [InlineData("2")]
     public async Task Optional_filters_need_no_index_for_their_combination(string? room)
     {
-        await using var host = await GuideHost.StartAsync(waverless =>
-            waverless.UseDefaults("1.3")
-        );
+        await using var host = await GuideHost.StartAsync(_ => { });
         var store = host.Store("hotel");
         var booking = new Booking(Guid.NewGuid(), "2", DateTimeOffset.UnixEpoch, "Ann");
         DateTimeOffset? since = room is null ? booking.Start : null;

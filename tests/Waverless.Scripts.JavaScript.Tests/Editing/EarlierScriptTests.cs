@@ -1,6 +1,8 @@
+using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Waverless.Apps;
+using Waverless.Hosting;
 using Waverless.Invocations;
 
 namespace Waverless.Scripts.JavaScript.Editing;
@@ -14,18 +16,25 @@ public sealed class EarlierScriptTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [FullRunFact]
-    public async Task An_edit_of_a_script_from_before_the_defaults_keeps_its_rules()
+    public async Task An_edit_of_a_script_that_an_earlier_release_has_stored_keeps_its_rules()
     {
         JavaScriptEngine.Require();
-        using (var earlier = await StartAsync(defaults: null))
+        using (var earlier = await StartAsync())
         {
+            // The installer adds no file that names the rules.
+            var files = new Dictionary<string, ReadOnlyMemory<byte>>
+            {
+                ["app.js"] = Encoding.UTF8.GetBytes(Source),
+                ["app.yaml"] = "fns: { run: { rpc: } }"u8.ToArray(),
+            };
+            var manifest = ManifestReader.Parse("fns: { run: { rpc: } }", "app.yaml", "old")[0];
             await earlier
-                .Services.GetRequiredService<IApps>()
-                .DeployAsync("old", Script.JavaScript(Source));
+                .Services.GetRequiredService<AppInstaller>()
+                .InstallAsync(AppPackage.Create(manifest, files), default);
             await earlier.StopAsync();
         }
 
-        using var host = await StartAsync("1.2");
+        using var host = await StartAsync();
         var scripts = host.Services.GetRequiredService<IScripts>();
         var stored = await scripts.FindAsync("old");
         await host
@@ -41,11 +50,10 @@ public sealed class EarlierScriptTests : IDisposable
         await host.StopAsync();
     }
 
-    private async Task<IHost> StartAsync(string? defaults)
+    private async Task<IHost> StartAsync()
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         ScriptTestHost.Configure(builder);
-        builder.Configuration["Waverless:Defaults"] = defaults;
         builder.Configuration["Waverless:DataFolder"] = _folder.FullName;
         builder.Services.AddWaverless(node => node.AddScripts(scripts => scripts.AddJavaScript()));
         var host = builder.Build();

@@ -124,7 +124,7 @@ public sealed class IntlTests(JavaScriptNode node)
     [InlineData("'i'.toLocaleUpperCase('tr')", "0")]
     [InlineData("'ґ'.localeCompare('я')", "1")]
     [ExpectsLog(LogId.FunctionThrew)]
-    public async Task Without_ICU_only_the_earlier_rules_have_a_fallback(
+    public async Task Without_ICU_only_an_untyped_script_has_a_fallback(
         string expression,
         string earlier
     )
@@ -134,11 +134,16 @@ public sealed class IntlTests(JavaScriptNode node)
         var script = Script.JavaScript(
             $$"""export function run() { try { return {{expression}}; } catch { return 0; } }"""
         );
-        var typed = await node.DeployAsync(script.WithFile("waverless.defaults", "1.2"));
+        var typed = await node.DeployAsync(script);
 
         var result = await typed.InvokeAsync("run");
 
-        Assert.Equal(earlier, await (await node.DeployAsync(script)).CallAsync("run"));
+        Assert.Equal(
+            earlier,
+            await (await node.DeployAsync(script.WithFile("waverless.defaults", "1.1"))).CallAsync(
+                "run"
+            )
+        );
         Assert.Contains("Install libicu", result.Error, StringComparison.Ordinal);
     }
 

@@ -135,10 +135,8 @@ public sealed class AppBoundTests
     private static Task<ScriptTestHost> StartAsync()
     {
         JavaScriptEngine.Require();
-        return ScriptTestHost.StartAsync(
-            scripts =>
-                scripts.AddJavaScript().Configure(options => options.BacklogBytesMax = 1 << 20),
-            settings: new() { ["Waverless:Defaults"] = "1.2" }
+        return ScriptTestHost.StartAsync(scripts =>
+            scripts.AddJavaScript().Configure(options => options.BacklogBytesMax = 1 << 20)
         );
     }
 }

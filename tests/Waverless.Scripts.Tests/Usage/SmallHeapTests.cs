@@ -101,11 +101,7 @@ public sealed class SmallHeapTests
                 scripts
                     .AddJavaScript()
                     .Grant("large", () => Enumerable.Repeat(new string('x', 10_000), 1_000)),
-            settings: new()
-            {
-                ["Waverless:Defaults"] = "1.2",
-                ["Waverless:Outbound:CheckAddresses"] = "false",
-            }
+            settings: new() { ["Waverless:Outbound:CheckAddresses"] = "false" }
         );
         var script = Script
             .JavaScript(Source)

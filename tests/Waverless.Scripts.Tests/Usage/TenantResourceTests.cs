@@ -99,7 +99,6 @@ public sealed class TenantResourceTests(OperationsHost host) : IClassFixture<Ope
 
     [Fact]
     [ExpectsLog(LogId.EventFailed)]
-    [ExpectsLog(LogId.TrapMet)]
     public async Task A_rerun_counts_each_event_of_a_batch_and_its_failure_once()
     {
         JavaScriptEngine.Require();

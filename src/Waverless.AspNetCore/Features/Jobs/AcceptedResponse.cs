@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Waverless.AspNetCore.Problems;
-using Waverless.Compatibility;
 using Waverless.Jobs;
 
 namespace Waverless.AspNetCore.Functions;
@@ -15,7 +14,7 @@ internal static class AcceptedResponse
 {
     private const string Applied = "Preference-Applied";
 
-    public static Task WriteAsync(HttpContext context, DetachedCall call, Behaviors behaviors)
+    public static Task WriteAsync(HttpContext context, DetachedCall call)
     {
         if (call.Job is { } known)
         {
@@ -28,10 +27,7 @@ internal static class AcceptedResponse
         using (var json = new Utf8JsonWriter(body, WireJson.Options))
         {
             json.WriteStartObject();
-            json.WriteString(
-                "id",
-                (behaviors.StrictJobs ? call.Job?.ToString() : null) ?? call.Id.ToString()
-            );
+            json.WriteString("id", call.Job?.ToString() ?? call.Id.ToString());
             json.WriteEndObject();
         }
 

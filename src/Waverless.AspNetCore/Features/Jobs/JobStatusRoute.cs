@@ -76,10 +76,9 @@ internal sealed class JobStatusRoute(NodeAccess node, FunctionRules rules)
     {
         var id = (string)context.Request.RouteValues["id"]!;
         var job = await node.Jobs.FindAsync(id, context.RequestAborted);
-        var (reader, isDenied) =
-            job is null || (job.User is null && !rules.Behaviors.AuthorizeUsers)
-                ? default
-                : await rules.AuthorizeReaderAsync(job, new(context.User, context), context);
+        var (reader, isDenied) = job is null
+            ? default
+            : await rules.AuthorizeReaderAsync(job, new(context.User, context), context);
         if (reader is not null)
         {
             context.User = reader;

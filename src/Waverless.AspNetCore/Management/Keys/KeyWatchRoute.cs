@@ -67,19 +67,14 @@ internal sealed class KeyWatchRoute(NodeAccess node, EventStreams streams)
         var (commits, began) = (node.Commits, node.Commits.Lockouts.Version);
 
         var now = await node.Engine.RevisionOfAsync(partition, ct);
-
-        // An owner of an earlier release does not send its incarnation, which a revision includes. The
-        // watch of another node's partition therefore reads the whole change log, and skips the old changes.
-        var after = node.Cluster?.Owners.IsServed(partition) == false ? default : now;
         var (app, view) = (
             node.Catalog.Apps.GetValueOrDefault(partition.App),
             node.VisibleStore(partition.App).Tenant
         );
-        await foreach (var change in node.Engine.WatchAsync(partition, after, ct))
+        await foreach (var change in node.Engine.WatchAsync(partition, now, ct))
         {
             if (
-                change.Revision.Number > now.Number
-                && (view is null ? change.Key : view.ToLocal(change.Key)) is { } key
+                (view is null ? change.Key : view.ToLocal(change.Key)) is { } key
                 && key.Span.StartsWith(prefix.Span)
             )
             {

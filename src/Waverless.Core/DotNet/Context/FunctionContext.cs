@@ -231,14 +231,11 @@ public sealed class FunctionContext : IInputErrors, Concurrency.IBlockingRun
     internal RequestValues? Values =>
         Call.Batch is null ? field ??= RequestInput.ValuesOf(Call) : RequestInput.ValuesOf(Input);
 
-    /// <summary>Whether this is an HTTP request whose parameters are bound as in a minimal API.</summary>
-    internal bool IsStrict => _resources.Environment.Json.IsStrict && WebPayload.IsRequest(this);
-
     internal Behaviors Behaviors => _resources.Environment.Behaviors;
 
     /// <summary>Default media type of a JSON response.</summary>
     internal string JsonMediaType =>
-        IsStrict ? WebJson.MediaType + "; charset=utf-8" : WebJson.MediaType;
+        WebPayload.IsRequest(this) ? WebJson.MediaType + "; charset=utf-8" : WebJson.MediaType;
 
     /// <summary>The form in the payload.</summary>
     /// <exception cref="InvocationRefusedException">The payload is not a form.</exception>

@@ -134,12 +134,7 @@ public static class FunctionContextJsonExtensions
         var peer = ScriptPeer.Of(catalog, function);
         var json = peer.Write(body, input, inputType, outputType);
         var result = await context.CallAsync(function, Payload.From(json, WebJson.MediaType));
-        return CallResponse.Read(
-            context.Address,
-            function,
-            peer.Accept(result, outputType),
-            outputType
-        );
+        return CallResponse.Read(context.Address, function, peer.Accept(result), outputType);
     }
 
     /// <summary>Calls another function with JSON as input and output.</summary>
@@ -182,7 +177,7 @@ public static class FunctionContextJsonExtensions
         var output = WebJson.TypeOf<TOut>();
         var json = peer.Write(body, input, type, output);
         var result = await context.CallAsync(address, Payload.From(json, WebJson.MediaType));
-        return CallResponse.Read(context.Address, address, peer.Accept(result, output), output);
+        return CallResponse.Read(context.Address, address, peer.Accept(result), output);
     }
 
     private static byte[] ToStored<T>(FunctionContext context, T value, JsonTypeInfo<T> type)

@@ -1,7 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Primitives;
-using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Runtime.Managed;
 
@@ -20,43 +19,20 @@ public static class FunctionContextBindingExtensions
     public static bool IsPayloadArgument<T>(this FunctionContext context)
     {
         ArgumentNullException.ThrowIfNull(context);
-        if (context.IsStrict || (typeof(T) != typeof(string) && WebPayload.IsAbsent(context)))
-        {
-            return false;
-        }
-
-        return context.Payload is { Reader: null, Bytes.IsEmpty: true }
-            || !StrictBinding.Prevents(
-                context,
-                "received the payload in place of a missing query parameter"
-            );
+        return (!WebPayload.IsRequest(context) || EarlierRequests.HasArgumentInBody(context))
+            && (typeof(T) == typeof(string) || !WebPayload.IsAbsent(context));
     }
 
     /// <summary>
     /// Returns whether an array of simple values is read from the query string, and not from the payload.
     /// </summary>
     /// <param name="context">Context of the invocation.</param>
-    /// <param name="name">Name of the parameter.</param>
-    /// <param name="isOptional">Whether the parameter is nullable or has a default value.</param>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public static bool IsQueryArray(this FunctionContext context, string name, bool isOptional)
+    public static bool IsQueryArray(this FunctionContext context)
     {
         ArgumentNullException.ThrowIfNull(context);
-        var isInQuery = WebPayload.QueryValueOf(context, name) is not null;
-        var hasBody = context.Call.Request?.HttpMethod is "POST" or "PUT" or "PATCH";
-        var (strict, lenient) = (!hasBody, isInQuery || !(hasBody || isOptional));
         return WebPayload.IsAbsent(context)
-            && (
-                strict == lenient
-                || StrictBinding.Prevents(
-                    context,
-                    hasBody
-                        ? "read an array from the query instead of the body"
-                        : "received a missing array as null"
-                )
-                    ? strict
-                    : lenient
-            );
+            && context.Call.Request?.HttpMethod is not ("POST" or "PUT" or "PATCH");
     }
 
     /// <summary>Returns a value of the request.</summary>

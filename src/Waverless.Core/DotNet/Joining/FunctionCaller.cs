@@ -186,12 +186,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
             function,
             input,
             (callee, result) =>
-                CallResponse.Read(
-                    Context?.Address,
-                    callee,
-                    PeerOf(callee).Accept(result, type),
-                    type
-                )!,
+                CallResponse.Read(Context?.Address, callee, PeerOf(callee).Accept(result), type)!,
             type,
             ct
         );
@@ -262,7 +257,7 @@ public sealed class FunctionCaller(IFunctionInvoker invoker)
         : type is not null || result is T || !IsJsonString(callee, result)
             ? CallResponse.ReadAny(
                 callee,
-                type is null ? result : PeerOf(callee).Accept(result, type),
+                type is null ? result : PeerOf(callee).Accept(result),
                 type
             )
         : typeof(T) == typeof(string)

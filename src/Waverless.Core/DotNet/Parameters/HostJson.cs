@@ -16,9 +16,6 @@ internal sealed class HostJson
     /// <summary>Read-only options. Null if the host has not configured any.</summary>
     public JsonSerializerOptions? Options { get; set; }
 
-    /// <summary>Whether the parameters of HTTP requests are bound exactly as in a minimal API.</summary>
-    public bool IsStrict { get; set; }
-
     /// <summary>Returns the contract of a type under the host's options, if the host has any.</summary>
     /// <param name="declared">Supplies the metadata of a type that a native host lacks.</param>
     public JsonTypeInfo ContractOf(JsonTypeInfo declared)

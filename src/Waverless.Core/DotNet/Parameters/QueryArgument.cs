@@ -61,7 +61,7 @@ internal static class QueryArgument
         if (parameter.Type.IsArray)
         {
             return context =>
-                payload is null || context.IsQueryArray(name, isOptional)
+                payload is null || context.IsQueryArray()
                     ? RequestValue.ReadAll(context, part, name, parser)
                     : payload(context);
         }

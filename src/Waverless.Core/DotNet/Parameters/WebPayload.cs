@@ -5,7 +5,6 @@ using System.Text.Json.Serialization.Metadata;
 using System.Text.Unicode;
 using Waverless.Apps;
 using Waverless.Binary;
-using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Invocations;
 using Waverless.Jobs;
@@ -88,10 +87,7 @@ internal static class WebPayload
         value?.GetType() is { } type
         && type != declared.Type
         && declared is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null }
-        && StrictBinding.Prevents(
-            context,
-            "returned a subtype with only the members of its base type"
-        )
+        && IsRequest(context)
         && (
             declared.Options.TryGetTypeInfo(type, out var own)
             || context.HostJson?.TryGetTypeInfo(type, out own) == true
@@ -163,23 +159,10 @@ internal static class WebPayload
     {
         PayloadMatch.Demand(context.Input, context.Inputs);
         var text = TextOf(context);
-        if (context.IsStrict && string.IsNullOrEmpty(name))
+        if (string.IsNullOrEmpty(name) && IsStrict(context))
         {
             return (text.AsSpan().TrimStart() is ['"', ..] ? StringOf(text) : null)
                 ?? throw Reject(context, "cannot be read; expected a JSON string");
-        }
-
-        if (
-            string.IsNullOrEmpty(name)
-            && IsRequest(context)
-            && !(IsJson(context) && text.AsSpan().TrimStart() is ['"', ..])
-        )
-        {
-            StrictBinding.Report(
-                context.Behaviors.Traps,
-                context.Address,
-                "accepted a body that is not a JSON string"
-            );
         }
 
         return name is not null
@@ -197,6 +180,10 @@ internal static class WebPayload
     public static bool IsRequest(FunctionContext context) =>
         context.Call.Trigger == TriggerKind.Http || Has(context, EventFlags.Request);
 
+    /// <summary>Returns whether input is refused wherever a minimal API refuses it.</summary>
+    public static bool IsStrict(FunctionContext context) =>
+        IsRequest(context) && !EarlierRequests.Includes(context);
+
     /// <summary>
     /// Returns the value of a query parameter. Null if the request does not contain the parameter.
     /// </summary>
@@ -206,7 +193,7 @@ internal static class WebPayload
     /// <summary>Returns all values of a query parameter, in their order.</summary>
     public static IReadOnlyList<string> QueryValuesOf(FunctionContext context, string name) =>
         (context.Query ?? (IsQuery(context) ? TextOf(context) : null)) is { } query
-            ? RequestValues.FindInQuery(query, name, context.IsStrict)
+            ? RequestValues.FindInQuery(query, name, IsRequest(context))
             : Array.Empty<string>();
 
     /// <summary>

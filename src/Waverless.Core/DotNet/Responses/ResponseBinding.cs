@@ -3,7 +3,6 @@ using System.IO.Pipelines;
 using System.Net.ServerSentEvents;
 using System.Reflection;
 using System.Text.Json.Serialization.Metadata;
-using Waverless.Compatibility;
 using Waverless.Functions;
 using Waverless.Invocations;
 using Waverless.Serialization;
@@ -124,8 +123,7 @@ internal static class ResponseBinding
                 {
                     not null when IsHostResult(value.GetType()) => context.AnswerResultAsync(value),
                     FunctionResponse response => new(Write(context, response)),
-                    string text when StrictBinding.Prevents(context, "returned a string as JSON") =>
-                        new(context.AnswerText(text)),
+                    string text when WebPayload.IsRequest(context) => new(context.AnswerText(text)),
                     _ => new(write(context, value)),
                 };
         }

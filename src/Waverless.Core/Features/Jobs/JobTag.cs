@@ -29,9 +29,14 @@ internal sealed record JobTag(
 {
     private const char Separator = '\n';
     private const int Lines = 5;
+    private const string StrictMark = "strict";
 
     /// <summary>The origin and the attempts for the next status. Not encoded. Null if unknown.</summary>
     public JobDetails? Details { get; init; }
+
+    /// <summary>Whether the job is an HTTP request whose parameters are bound as in a minimal API.</summary>
+    /// <remarks>A request has no <see cref="Then"/>, so that line stores the mark. 1.4.0 ignores it.</remarks>
+    public bool IsStrictRequest { get; init; }
 
     FunctionAddress[] IMessageTag.Followers =>
         (Then ?? OnFailure) is null
@@ -64,6 +69,9 @@ internal sealed record JobTag(
         var lines = Encoding.UTF8.GetString(record.Key.Span).Split(Separator, Lines + 1);
         return lines.Length == Lines + 1 && JobId.IsKey(lines[1])
             ? new JobTag(lines[1], Address(lines[2]), Address(lines[3]), Text(lines[4]))
+            {
+                IsStrictRequest = lines[2] == StrictMark,
+            }
             : null;
     }
 
@@ -101,7 +109,8 @@ internal sealed record JobTag(
         }
 
         var user = User?.Replace(Separator, ' ');
-        var tag = string.Join(Separator, "job", Key, Then, OnFailure, user) + Separator;
+        var then = IsStrictRequest ? StrictMark : Then?.ToString();
+        var tag = string.Join(Separator, "job", Key, then, OnFailure, user) + Separator;
         return [.. Encoding.UTF8.GetBytes(tag), .. request];
     }
 

@@ -50,7 +50,7 @@ public static class FunctionInvokerJsonExtensions
             WebJson.MediaType
         );
         var result = await invoker.InvokeAsync(new InvocationRequest(address, payload), ct);
-        return Read(invoker, address, peer.Accept(result, outputType), outputType);
+        return Read(invoker, address, peer.Accept(result), outputType);
     }
 
     /// <summary>Calls a function and waits for its response. Serializes by reflection.</summary>
@@ -88,7 +88,7 @@ public static class FunctionInvokerJsonExtensions
         var peer = app is null ? ScriptPeer.Of(catalog, address) : default;
         var payload = Payload.From(peer.Write(body, input, type, output), WebJson.MediaType);
         var result = await invoker.InvokeAsync(new InvocationRequest(address, payload), ct);
-        var response = Read(invoker, address, peer.Accept(result, output), output);
+        var response = Read(invoker, address, peer.Accept(result), output);
         return result is { Body.IsEmpty: true, IsSkipped: false } && default(TOut) is not null
             ? throw new InvocationRefusedException(
                 InvocationStatus.Failed,

@@ -4,7 +4,7 @@ using static Waverless.Scripts.Grants.DeclaredTypes;
 namespace Waverless.Scripts.Grants;
 
 /// <summary>Writes the TypeScript declarations of an app's grants.</summary>
-internal sealed class TypeScriptDeclarations(IReadOnlyList<BoundGrant> grants, bool isTyped = false)
+internal sealed class TypeScriptDeclarations(IReadOnlyList<BoundGrant> grants)
 {
     private const string Keywords =
         "arguments await break case catch class const continue debugger default delete do else enum eval "
@@ -49,7 +49,7 @@ internal sealed class TypeScriptDeclarations(IReadOnlyList<BoundGrant> grants, b
             : [];
 
     private bool HasInputForm(NamedType type) =>
-        isTyped && type is ObjectType && _types.Outputs.Contains(type);
+        type is ObjectType && _types.Outputs.Contains(type);
 
     private string NameOf(NamedType type, bool isInput) =>
         (isInput && HasInputForm(type) ? "Input." : "") + _types[type];
@@ -81,16 +81,12 @@ internal sealed class TypeScriptDeclarations(IReadOnlyList<BoundGrant> grants, b
                 },
                 isInput
             ) + " | null",
+            ScalarShape { TypeScript: "number", Type: var type } when ScriptValues.IsBigInt(type) =>
+                isInput ? "(bigint | number)" : "bigint",
             ScalarShape { TypeScript: "number", Type: var type }
-                when isTyped && ScriptValues.IsBigInt(type) => isInput
-                ? "(bigint | number)"
-                : "bigint",
-            ScalarShape { TypeScript: "number", Type: var type }
-                when isTyped && isInput && type == typeof(decimal) => "(number | Decimal)",
+                when isInput && type == typeof(decimal) => "(number | Decimal)",
             ScalarShape { TypeScript: "string", Type: var type }
-                when isTyped
-                    && isInput
-                    && (type == typeof(DateTime) || type == typeof(DateTimeOffset)) =>
+                when isInput && (type == typeof(DateTime) || type == typeof(DateTimeOffset)) =>
                 "(string | Date)",
             ScalarShape scalar => scalar.TypeScript,
             CollectionShape { Key: not null } map =>
@@ -127,7 +123,7 @@ internal sealed class TypeScriptDeclarations(IReadOnlyList<BoundGrant> grants, b
             _ => IsBigInt(type) ? "bigint" : "number",
         };
 
-    private bool IsBigInt(NamedType named) => isTyped && ScriptValues.IsBigInt(named.Type);
+    private static bool IsBigInt(NamedType named) => ScriptValues.IsBigInt(named.Type);
 
     private IEnumerable<string> Cases(ObjectType owner, string key, bool isInput)
     {

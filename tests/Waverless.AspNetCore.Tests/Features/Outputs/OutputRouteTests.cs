@@ -131,33 +131,6 @@ public sealed class OutputRouteTests
         folder.Delete(recursive: true);
     }
 
-    [Fact]
-    [ExpectsLog(Faults.Functions)]
-    public async Task A_job_that_appends_beside_an_older_node_fails_and_stores_no_item()
-    {
-        await using var node = await WebNode.StartAsync(w =>
-            w.AddFunction(
-                "app/job",
-                (FunctionContext job) => job.AppendOutput("row"),
-                f => f.OnMessage().Retry(attempts: 1)
-            )
-        );
-        var jobs = node.Services.GetRequiredService<IJobs>();
-        var gate = node.Services.GetRequiredService<ContextRule>().Formats;
-        gate.FindOldest = () => new(FormatLevel.Tagged, "Update node 2.");
-
-        var id = await jobs.EnqueueAsync("app/job");
-
-        Assert.Contains(
-            "output of 'app/job' yet. Update node 2.",
-            (await jobs.WaitAsync(id))?.Error
-        );
-        Assert.DoesNotContain(
-            "row",
-            await node.Client.GetStringAsync($"/_waverless/jobs/{id}/output")
-        );
-    }
-
     private static void SignIn(WebApplication app) =>
         app.Use(
             (context, next) =>

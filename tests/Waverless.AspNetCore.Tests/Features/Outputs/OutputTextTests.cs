@@ -70,7 +70,7 @@ public sealed class OutputTextTests
 
         string Write<T>(T item) =>
             OutputText
-                .Of(item, (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T)), LossPolicy.Refuse)
+                .Of(item, (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T)), LossPolicy.RefuseStale)
                 .Text;
     }
 

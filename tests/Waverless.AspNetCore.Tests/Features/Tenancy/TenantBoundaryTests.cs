@@ -72,12 +72,10 @@ public sealed class TenantBoundaryTests
     }
 
     [Fact]
-    public void An_old_node_or_a_mixed_batch_does_not_remove_the_owner()
+    public void A_mixed_batch_does_not_remove_the_owner()
     {
         var owned = default(Baggage).With(BaggageTag.Owner, "a");
-        var gate = new FormatGate { FindOldest = () => new(FormatLevel.Carried, "") };
 
-        Assert.Contains("AuthorizeUsers", gate.FindError(owned), StringComparison.Ordinal);
         Assert.Equal(Baggage.UnknownOwner, owned.Intersect(default).Owner);
     }
 

@@ -60,15 +60,10 @@ public sealed class TimerListTests
         Assert.Equal("t1099", found.GetProperty("name").GetString());
     }
 
-    [Theory]
-    [InlineData("1.2", "app/daily manifest")]
-    [InlineData(null, "app/nap message,app/daily manifest")]
-    public async Task The_new_defaults_list_waits_of_workflows_only_on_request(
-        string? defaults,
-        string expected
-    )
+    [Fact]
+    public async Task Waits_of_workflows_are_listed_only_on_request()
     {
-        await using var node = await StartAsync(defaults);
+        await using var node = await StartAsync();
         var workflows = node.Services.GetRequiredService<IWorkflows>();
         var id = await workflows.StartAsync("app/nap", "x");
         await Eventually.HoldsAsync(async () =>
@@ -81,7 +76,7 @@ public sealed class TimerListTests
         using var odd = await node.Client.GetAsync(Api + "timers?kind=cron");
 
         Assert.Equal("app/nap", wait.GetProperty("function").GetString());
-        Assert.Equal(expected, string.Join(',', all));
+        Assert.Equal(["app/daily manifest"], all);
         Assert.Equal(HttpStatusCode.BadRequest, odd.StatusCode);
     }
 
@@ -181,10 +176,9 @@ public sealed class TimerListTests
         Assert.Null(firings.Find(home, "later", "first"));
     }
 
-    private static Task<WebNode> StartAsync(string? defaults = null) =>
+    private static Task<WebNode> StartAsync() =>
         WebNode.StartAsync(node =>
-            node.Configure(options => options.Defaults = defaults)
-                .AddFunction("app/later", (string text) => text, f => f.OnMessage())
+            node.AddFunction("app/later", (string text) => text, f => f.OnMessage())
                 .AddFunction(
                     "app/daily",
                     () => "tea",

@@ -20,7 +20,7 @@ public sealed class WorkflowJobTests
         string? onFailure
     )
     {
-        await using var node = await StartAsync("1.2");
+        await using var node = await StartAsync();
         var jobs = node.Services.GetRequiredService<IJobs>();
         var options = new JobOptions { Then = then, OnFailure = onFailure };
         var batch = new KvBatch().EnqueueJob(jobs.NewId("app/work"), function, "1"u8, options);
@@ -36,15 +36,10 @@ public sealed class WorkflowJobTests
         Assert.Equal(thrown.Message, result.Reason);
     }
 
-    [Theory]
-    [InlineData("1.2", HttpStatusCode.BadRequest)]
-    [InlineData(null, HttpStatusCode.Accepted)]
-    public async Task A_request_for_a_job_of_a_workflow_is_refused_with_the_new_defaults(
-        string? defaults,
-        HttpStatusCode status
-    )
+    [Fact]
+    public async Task A_request_for_a_job_of_a_workflow_is_refused()
     {
-        await using var node = await StartAsync(defaults);
+        await using var node = await StartAsync();
         using var request = new HttpRequestMessage(HttpMethod.Post, "/app/flow")
         {
             Content = new StringContent("1", null, "application/json"),
@@ -53,20 +48,13 @@ public sealed class WorkflowJobTests
 
         using var response = await node.Client.SendAsync(request);
 
-        Assert.Equal(status, response.StatusCode);
-        Assert.Equal(
-            defaults is not null,
-            (await response.Content.ReadAsStringAsync()).Contains(
-                "is a workflow",
-                StringComparison.Ordinal
-            )
-        );
+        Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
+        Assert.Contains("is a workflow", await response.Content.ReadAsStringAsync());
     }
 
-    private static Task<WebNode> StartAsync(string? defaults) =>
+    private static Task<WebNode> StartAsync() =>
         WebNode.StartAsync(w =>
-            w.Configure(options => options.Defaults = defaults)
-                .AddFunction("app/work", () => 1, f => f.OnMessage())
+            w.AddFunction("app/work", () => 1, f => f.OnMessage())
                 .AddWorkflow(
                     "app/flow",
                     (WorkflowContext _, int input) => Task.FromResult(input),

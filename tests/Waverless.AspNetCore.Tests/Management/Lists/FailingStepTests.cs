@@ -16,28 +16,23 @@ public sealed class FailingStepTests : IDisposable
     public void Dispose() => _proceed.Dispose();
 
     [FullRunTheory]
-    [InlineData("1.2", true)]
-    [InlineData("1.3", true)]
-    [InlineData("1.3", false)]
+    [InlineData(true)]
+    [InlineData(false)]
     [ExpectsLog(LogId.StepRetried)]
-    public async Task From_level_1_3_every_node_shows_a_step_from_its_third_error_until_its_end(
-        string level,
-        bool succeeds
-    )
+    public async Task Every_node_shows_a_step_from_its_third_error_until_its_end(bool succeeds)
     {
         await using var cluster = await WebCluster.StartAsync(
             2,
             w =>
-                w.UseDefaults(level)
-                    .AddWorkflow(
-                        "shop/pay",
-                        async (WorkflowContext flow, string _) =>
-                        {
-                            await flow.Step("charge", ChargeAsync);
-                            await flow.Step("ship", ct => _proceed.WaitAsync(ct));
-                        },
-                        f => f.Retry(9, TimeSpan.FromMilliseconds(1))
-                    )
+                w.AddWorkflow(
+                    "shop/pay",
+                    async (WorkflowContext flow, string _) =>
+                    {
+                        await flow.Step("charge", ChargeAsync);
+                        await flow.Step("ship", ct => _proceed.WaitAsync(ct));
+                    },
+                    f => f.Retry(9, TimeSpan.FromMilliseconds(1))
+                )
         );
         var workflows = cluster.ServicesOf(1).GetRequiredService<IWorkflows>();
         await workflows.StartAsync("shop/pay", "", new WorkflowOptions { Id = "a&b" });
@@ -48,15 +43,6 @@ public sealed class FailingStepTests : IDisposable
         await Eventually.HoldsAsync(() => Volatile.Read(ref _attempts) == 4);
         foreach (var client in cluster.Clients)
         {
-            if (level == "1.2")
-            {
-                await Eventually.HoldsAsync(async () =>
-                    await IsCountedAsync(cluster, 2) || await IsCountedAsync(cluster, 1)
-                );
-                Assert.Null(await FindAlertAsync(client));
-                continue;
-            }
-
             var alert = await Eventually.ReadAsync(
                 () => FindAlertAsync(client),
                 found => found is not null
@@ -131,13 +117,6 @@ public sealed class FailingStepTests : IDisposable
             await items.Select(item => item.Text).ToListAsync()
         );
     }
-
-    private static async Task<bool> IsCountedAsync(WebCluster cluster, int node) =>
-        await cluster
-            .ServicesOf(node)
-            .GetRequiredService<WorkflowProblems>()
-            .Counter.ReadAsync(TimeSpan.FromSeconds(2), default)
-            is { Failing.Count: > 0 };
 
     private static async Task<JsonNode?> FindAlertAsync(HttpClient client) =>
         JsonNode.Parse(await client.GetStringAsync("/_waverless/api/v1/overview"))!["attention"]!

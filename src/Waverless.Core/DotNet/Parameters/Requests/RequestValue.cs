@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using Waverless.Compatibility;
 using Waverless.Invocations;
 
 namespace Waverless.Runtime.Managed;
@@ -107,11 +106,7 @@ internal static class RequestValue
         QueryParser<T> parser,
         string text
     ) =>
-        parser(text, out var value)
-        && !(
-            HasOtherCase(text, value)
-            && StrictBinding.Prevents(context, "ignored the case of an enum member")
-        )
+        parser(text, out var value) && !(HasOtherCase(text, value) && WebPayload.IsStrict(context))
             ? value
             : throw Unparsable(context, part, name, typeof(T), text);
 
@@ -151,11 +146,7 @@ internal static class RequestValue
             _ => NamedValuesOf(context, name, isList: false) switch
             {
                 [] => null,
-                [_, _, ..] all
-                    when StrictBinding.Prevents(
-                        context,
-                        "received only the first value of a query parameter"
-                    ) => Join(all),
+                [_, _, ..] all when WebPayload.IsRequest(context) => Join(all),
                 [var first, ..] => first,
             },
         };

@@ -59,7 +59,7 @@ internal sealed class PartitionKeyBinding(FunctionDeclaration function, HostJson
             source.Copies = [.. FindCopies(places)];
             source.HasCopies = true;
             source.ComparesDefaults = function.Partition.Behaviors is { CompareAllKeyCopies: true };
-            source.BindsPayload = Body is null ? () => !host.IsStrict : source.BindsPayload;
+            source.BindsPayload = Body is not null;
         }
     }
 

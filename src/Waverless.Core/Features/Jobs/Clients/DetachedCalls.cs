@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text;
 using Waverless.Apps;
 using Waverless.Binary;
-using Waverless.Compatibility;
 using Waverless.Concurrency;
 using Waverless.Events;
 using Waverless.Invocations;
@@ -25,8 +24,6 @@ internal sealed class DetachedCalls(
     NodeReadiness ready
 )
 {
-    public Behaviors Behaviors => commits.Behaviors;
-
     /// <summary>Enqueues a call as a message.</summary>
     /// <param name="request">The call. Its timeout and its cascade option are ignored.</param>
     /// <param name="ct">Cancelled when the caller disconnects.</param>
@@ -147,6 +144,7 @@ internal sealed class DetachedCalls(
                 ),
             Tag = new JobTag(jobs.Records.NewKey(), User: request.JobUser)
             {
+                IsStrictRequest = request.Trigger == TriggerKind.Http,
                 Details = new()
                 {
                     StartedBy =

@@ -216,12 +216,7 @@ internal static class WorkflowFunction
 
         return json.AsSpan().StartsWith("\uFEFF"u8) ? json[3..] : json;
 
-        bool AcceptsMissing() =>
-            isOptional
-            || !(
-                context.Behaviors.RequireWorkflowInput
-                || StrictBinding.Prevents(context, "started a workflow without its input")
-            );
+        bool AcceptsMissing() => isOptional || !WebPayload.IsStrict(context);
     }
 
     /// <summary>Returns whether a message can come from another system.</summary>

@@ -24,13 +24,6 @@ internal interface IScriptTypes
         JsonTypeInfo? output,
         out ImmutableArray<string> names
     );
-
-    /// <inheritdoc cref="ScriptPeer.Accept"/>
-    InvocationResult Accept(
-        FunctionAddress function,
-        in InvocationResult result,
-        JsonTypeInfo output
-    );
 }
 
 /// <summary>The other side of a call or message. Changes nothing unless the function is a script.</summary>
@@ -95,8 +88,8 @@ internal readonly struct ScriptPeer(DeployedFunction? function)
     public void Expect(JsonTypeInfo? output) => Apply(default, null, output);
 
     /// <summary>Prepares a result for being read as a .NET type.</summary>
-    public InvocationResult Accept(in InvocationResult result, JsonTypeInfo output) =>
-        Types?.Accept(function!.Address, result, output) ?? result;
+    public InvocationResult Accept(in InvocationResult result) =>
+        Types is { } types ? result with { IsFromTypedScript = types.IsTyped } : result;
 
     private ReadOnlyMemory<byte> Apply(
         ReadOnlyMemory<byte> json,

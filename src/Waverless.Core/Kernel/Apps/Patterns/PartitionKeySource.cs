@@ -38,8 +38,8 @@ internal sealed class PartitionKeySource(string name)
     /// <summary>The values that receive the key of an exclusive place, and must not differ from it.</summary>
     public ImmutableArray<PartitionKeyPlace> Copies { get; set; } = [];
 
-    /// <summary>Returns whether the copy in the payload is bound. A simple parameter can ignore it.</summary>
-    public Func<bool> BindsPayload { get; set; } = static () => true;
+    /// <summary>Whether the copy in the payload is bound. A simple parameter ignores it.</summary>
+    public bool BindsPayload { get; set; } = true;
 
     /// <summary>Whether the arguments with the key's name receive the key, including form fields.</summary>
     public bool HasCopies { get; set; }
@@ -160,7 +160,7 @@ internal sealed class PartitionKeySource(string name)
             if (
                 place.Part == KeyInputPart.Payload
                 && place.Path.IsEmpty
-                && (isGiven || !BindsPayload())
+                && (isGiven || !BindsPayload)
             )
             {
                 continue;

@@ -2,27 +2,8 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Waverless.EndToEnd.Endpoints;
 
-/// <summary>Binding without <c>StrictBinding</c>, which the oracle does not cover.</summary>
-public sealed class DefaultBindingTests
+public sealed class UnreadBodyTests
 {
-    [Theory]
-    [InlineData("generated")]
-    [InlineData("code")]
-    [ExpectsLog(LogId.TrapMet)]
-    public async Task A_type_with_TryParse_is_read_from_the_query_or_from_json(string app)
-    {
-        await using var host = await WebHost.StartAsync(w =>
-            w.AddOracleHandlers().AddFunction("code/parsed", OracleHandlers.Parsed)
-        );
-
-        Assert.Equal("200 ab", (await host.SendAsync($"GET /{app}/parsed?a=ab")).ToString());
-        Assert.Equal(
-            "200 cd",
-            (await host.PostAsync($"/{app}/parsed", """{"text":"cd"}""")).ToString()
-        );
-        Assert.Equal(400, (await host.SendAsync($"GET /{app}/parsed?a=too_long")).Status);
-    }
-
     [Fact]
     public async Task A_generated_function_without_a_body_parameter_responds_before_the_body_is_sent()
     {
