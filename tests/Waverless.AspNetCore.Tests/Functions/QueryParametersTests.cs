@@ -203,8 +203,8 @@ public sealed class QueryParametersTests(SharedNodes nodes) : IClassFixture<Shar
     }
 
     [Theory]
-    [InlineData("GET", null, "7 Large ")]
-    [InlineData("POST", "tea", "7 Large tea")]
+    [InlineData("GET", null, "7 large ")]
+    [InlineData("POST", "tea", "7 large tea")]
     public async Task A_function_reads_the_query_and_the_body_by_its_context(
         string method,
         string? body,
@@ -216,7 +216,7 @@ public sealed class QueryParametersTests(SharedNodes nodes) : IClassFixture<Shar
                 "shop/own",
                 async (FunctionContext context) =>
                     context.AnswerText(
-                        $"{context.GetQueryValue<int>("id")} {context.GetQueryEnum<Size>("size")} "
+                        $"{context.GetQueryValue<int>("id")} {context.GetQueryValue<string>("size")} "
                             + await context.ReadTextAsync()
                     ),
                 f => f.Get().Post().ReadsQuery()

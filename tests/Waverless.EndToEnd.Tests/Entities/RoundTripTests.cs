@@ -125,22 +125,6 @@ public sealed class RoundTripTests : IAsyncLifetime
         Assert.Contains("'rows'", await RefusalAsync(new Shelf(5)));
     }
 
-    [Fact]
-    public async Task Code_of_the_earlier_generator_shares_entities_and_indexes()
-    {
-        await Store.SaveAsync(new Compiled(1, "b"));
-        await Store.SaveAsync(new Recompiled(2, "a"));
-        await Store.SaveAsync(new Compiled(3, "c"));
-
-        var page = await Store
-            .Query<Compiled>()
-            .OrderBy(new EntityField<Compiled, string>("Name"))
-            .PageAsync(1, 9);
-
-        Assert.Equal([2, 1, 3], page.Items.Select(one => one.Id));
-        Assert.Equal("Name\n=Name 0=text", await Store.GetTextAsync("~index/compiled_*/.ready"));
-    }
-
     private async Task<string> RefusalAsync<T>(T entity)
         where T : class, IEntity<T> =>
         (
@@ -148,26 +132,7 @@ public sealed class RoundTripTests : IAsyncLifetime
                 await Store.SaveAsync(entity)
             )
         ).Message;
-
-    private sealed record Compiled(int Id, string Name) : IEntity<Compiled>
-    {
-        public static EntityType<Compiled> Entity { get; } =
-            new(
-                "compiled_{}",
-                entity => new($"compiled_{entity.Id}"),
-                new EntityJson<Compiled>(values => new((int)values[0]!, (string)values[1]!))
-                    .Type<int>(_ => JsonSerializerOptions.Default.GetConverter(typeof(int)))
-                    .Type<string>(_ => JsonSerializerOptions.Default.GetConverter(typeof(string)))
-                    .Property("Id", entity => entity.Id)
-                    .Property("Name", entity => entity.Name)
-                    .Build(),
-                new EntityIndex<Compiled>(["Name"], (entity, key) => key.Value(entity.Name))
-            );
-    }
 }
-
-[Entity("compiled_{Id}")]
-internal sealed partial record Recompiled(int Id, [property: Index] string Name);
 
 internal abstract class Owned
 {

@@ -9,7 +9,7 @@ namespace Waverless.Functions;
 /// token. The method returns a <c>FunctionCall&lt;T&gt;</c> for the function's result.
 /// </summary>
 /// <remarks>
-/// The generated method <c>AddGeneratedFunctions()</c> adds the client as a scoped service. Host code
+/// The client is added as a scoped service, together with the functions of its project. Host code
 /// without a scope passes <see cref="FunctionCaller.Create"/> to the client's constructor. The client also
 /// has methods that send messages and jobs, and that start workflows.
 /// </remarks>

@@ -2,8 +2,8 @@ namespace Waverless.Functions;
 
 /// <summary>
 /// Marks a class that contains .NET functions of an app. Its functions are the methods with a
-/// trigger attribute or <see cref="FunctionAttribute"/>. Add them to the host with the generated
-/// method <c>AddGeneratedFunctions()</c>, or <c>Add{Class}()</c> for a single class.
+/// trigger attribute or <see cref="FunctionAttribute"/>. <c>AddWaverless</c> adds those of the host's
+/// project. A library calls the generated method <c>AddGeneratedFunctions()</c> or <c>Add{Class}()</c>.
 /// </summary>
 /// <remarks>
 /// For each invocation, an instance of the class is created and disposed by the invocation's

@@ -46,38 +46,4 @@ public static class FunctionContextQueryExtensions
     )
         where T : IParsable<T> =>
         RequestValue.TryRead(context, RequestPart.Query, name, QueryValue.TryParse, out value);
-
-    /// <summary>
-    /// Returns an enum parameter of the query string. The value can be the name of an enum member
-    /// (case-insensitive) or its number.
-    /// </summary>
-    /// <typeparam name="T">Type of the enum.</typeparam>
-    /// <param name="context">Context of the invocation.</param>
-    /// <param name="name">Name of the parameter.</param>
-    /// <exception cref="InvocationRefusedException">
-    /// <c>BadPayload</c>: the parameter is missing or is not a member of the enum.
-    /// </exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static T GetQueryEnum<T>(this FunctionContext context, string name)
-        where T : struct, Enum =>
-        context.TryGetQueryEnum<T>(name, out var value)
-            ? value
-            : throw RequestValue.Missing(context, RequestPart.Query, name, typeof(T));
-
-    /// <summary>
-    /// Returns an enum parameter of the query string, if the parameter is present. The value can be
-    /// the name of an enum member (case-insensitive) or its number.
-    /// </summary>
-    /// <typeparam name="T">Type of the enum.</typeparam>
-    /// <param name="context">Context of the invocation.</param>
-    /// <param name="name">Name of the parameter.</param>
-    /// <param name="value">Value of the parameter, if it is present.</param>
-    /// <returns>False if the query string does not contain the parameter.</returns>
-    /// <exception cref="InvocationRefusedException">
-    /// <c>BadPayload</c>: the parameter is not a member of the enum.
-    /// </exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static bool TryGetQueryEnum<T>(this FunctionContext context, string name, out T value)
-        where T : struct, Enum =>
-        RequestValue.TryRead(context, RequestPart.Query, name, QueryValue.TryParseEnum, out value);
 }

@@ -50,42 +50,4 @@ public static class FunctionContextRequestExtensions
     )
         where T : IParsable<T> =>
         RequestValue.TryRead(context, part, name, QueryValue.TryParse, out value);
-
-    /// <summary>
-    /// Reads a value from the request and parses it as an enum. The value can be the name of an enum
-    /// member (case-insensitive) or its number.
-    /// </summary>
-    /// <typeparam name="T">Type of the enum.</typeparam>
-    /// <param name="context">Context of the invocation.</param>
-    /// <param name="part">Part of the request that contains the value.</param>
-    /// <param name="name">Name of the value.</param>
-    /// <exception cref="InvocationRefusedException">
-    /// <c>BadPayload</c>: the value is missing or is not a member of the enum.
-    /// </exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static T GetRequestEnum<T>(this FunctionContext context, RequestPart part, string name)
-        where T : struct, Enum =>
-        context.TryGetRequestEnum<T>(part, name, out var value)
-            ? value
-            : throw RequestValue.Missing(context, part, name, typeof(T));
-
-    /// <summary>Returns an enum value of the request, if it is present.</summary>
-    /// <typeparam name="T">Type of the enum.</typeparam>
-    /// <param name="context">Context of the invocation.</param>
-    /// <param name="part">Part of the request that contains the value.</param>
-    /// <param name="name">Name of the value.</param>
-    /// <param name="value">The value, if it is present.</param>
-    /// <returns>False if the request does not contain the value.</returns>
-    /// <exception cref="InvocationRefusedException">
-    /// <c>BadPayload</c>: the value is not a member of the enum.
-    /// </exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static bool TryGetRequestEnum<T>(
-        this FunctionContext context,
-        RequestPart part,
-        string name,
-        out T value
-    )
-        where T : struct, Enum =>
-        RequestValue.TryRead(context, part, name, QueryValue.TryParseEnum, out value);
 }

@@ -474,10 +474,12 @@ public sealed class FunctionBuilder
             ? With(Declared with { TriggerEntity = TriggerEntity.Of<T>(isOptional) })
             : throw Editor.Invalid(TriggerEntity.Several);
 
-    /// <summary>Declares the key and the name of the payload's parameter. For generated code.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public FunctionBuilder DeclaresKey(PartitionByAttribute key, bool isOfClass, string? payload) =>
-        With(Declared with { Partition = new(key, isOfClass), PayloadName = payload });
+    /// <summary>Declares the key and the name of the payload's parameter.</summary>
+    internal FunctionBuilder DeclaresKey(
+        PartitionByAttribute key,
+        bool isOfClass,
+        string? payload
+    ) => With(Declared with { Partition = new(key, isOfClass), PayloadName = payload });
 
     /// <summary>Adds the attributes of one member, nearest member first. For generated code.</summary>
     /// <param name="source">Whether the member is a method, a method of an interface, or a class.</param>

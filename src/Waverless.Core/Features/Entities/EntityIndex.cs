@@ -20,12 +20,6 @@ public sealed class EntityIndex<T>
     private readonly Type[] _types;
     private string _area = "";
 
-    /// <summary>Creates an index.</summary>
-    /// <param name="properties">Names of the properties in the order of the index.</param>
-    /// <param name="values">Appends the values of the properties to a key.</param>
-    public EntityIndex(string[] properties, Action<T, EntityKeyWriter> values)
-        : this(properties, [], values) { }
-
     /// <summary>Creates an index that detects changes of the types of its properties.</summary>
     /// <param name="properties">Names of the properties in the order of the index.</param>
     /// <param name="types">
@@ -51,7 +45,7 @@ public sealed class EntityIndex<T>
     /// <summary>Hash of the defaults, JSON names and formulas of the properties. Null for none.</summary>
     public string? Code { get; init; }
 
-    /// <summary>Types of the properties. Empty if an earlier generator has created the index.</summary>
+    /// <summary>Types of the properties. Empty in an index that only sorts the results of a query.</summary>
     internal IReadOnlyList<Type> Types => _types;
 
     internal int PrefixLength => PrefixBytes.Length;

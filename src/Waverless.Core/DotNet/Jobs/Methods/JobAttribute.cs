@@ -1,9 +1,8 @@
 namespace Waverless.Jobs.Methods;
 
 /// <summary>
-/// Makes a method of a service or of its interface a job. Add the jobs of an assembly with the generated
-/// method
-/// <c>AddGeneratedFunctions()</c>.
+/// Makes a method of a service or of its interface a job. <c>AddWaverless</c> adds the jobs of the host's
+/// project. A library adds its jobs with the generated method <c>AddGeneratedFunctions()</c>.
 /// </summary>
 /// <remarks>
 /// For <c>IScanner.Scan</c> or <c>Scanner.Scan</c>, the function is <c>jobs/scanner.scan</c>, and the

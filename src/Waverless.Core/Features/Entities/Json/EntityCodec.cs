@@ -16,7 +16,7 @@ internal sealed class EntityCodec<T>(JsonTypeInfo<T> json, GetOnlyMembers? getOn
             ? field
             : field = JsonCodec.ForStored(
                 json,
-                isWhole: json.Options.TypeInfoResolver is EntityContract or EntityJson<T>,
+                isWhole: json.Options.TypeInfoResolver is EntityContract,
                 canBeStale: json.Options.TypeInfoResolver is EntityContract { CanBeStale: true },
                 getOnly
             );

@@ -210,6 +210,7 @@ internal sealed record QueryPlan<T>(
 
         var sort = new EntityIndex<T>(
             sorted,
+            [],
             (entity, key) =>
                 Array.ForEach(sorted, name => key.Buffer.Write(T.Entity.WholeValueOf(entity, name)))
         );

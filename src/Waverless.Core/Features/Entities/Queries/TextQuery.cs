@@ -71,9 +71,7 @@ internal sealed record TextQuery(
                 at < types.Count
                     ? Parse(Index[at], types[at], text!)
                     : throw new ArgumentException(
-                        at < Index.Count
-                            ? $"Compile {typeof(T).Name} with this version of Waverless to filter it."
-                            : $"No property is left for '{text}'. Name an index with more properties."
+                        $"No property is left for '{text}'. Name an index with more properties."
                     );
             yield return new(Index[at], comparison, IndexValue.Encode(value)) { Operand = value };
         }
