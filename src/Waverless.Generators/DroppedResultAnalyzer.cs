@@ -2,8 +2,6 @@ using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
 using Microsoft.CodeAnalysis.Operations;
-using Waverless.Generators.Reading;
-using Waverless.Generators.Reading.Entities;
 
 namespace Waverless.Generators;
 
@@ -12,22 +10,16 @@ namespace Waverless.Generators;
 internal sealed class DroppedResultAnalyzer : DiagnosticAnalyzer
 {
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } =
-        ImmutableArray.Create(Rules.DroppedResult, Rules.DroppedWithoutDefaults);
+        ImmutableArray.Create(Rules.DroppedResult);
 
     public override void Initialize(AnalysisContext context)
     {
         context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
         context.EnableConcurrentExecution();
-        context.RegisterCompilationStartAction(static start =>
-        {
-            var lacksDefaults = new Lazy<bool>(() =>
-                HostDefaults.Find(start.Compilation, start.Options, "ThrowOnRefusedWrites") == false
-            );
-            start.RegisterOperationAction(one => Check(one, lacksDefaults), OperationKind.Await);
-        });
+        context.RegisterOperationAction(Check, OperationKind.Await);
     }
 
-    private static void Check(OperationAnalysisContext context, Lazy<bool> lacksDefaults)
+    private static void Check(OperationAnalysisContext context)
     {
         if (
             context.Operation
@@ -66,23 +58,13 @@ internal sealed class DroppedResultAnalyzer : DiagnosticAnalyzer
         }
 
         // A function's context throws for everything except a condition that is not met.
-        var rule = (method.ContainingType.Name, method.Name) switch
-        {
-            ("FunctionContext" or "IInvocationHost", _) => AddsCondition(call)
-                ? Rules.DroppedResult
-                : null,
-            (_, "CommitAsync" or "TrySaveAsync" or "TryAddAsync" or "TryUpdateAsync") =>
-                Rules.DroppedResult,
-            (_, "EnsureCommittedAsync") or ("FunctionContextEntityExtensions", "DeleteAsync") =>
-                null,
-            ("FunctionContextEntityExtensions", "SaveAsync")
-                when !CanBeDuplicate(method.TypeArguments[0]) => null,
-            _ => lacksDefaults.Value ? Rules.DroppedWithoutDefaults : null,
-        };
-        if (rule is not null)
+        var canBeRefusal = method.ContainingType.Name is "FunctionContext" or "IInvocationHost"
+            ? AddsCondition(call)
+            : method.Name is "CommitAsync" or "TrySaveAsync" or "TryAddAsync" or "TryUpdateAsync";
+        if (canBeRefusal)
         {
             context.ReportDiagnostic(
-                Diagnostic.Create(rule, call.Syntax.GetLocation(), method.Name)
+                Diagnostic.Create(Rules.DroppedResult, call.Syntax.GetLocation(), method.Name)
             );
         }
     }
@@ -101,13 +83,4 @@ internal sealed class DroppedResultAnalyzer : DiagnosticAnalyzer
                         }
                     && name.StartsWith("Require", StringComparison.Ordinal)
                 );
-
-    private static bool CanBeDuplicate(ITypeSymbol entity) =>
-        entity.Find(Names.Entity) is null
-        || IndexReader
-            .BasesOf(entity)
-            .Prepend(entity)
-            .SelectMany(type => ((ITypeSymbol)type).GetMembers().Add(type))
-            .SelectMany(symbol => symbol.GetAttributes())
-            .Any(one => one.Is(Names.Index) && IndexReader.IsSet(one, "IsUnique"));
 }

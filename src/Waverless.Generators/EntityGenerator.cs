@@ -1,5 +1,6 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
+using Waverless.Generators.Imports;
 using Waverless.Generators.Reading;
 using Waverless.Generators.Reading.Entities;
 using Waverless.Generators.Writing;
@@ -16,11 +17,12 @@ public sealed class EntityGenerator : IIncrementalGenerator
     /// <inheritdoc/>
     public void Initialize(IncrementalGeneratorInitializationContext context)
     {
-        var read = context.SyntaxProvider.ForAttributeWithMetadataName(
-            Names.Entity,
-            static (node, _) => node is TypeDeclarationSyntax,
-            static (found, _) => EntityReader.Read(found)
-        );
+        var read = Project
+            .Of(context)
+            .SelectMany(
+                static (project, ct) =>
+                    project.Find<TypeDeclarationSyntax>(Names.Entity, ct).Select(EntityReader.Read)
+            );
         context.RegisterSourceOutput(
             read.Select(static (one, _) => one.Entity),
             static (output, entity) =>

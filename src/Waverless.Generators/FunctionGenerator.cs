@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
+using Waverless.Generators.Imports;
 using Waverless.Generators.Models;
 using Waverless.Generators.Reading;
 using Waverless.Generators.Reading.Clients;
@@ -11,7 +13,7 @@ namespace Waverless.Generators;
 /// <summary>
 /// Generates code that adds the functions of classes with <c>[Functions]</c>, and jobs, to a node.
 /// <c>AddGeneratedFunctions()</c> adds all functions of the assembly, and <c>Add{Class}()</c> adds
-/// those of one class.
+/// those of one class. In a program that calls neither, <c>AddWaverless</c> adds all functions.
 /// </summary>
 [Generator(LanguageNames.CSharp)]
 public sealed class FunctionGenerator : IIncrementalGenerator
@@ -25,7 +27,8 @@ public sealed class FunctionGenerator : IIncrementalGenerator
     /// <inheritdoc/>
     public void Initialize(IncrementalGeneratorInitializationContext context)
     {
-        var classes = Classes(context);
+        var project = Project.Of(context);
+        var classes = project.SelectMany(ReadClasses);
         var sets = classes
             .Select(static (read, _) => read.Set)
             .Where(static set => set is not null)
@@ -35,9 +38,11 @@ public sealed class FunctionGenerator : IIncrementalGenerator
             sets,
             static (output, set) => output.AddSource($"{HintOf(set)}.g.cs", SetWriter.Write(set))
         );
-        var clients = Clients(context);
+        var clients = Clients(context, project);
+        var added = sets.Collect().Combine(clients.Collect());
+        RegisterInterceptors(context, project.Combine(added));
         context.RegisterSourceOutput(
-            sets.Collect().Combine(clients.Collect()),
+            added,
             static (output, all) =>
             {
                 if (!all.Left.IsEmpty || !all.Right.IsEmpty)
@@ -53,47 +58,62 @@ public sealed class FunctionGenerator : IIncrementalGenerator
             classes
                 .SelectMany(static (read, _) => read.Findings)
                 .Combine(TrimmingGenerator.IsTrimmed(context))
-                .Where(static one => one.Right || one.Left.Descriptor != Rules.JobsNeedJson),
+                .Where(static one => one.Right || one.Left.Descriptor != Rules.TrimmedNeedsJson),
             static (output, one) => output.ReportDiagnostic(one.Left.ToDiagnostic())
         );
         context.RegisterSourceOutput(
             classes.SelectMany(static (read, _) => read.Declared).Collect(),
             static (output, all) => ReportDuplicates(output, all)
         );
-        foreach (var trigger in Names.TriggerAttributes)
-        {
-            RegisterOrphanCheck(context, trigger);
-        }
+        context.RegisterSourceOutput(
+            project.SelectMany(FindOrphans),
+            static (output, finding) => output.ReportDiagnostic(finding.ToDiagnostic())
+        );
     }
 
-    private static IncrementalValuesProvider<ClassReadResult> Classes(
-        IncrementalGeneratorInitializationContext context
-    )
+    private static IEnumerable<ClassReadResult> ReadClasses(Project project, CancellationToken ct)
     {
-        var marked = context.SyntaxProvider.ForAttributeWithMetadataName(
-            Names.Functions,
-            static (node, _) => node is TypeDeclarationSyntax,
-            static (found, _) => ClassReader.Read(found)
-        );
-        var services = context.SyntaxProvider.ForAttributeWithMetadataName(
-            Names.Job,
-            static (_, _) => true,
-            static (found, _) => ClassReader.ReadOfJob(found)
-        );
-        return marked
-            .Collect()
-            .Combine(services.Collect())
-            .SelectMany(static (all, _) => all.Left.Concat(all.Right.OfType<ClassReadResult>()));
+        var marked = project
+            .Find<TypeDeclarationSyntax>(Names.Functions, ct)
+            .Select(ClassReader.Read);
+        var services = project.Find<SyntaxNode>(Names.Job, ct).Select(ClassReader.ReadOfJob);
+        return marked.Concat(services.OfType<ClassReadResult>());
     }
+
+    private static void RegisterInterceptors(
+        IncrementalGeneratorInitializationContext context,
+        IncrementalValueProvider<(
+            Project,
+            (ImmutableArray<FunctionSet>, ImmutableArray<ClientModel>)
+        )> all
+    ) =>
+        context.RegisterSourceOutput(
+            all.Select(
+                static (input, ct) =>
+                {
+                    var (project, (sets, clients)) = input;
+                    return sets.IsEmpty && clients.IsEmpty
+                        ? default
+                        : new HostCallReader(project, sets, ct).Read();
+                }
+            ),
+            static (output, calls) =>
+            {
+                if (calls.Count > 0)
+                {
+                    output.AddSource("Waverless.AddWaverless.g.cs", InterceptorWriter.Write(calls));
+                }
+            }
+        );
 
     private static IncrementalValuesProvider<ClientModel> Clients(
-        IncrementalGeneratorInitializationContext context
+        IncrementalGeneratorInitializationContext context,
+        IncrementalValueProvider<Project> project
     )
     {
-        var read = context.SyntaxProvider.ForAttributeWithMetadataName(
-            Names.Client,
-            static (node, _) => node is ClassDeclarationSyntax,
-            static (found, _) => ClientReader.Read(found)
+        var read = project.SelectMany(
+            static (one, ct) =>
+                one.Find<ClassDeclarationSyntax>(Names.Client, ct).Select(ClientReader.Read)
         );
         var clients = read.Select(static (one, _) => one.Client)
             .Where(static client => client is not null)
@@ -145,25 +165,13 @@ public sealed class FunctionGenerator : IIncrementalGenerator
                 && JobReader.MethodsOf(type).Any()
         );
 
-    private static void RegisterOrphanCheck(
-        IncrementalGeneratorInitializationContext context,
-        string trigger
-    ) =>
-        context.RegisterSourceOutput(
-            context
-                .SyntaxProvider.ForAttributeWithMetadataName(
-                    trigger,
-                    static (node, _) => node is MethodDeclarationSyntax,
-                    static (found, _) =>
-                        IsOrphan(found.TargetSymbol)
-                            ? Finding.At(
-                                Rules.NoClass,
-                                found.TargetSymbol.Locations.FirstOrDefault(),
-                                found.TargetSymbol.Name
-                            )
-                            : null
-                )
-                .Where(static finding => finding is not null),
-            static (output, finding) => output.ReportDiagnostic(finding!.ToDiagnostic())
+    private static IEnumerable<Finding> FindOrphans(Project project, CancellationToken ct) =>
+        from trigger in Names.TriggerAttributes
+        from found in project.Find<MethodDeclarationSyntax>(trigger, ct)
+        where IsOrphan(found.Symbol)
+        select Finding.At(
+            Rules.NoClass,
+            found.Symbol.Locations.FirstOrDefault(),
+            found.Symbol.Name
         );
 }

@@ -225,22 +225,10 @@ internal static class Rules
         "If this wait loses, it still receives the next event; begin it in '{0}.Race', or give it a timeout"
     );
 
-    public static readonly DiagnosticDescriptor HiddenCancellation = Warning(
-        "WVL032",
-        "Workflow code hides a cancellation",
-        "If the workflow is cancelled here, the code after it can still run; {0}"
-    );
-
     public static readonly DiagnosticDescriptor LoopVariableInStep = Warning(
         "WVL033",
         "A step reads a loop variable too late",
         "The step starts after the loop has changed '{0}'; copy the variable inside the loop"
-    );
-
-    public static readonly DiagnosticDescriptor SkippedCleanup = Warning(
-        "WVL034",
-        "A cancellation can skip a step that cleans up",
-        "A cancellation or a lost race can {0}"
     );
 
     public static readonly DiagnosticDescriptor UnstableHash = Warning(
@@ -292,13 +280,6 @@ internal static class Rules
         "WVL041",
         "The result of a write is dropped",
         "Only the result of '{0}' reports a refused write; check the result, or add '.EnsureCommittedAsync()'"
-    );
-
-    public static readonly DiagnosticDescriptor DroppedWithoutDefaults = Warning(
-        "WVL042",
-        "The result of a write is dropped in a host without Defaults",
-        "Only the result of '{0}' reports a refused write; check the result, or call UseDefaults(\"1.3\") so "
-            + "that the write throws"
     );
 
     public static readonly DiagnosticDescriptor UnseenTransaction = Warning(
@@ -360,11 +341,11 @@ internal static class Rules
         "The method '{0}' cannot be a job: {1}"
     );
 
-    public static readonly DiagnosticDescriptor JobsNeedJson = Error(
+    public static readonly DiagnosticDescriptor TrimmedNeedsJson = Error(
         "WVL081",
-        "Jobs need a JSON context",
-        "The jobs of '{0}' have arguments or results, which a trimmed or native program cannot serialize by "
-            + "reflection; add [Functions(\"jobs\", Json = typeof(...))] to '{0}'"
+        "A trimmed program needs a JSON context",
+        "A trimmed or native program cannot serialize these types of '{0}' by reflection: {1}; add them to "
+            + "a JSON context, and name it in [Functions(\"{2}\", Json = typeof(...))]"
     );
 
     public static readonly DiagnosticDescriptor MisplacedJobSetting = Error(

@@ -1,5 +1,6 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
+using Waverless.Generators.Imports;
 using Waverless.Generators.Reading;
 using Waverless.Generators.Reading.Entities;
 
@@ -17,10 +18,13 @@ internal sealed class TrimmingGenerator : IIncrementalGenerator
     public void Initialize(IncrementalGeneratorInitializationContext context)
     {
         context.RegisterImplementationSourceOutput(
-            context.CompilationProvider.Combine(IsTrimmed(context)),
+            Project.Of(context).Combine(IsTrimmed(context)),
             static (output, input) =>
             {
-                if (input.Right && DependenciesOf(input.Left).Distinct().ToList() is [_, ..] all)
+                if (
+                    input.Right
+                    && DependenciesOf(input.Left.Compilation).Distinct().ToList() is [_, ..] all
+                )
                 {
                     output.AddSource("Waverless.InheritedAttributes.g.cs", Write(all));
                 }

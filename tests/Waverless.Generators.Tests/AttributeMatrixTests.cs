@@ -188,8 +188,7 @@ public sealed class AttributeMatrixTests
     }
 
     [FullRunFact]
-    [ExpectsLog(LogId.TrapMet)]
-    public void An_inherited_attribute_that_generated_code_cannot_create_is_refused_with_the_new_defaults()
+    public void An_inherited_attribute_that_generated_code_cannot_create_is_refused()
     {
         var (assembly, _) = Compile([
             "class B { [Writes<P>] public virtual void F() { } class P : Waverless.Entities.IEntity<P> ",
@@ -199,7 +198,6 @@ public sealed class AttributeMatrixTests
         ]);
 
         Assert.Equal(Refused, Declare(assembly.GetType("Cell")!, "Add"));
-        Assert.NotEqual(Refused, Declare(assembly.GetType("Cell")!, "Add", defaults: null));
     }
 
     [FullRunTheory]
@@ -219,7 +217,7 @@ public sealed class AttributeMatrixTests
         ]);
 
         var cell = assembly.GetType("Cell")!;
-        Assert.Equal(Declare(cell, "Once"), Declare(cell, "Add", defaults: null));
+        Assert.Equal(Declare(cell, "Once"), Declare(cell, "Add"));
     }
 
     private static string NameOf(string example) => example.Split('(')[0];
@@ -251,15 +249,13 @@ public sealed class AttributeMatrixTests
     }
 
     // This assembly cannot see the internals of both Core and the generator, which share source files.
-    private static string Declare(Type cell, string method, string? defaults = "1.2")
+    private static string Declare(Type cell, string method)
     {
         try
         {
             var add = cell.GetMethod(method)!.CreateDelegate<Action<IWaverlessBuilder>>();
             var services = new ServiceCollection();
-            services
-                .AddLogging()
-                .AddWaverless(w => add(w.Configure(options => options.Defaults = defaults)));
+            services.AddLogging().AddWaverless(add);
             using var provider = services.BuildServiceProvider();
             object Get(string name) =>
                 provider.GetRequiredService(

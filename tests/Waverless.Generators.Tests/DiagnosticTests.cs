@@ -83,13 +83,13 @@ public sealed class DiagnosticTests
             { "WVL050", "[Workflow] public int F(WorkflowContext w) => 1;", "returns a Task" },
             {
                 "WVL050",
-                "[Workflow] public Task<int> F(WorkflowContext w) => null!;",
-                "typeof(int)"
+                "[Workflow] public Task<Random> F(WorkflowContext w) => null!;",
+                "typeof(Random)"
             },
             {
                 "WVL050",
-                "[Workflow] public Task F(WorkflowContext w, int a) => null!;",
-                "typeof(int)"
+                "[Workflow] public Task F(WorkflowContext w, Random a) => null!;",
+                "typeof(Random)"
             },
             {
                 "WVL050",
@@ -122,7 +122,7 @@ public sealed class DiagnosticTests
                 "[Batch]"
             },
             { "WVL014", "[Function] public Random F() => null!;", "typeof(Random)" },
-            { "WVL014", "[Function] public IAsyncEnumerable<int> F() => null!;", "typeof(int)" },
+            { "WVL014", "[Function] public IAsyncEnumerable<Uri> F() => null!;", "typeof(Uri)" },
             { "WVL014", "[Function] public Task<Task> F() => null!;", "expected void" },
             { "WVL020", "[HttpTrigger(\"x/{a\")] public void F() { }", "without a '}'" },
             { "WVL020", "[HttpTrigger(\"/{a}\")] public void F(int a) { }", "begins with" },

@@ -6,25 +6,14 @@ namespace Waverless.Generators;
 
 public sealed class DroppedResultTests
 {
-    private const string Host = "services.AddWaverless(w => { });";
-
-    public static string[] Rules => ["WVL041", "WVL042"];
+    public static string[] Rules => ["WVL041"];
 
     [Theory]
-    [InlineData(Host + "await c.SaveAsync(new Unique(1))", "WVL042")]
-    [InlineData(Host + "await c.AddAsync(new Plain(1)).ConfigureAwait(false)", "WVL042")]
-    [InlineData(Host + "await s.SetTextAsync(\"k\", \"\")", "WVL042")]
-    [InlineData(Host + "await c.SaveAsync(new Plain(1)); _ = await c.AddAsync(new Plain(1))", null)]
-    [InlineData(
-        "services.AddWaverless(w => w.UseDefaults(\"1.2\")); await s.AddAsync(new Plain(1))",
-        null
-    )]
-    [InlineData(
-        "services.AddWaverless(w => w.UseDefaults(\"1.1\")); await s.AddAsync(new Plain(1))",
-        "WVL042"
-    )]
+    [InlineData("await c.SaveAsync(new Unique(1)); await s.SetTextAsync(\"k\", \"\")", null)]
+    [InlineData("await c.AddAsync(new Plain(1)); _ = await c.TryAddAsync(new Plain(1))", null)]
+    [InlineData("await c.TryAddAsync(new Plain(1)).ConfigureAwait(false)", "WVL041")]
     [InlineData("await s.SaveAsync(new Unique(1)); await c.CommitAsync(new())", null)]
-    [InlineData(Host + "await s.CommitAsync(new()).EnsureCommittedAsync()", null)]
+    [InlineData("await s.CommitAsync(new()).EnsureCommittedAsync()", null)]
     [InlineData("await c.TryAddAsync(new Plain(1))", "WVL041")]
     [InlineData("await s.CommitAsync(new())", "WVL041")]
     [InlineData("var b = new KvBatch().RequireAbsent(\"k\"); await c.CommitAsync(b)", "WVL041")]
@@ -36,7 +25,7 @@ public sealed class DroppedResultTests
             using Waverless.Entities;
             [Entity("u_{Id}")] partial record Unique([property: Index(IsUnique = true)] int Id);
             [Entity("p_{Id}")] partial record Plain([property: Index] int Id);
-            class C { async Task F(IServiceCollection services, FunctionContext c, IKvStore s) { {{code}}; } }
+            class C { async Task F(FunctionContext c, IKvStore s) { {{code}}; } }
             """
         );
         CSharpGeneratorDriver

@@ -48,6 +48,9 @@ public sealed class JobTests
         "[Functions(\"a\", Json = typeof(ShopJson))] interface IMail { [Job] Receipt Send(Order o); }"
     )]
     [InlineData(
+        "[Functions(\"a\", Json = typeof(ShopJson))] interface IMail { [Job] int Send(Order o, Uri u); }"
+    )]
+    [InlineData(
         "interface I { static abstract int F(); } interface J : I; class Mail : J { public "
             + "static int F() => 0; [Job] public void Send() { } }"
     )]
@@ -95,11 +98,6 @@ public sealed class JobTests
         "WVL002",
         "'G'"
     )]
-    [InlineData(
-        "[Functions(\"a\", Json = typeof(ShopJson))] interface IA { [Job] void F(int a); }",
-        "WVL010",
-        "typeof(int)"
-    )]
     public void An_invalid_job_is_reported(string source, string rule, string text)
     {
         var findings = Compiled.Of(Usings + source).Findings;
@@ -111,6 +109,13 @@ public sealed class JobTests
 
     [Theory]
     [InlineData("interface IA { [Job] void F(int a); }", "WVL081")]
+    [InlineData(
+        "[Functions(\"a\", Json = typeof(ShopJson))] interface IA { [Job] void F(int a); }",
+        "WVL081"
+    )]
+    [InlineData("[Functions(\"a\")] class A { [QueueTrigger] public void F(int a) { } }", "WVL081")]
+    [InlineData("[Functions(\"a\")] class A { [Function] public int F() => 1; }", "WVL081")]
+    [InlineData("[Functions(\"a\")] class A { [Function] public void F(int a) { } }", null)]
     [InlineData("interface IA { [Job] string F(CancellationToken ct); }", null)]
     [InlineData(
         "[Functions(\"a\", Json = typeof(ShopJson))] interface IA { [Job] void F(Order a); }",

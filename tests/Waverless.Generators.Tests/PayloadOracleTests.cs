@@ -61,7 +61,7 @@ public sealed class PayloadOracleTests
         await using var host = await WaverlessTestHost.StartAsync(
             waverless =>
             {
-                waverless.UseDefaults("1.2").Services.AddSingleton(new List<object>());
+                waverless.Services.AddSingleton(new List<object>());
                 assembly.GetType("Entry")!.GetMethod("Add")!.Invoke(null, [waverless]);
                 shapes.ForEach(shape => shape.Add(waverless));
             },

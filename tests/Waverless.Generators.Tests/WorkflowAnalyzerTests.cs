@@ -159,10 +159,13 @@ public sealed class WorkflowAnalyzerTests
         "try { await flow.Call(id); } catch (StepFailedException) { } await flow.Call(id);"
     )]
     [InlineData(
-        "try { await flow.Call(id); } catch { await flow.Call(id); throw; } await flow.Call(id);"
+        "try { await flow.Call(id); } catch { await flow.Cleanup(() => flow.Call(id)); throw; }"
     )]
     [InlineData("for (var i = 0; i < 3; i++) await flow.Step(id, async () => i + Seen.Count);")]
-    [InlineData("try { await flow.Race(() => flow.Sleep(day)); } finally { await flow.Call(id); }")]
+    [InlineData(
+        "try { await flow.Race(() => flow.Sleep(day)); } "
+            + "finally { await flow.Cleanup(() => flow.Call(id)); }"
+    )]
     public async Task Correct_code_gets_no_warning(string statements) =>
         Assert.Empty(await AnalyzeAsync(Workflow(statements)));
 
@@ -260,157 +263,6 @@ public sealed class WorkflowAnalyzerTests
         Assert.Equal("WVL022", Assert.Single(findings).Id);
     }
 
-    [Theory]
-    [InlineData("try { await A(); } finally { await flow.Call(id, ok); }", null)]
-    [InlineData(
-        "try { ok = await flow.Call<bool>(id, 1); } finally { await flow.Call(id, ok); }",
-        null
-    )]
-    [InlineData("await flow.Race(async () => { try { } finally { await flow.Call(id); } });", null)]
-    [InlineData("try { await A(); ok = true; } finally { if (!ok) await flow.Call(id); }", null)]
-    [InlineData(
-        "try { ok = await A(); await A(); } finally { if (ok) await flow.Call(id); }",
-        null
-    )]
-    [InlineData(
-        "try { } catch { ok = true; throw; } finally { if (ok) await flow.Call(id); }",
-        null
-    )]
-    [InlineData(
-        "try { await await Task.WhenAny(A(), A()); } finally { await flow.Call(id); }",
-        null
-    )]
-    [InlineData("try { } catch (IOException) { await flow.Call(id); } await flow.Call(id);", null)]
-    [InlineData("try { await A(); ok = true; } finally { if (ok) await flow.Call(id); }", "inside")]
-    [InlineData(
-        "try { ok = await A(); } finally { await flow.Step(ok ? id : ids[0], Pay); }",
-        "inside"
-    )]
-    [InlineData("try { id += await A(); } finally { await Flows.Notify(flow, id); }", "inside")]
-    [InlineData(
-        "try { } catch { ok = true; throw; } finally { if (!ok) await flow.Call(id); }",
-        "inside"
-    )]
-    [InlineData(
-        "try { await Task.WhenAny(A(), A()); } finally { await flow.Call(id); }",
-        "flow.Race"
-    )]
-    [InlineData("try { } finally { foreach (var one in ids) await flow.Call(one); }", "WhenAll")]
-    [InlineData(
-        "try { } catch (OperationCanceledException) { await flow.Call(id); throw; } await flow.Call(id);",
-        "rename"
-    )]
-    [InlineData("try { await A(); } catch { await A(); throw; }", "Compensable")]
-    [InlineData(
-        "await flow.Race(async () => { try { } finally { await flow.Sleep(day); } });",
-        "around"
-    )]
-    [InlineData("try { } finally { await new Many(flow).DisposeAsync(); }", "WhenAll")]
-    [InlineData(
-        "try { } finally { await B(); } async Task B() { await A(); await B(); }",
-        "WhenAll"
-    )]
-    [InlineData(
-        "try { ok = await A(); } finally { await B(); } async Task B() { if (ok) await A(); }",
-        "inside"
-    )]
-    [InlineData("await using (new Many(flow)) { await A(); }", "WhenAll")]
-    [InlineData("await using var deal = new Deal(flow); await A();", null)]
-    [InlineData("await using var deal = new Deal(flow); deal.IsDone = await A();", "inside")]
-    [InlineData("await using (new Deal(flow)) await Task.WhenAny(A(), A());", "flow.Race")]
-    public async Task Only_native_code_refuses_cleanup_that_a_replay_can_misjudge(
-        string code,
-        string? fix
-    )
-    {
-        const string Start = """
-            var (setting, ok) = ("Waverless:Defaults", false);
-            Task<bool> A() => flow.Call<bool>("a", 1);
-            """;
-
-        const string Resources = """
-            class Many(WorkflowContext flow)
-            {
-                public async ValueTask DisposeAsync() { while (await flow.Call<bool>("a", 1)) { } }
-            }
-
-            class Deal(WorkflowContext flow)
-            {
-                public bool IsDone;
-                public async ValueTask DisposeAsync() { if (IsDone) await flow.Call("commit"); }
-            }
-            """;
-        var source = Workflow(Start + code) + Resources;
-
-        var findings = (await AnalyzeAsync(source, isNative: true)).Where(one =>
-            one.Id is not "WVL032"
-        );
-
-        Assert.DoesNotContain(await AnalyzeAsync(source), one => one.Id is "WVL034");
-        Assert.All(findings, one => Assert.Equal(DiagnosticSeverity.Error, one.Severity));
-        Assert.Equal(fix is null ? [] : ["WVL034"], findings.Select(one => one.Id));
-        Assert.All(
-            findings,
-            one => Assert.Contains(fix!, one.GetMessage(), StringComparison.Ordinal)
-        );
-    }
-
-    [Theory]
-    [InlineData("Waverless:Defaults", true, "Exception", "WVL032 Error")]
-    [InlineData("Waverless:Defaults", true, "OperationCanceledException", "WVL032 Error")]
-    [InlineData("Waverless:Defaults", false, "Exception", "WVL032 Warning")]
-    [InlineData("Waverless:Defaults", false, "OperationCanceledException", "WVL032 Warning")]
-    [InlineData("other", true, "Exception", "WVL032 Warning")]
-    public async Task Only_native_code_with_the_defaults_refuses_a_swallowed_cancellation(
-        string setting,
-        bool isNative,
-        string type,
-        string expected
-    )
-    {
-        var code =
-            $$"""try { await flow.Call("{{setting}}"); } catch ({{type}}) { } await flow.Call(id);""";
-
-        var finding = Assert.Single(await AnalyzeAsync(Workflow(code), isNative: isNative));
-
-        Assert.Equal(expected, $"{finding.Id} {finding.Severity}");
-    }
-
-    [Theory]
-    [InlineData("try { await A(); } finally { await A(); await Gated(); }", "")]
-    [InlineData("try { ok = await A(); } finally { if (ok) await Gated(); }", "WVL034")]
-    [InlineData("Task t; try { await A(); } finally { t = A(); } await t;", "WVL034")]
-    [InlineData("try { } catch (IOException) { } catch { await A(); throw; }", "")]
-    [InlineData("try { } catch (IOException) { } catch { ok = await A(); throw; }", "WVL034")]
-    [InlineData("try { await A(); } catch { } await flow.Sleep(day);", "WVL032")]
-    [InlineData("async Task B() { try { await A(); } catch { } } await B();", "")]
-    [InlineData("async Task B() { try { await A(); } catch { } } await B(); await A();", "WVL032")]
-    [InlineData("try { await A(); } catch when (!ok) { } await A();", "WVL032")]
-    [InlineData(
-        "try { await A(); } catch (Exception e) when (e is IOException) { } await A();",
-        ""
-    )]
-    [InlineData(
-        "async Task B() { try { await A(); } catch { return; } } await B(); await A();",
-        "WVL032"
-    )]
-    public async Task Cleanup_that_depends_on_a_replay_causes_a_warning(
-        string code,
-        string expected
-    )
-    {
-        const string Start = """
-            var (setting, ok) = ("Waverless:Defaults", false);
-            var gate = new SemaphoreSlim(1);
-            Task<bool> A() => flow.Call<bool>("a", 1);
-            async Task Gated() { await gate.WaitAsync(); await A(); gate.Release(); }
-            """;
-
-        var findings = await AnalyzeAsync(Workflow(Start + code));
-
-        Assert.Equal(expected, string.Join(' ', findings.Select(one => one.Id)));
-    }
-
     private static string Workflow(string statements) =>
         $$"""
             public class Claims(
@@ -440,8 +292,7 @@ public sealed class WorkflowAnalyzerTests
 
     private static async Task<Diagnostic[]> AnalyzeAsync(
         string source,
-        OutputKind kind = OutputKind.DynamicallyLinkedLibrary,
-        bool isNative = false
+        OutputKind kind = OutputKind.DynamicallyLinkedLibrary
     )
     {
         var compilation = Compiled.Compile($"{Usings}\n{source}\n{Types}");
@@ -450,21 +301,13 @@ public sealed class WorkflowAnalyzerTests
             compilation.GetDiagnostics(),
             one => one.Severity == DiagnosticSeverity.Error
         );
-        return await FindAsync(compilation, isNative);
+        return await FindAsync(compilation);
     }
 
-    private static async Task<Diagnostic[]> FindAsync(
-        Compilation compilation,
-        bool isNative = false
-    )
+    private static async Task<Diagnostic[]> FindAsync(Compilation compilation)
     {
         var analyzers = ImmutableArray.Create<DiagnosticAnalyzer>(new WorkflowAnalyzer());
-        var findings = await compilation
-            .WithAnalyzers(
-                analyzers,
-                new AnalyzerOptions([], new BuildProperty("PublishAot", isNative))
-            )
-            .GetAnalyzerDiagnosticsAsync();
+        var findings = await compilation.WithAnalyzers(analyzers).GetAnalyzerDiagnosticsAsync();
         return [.. findings.OrderBy(one => one.Location.SourceSpan.Start)];
     }
 }

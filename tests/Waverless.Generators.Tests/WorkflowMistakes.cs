@@ -83,40 +83,10 @@ public static class WorkflowMistakes
             },
             { "WVL035", "_ = id.GetHashCode();", "id.GetHashCode()", "SHA256" },
             {
-                "WVL032",
-                "foreach (var one in ids) try { await flow.Step(one, Pay); } catch (Exception) { }",
-                "catch",
-                "StepFailedException"
-            },
-            {
-                "WVL032",
-                "try { await flow.Sleep(day); } catch { } await flow.Call(id);",
-                "catch",
-                "StepFailedException"
-            },
-            {
-                "WVL032",
-                "var t = Flows.Notify(flow, id); if (await Task.WhenAny(t, t) == t) await flow.Call(id);",
-                "Task.WhenAny(t, t)",
-                "flow.Race"
-            },
-            {
                 "WVL033",
                 "List<Task> l = []; for (var i = 0; i < 3; i++) l.Add(flow.Step(id, async () => i));",
                 "i",
                 "copy the variable"
-            },
-            {
-                "WVL034",
-                "await flow.Race(async () => { try { } finally { await flow.Call(id); } });",
-                "flow.Call(id)",
-                "Compensable"
-            },
-            {
-                "WVL034",
-                "try { await flow.Call(id); } finally { await flow.Step(id, Pay); }",
-                "flow.Step(id, Pay)",
-                "Compensable"
             },
             {
                 "WVL045",
@@ -127,13 +97,6 @@ public static class WorkflowMistakes
                     + "the compensation with its step in 'flow.Compensable'"
             },
             { "WVL027", "_ = flow.IdempotencyKey;", "flow.IdempotencyKey", "inside the step" },
-            {
-                "WVL032",
-                "try { await flow.Call(id); } catch { } "
-                    + "await flow.Compensable(() => flow.Call(id), () => flow.Call(id));",
-                "catch",
-                "flow.Compensable"
-            },
             { "WVL030", "s_runs++;", "s_runs", "flow.Step" },
             {
                 "WVL031",

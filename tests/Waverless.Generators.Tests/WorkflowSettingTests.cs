@@ -44,7 +44,7 @@ public sealed class WorkflowSettingTests
             .GetType("Shop")!
             .GetMethod("Add")!
             .CreateDelegate<Action<IWaverlessBuilder>>();
-        await using var host = await WaverlessTestHost.StartAsync(w => add(w.UseDefaults("1.3")));
+        await using var host = await WaverlessTestHost.StartAsync(add);
         var workflows = host.Services.GetRequiredService<IWorkflows>();
 
         foreach (var input in new[] { "format", "declined" })

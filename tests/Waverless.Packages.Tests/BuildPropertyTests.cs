@@ -74,7 +74,9 @@ public sealed class BuildPropertyTests(Feed feed)
         var folder = await CreateAsync("");
         await feed.Commands.RunAsync(folder, "dotnet", "restore");
 
-        foreach (var name in new[] { "WebAssembly", "ReadyToRun", "ImplicitUsings" })
+        foreach (
+            var name in new[] { "WebAssembly", "ReadyToRun", "ImplicitUsings", "AddFunctions" }
+        )
         {
             Assert.Matches(
                 $"Waverless{name} is 'enabled'; expected 'enable' or 'disable'",
@@ -87,20 +89,14 @@ public sealed class BuildPropertyTests(Feed feed)
             await FailAsync("WaverlessImplicitUsings=enable,ImplicitUsings=disable")
         );
 
-        Assert.Matches(
-            "WaverlessHostDefaults is 'true'",
-            await FailAsync("WaverlessHostDefaults=true")
-        );
-
         Task<string> FailAsync(string properties) =>
             feed.Commands.ExpectFailureAsync(folder, "dotnet", "msbuild", $"-p:{properties}");
     }
 
     [DeepRunFact]
-    public async Task Bare_cleanup_fails_the_build_at_the_configured_level_until_dotnet_format_fixes_it()
+    public async Task Bare_cleanup_fails_the_build_until_dotnet_format_fixes_it()
     {
         var folder = await CreateAsync("<TreatWarningsAsErrors>true</TreatWarningsAsErrors>");
-        var settings = Path.Combine(folder, "appsettings.json");
         await File.WriteAllTextAsync(
             Path.Combine(folder, "Orders.cs"),
             """
@@ -113,16 +109,7 @@ public sealed class BuildPropertyTests(Feed feed)
             }
             """
         );
-        await File.WriteAllTextAsync(
-            settings,
-            """{ "Api": { "Defaults": "1.3" }, "Waverless": { /* "Defaults": "1.3" */ "Defaults": "1.2" } }"""
-        );
-        await feed.Commands.RunAsync(folder, "dotnet", "build");
 
-        await File.WriteAllTextAsync(
-            settings,
-            """{ "Waverless": { "Http": { }, "Defaults": "1.3" } }"""
-        );
         Assert.Matches(
             "error WVL038",
             await feed.Commands.ExpectFailureAsync(folder, "dotnet", "build")

@@ -6,11 +6,8 @@ namespace Waverless.Packages;
 public sealed class DevelopmentLoopTests(Feed feed)
 {
     private const string Program = """
-        using Waverless.Apps;
-        using Waverless.Functions;
-
         var builder = WebApplication.CreateBuilder(args);
-        builder.Services.AddWaverless(w => w.AddGeneratedFunctions().AddApps("apps").AddApps("../outside")
+        builder.Services.AddWaverless(w => w.AddApps("apps").AddApps("../outside")
             // call
             .AddFunction("a/shared", () => new Shared())
             .AddFunction("a/greet", () => "lambda-one"));

@@ -1,6 +1,6 @@
 namespace Waverless.Packages;
 
-/// <summary>The packages import their namespaces only into projects that enable it.</summary>
+/// <summary>The packages import missing names, and whole namespaces only if a project enables it.</summary>
 public sealed class ImplicitUsingTests(Feed feed)
 {
     private const string Enabled = "<WaverlessImplicitUsings>enable</WaverlessImplicitUsings>";
@@ -48,13 +48,45 @@ public sealed class ImplicitUsingTests(Feed feed)
         """;
 
     [FullRunFact]
-    public async Task An_existing_project_with_colliding_names_compiles() =>
-        await feed.Commands.RunAsync(
-            await CreateAsync("", "", Colliding),
-            "dotnet",
-            "build",
-            "-warnaserror"
-        );
+    public async Task Colliding_names_compile_beside_code_with_and_without_usings()
+    {
+        const string Explicit = """
+            using Waverless.Runtime;
+            using Waverless.Timers;
+
+            record Earlier(FunctionContext Context, ITimers Timers);
+            """;
+        const string Without = """
+            class Mail(Timer clock)
+            {
+                [Job, Timer("1h")] public void Send() => clock.Dispose();
+                public static async Task Enqueue(IJobs jobs) => await jobs.EnqueueAsync(MailJobs.Send());
+            }
+            """;
+        var folder = await CreateAsync("", "", Colliding, Explicit, Without);
+
+        await feed.Commands.RunAsync(folder, "dotnet", "build", "-warnaserror");
+    }
+
+    [DeepRunFact]
+    public async Task A_project_that_disables_the_imports_needs_its_usings()
+    {
+        var folder = await CreateAsync("", "", Ordinary);
+
+        await feed.Commands.RunAsync(folder, "dotnet", "build", "-warnaserror");
+        foreach (var property in new[] { "WaverlessImplicitUsings", "ImplicitUsings" })
+        {
+            Assert.Matches(
+                "CS0246.*'FunctionContext'",
+                await feed.Commands.ExpectFailureAsync(
+                    folder,
+                    "dotnet",
+                    "build",
+                    $"-p:{property}=disable"
+                )
+            );
+        }
+    }
 
     [DeepRunFact]
     public async Task Ordinary_code_needs_no_usings_and_aliases_resolve_collisions()

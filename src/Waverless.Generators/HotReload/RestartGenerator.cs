@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 using Microsoft.CodeAnalysis.Diagnostics;
+using Waverless.Generators.Imports;
 using Waverless.Generators.Reading;
 using Waverless.Generators.Reading.Entities;
 using Waverless.Generators.Writing;
@@ -33,8 +34,10 @@ internal sealed class RestartGenerator : IIncrementalGenerator
             .Collect()
             .Select(static (files, _) => !files.IsEmpty);
         // Hot reload cannot edit optimized code.
-        var code = context
-            .CompilationProvider.Combine(isTest.Combine(isDesignTime))
+        var project = Project.Of(context);
+        var code = project
+            .Select(static (one, _) => one.Compilation)
+            .Combine(isTest.Combine(isDesignTime))
             .Select(
                 static (input, ct) =>
                     input
@@ -49,11 +52,14 @@ internal sealed class RestartGenerator : IIncrementalGenerator
                         : null
             );
         // The code of an entity also depends on the bodies of its indexed properties.
-        var entities = context.SyntaxProvider.ForAttributeWithMetadataName(
-            Names.Entity,
-            static (node, _) => node is TypeDeclarationSyntax,
-            static (found, _) =>
-                EntityReader.Read(found).Entity is { } entity ? EntityWriter.Write(entity) : ""
+        var entities = project.SelectMany(
+            static (one, ct) =>
+                one.Find<TypeDeclarationSyntax>(Names.Entity, ct)
+                    .Select(found =>
+                        EntityReader.Read(found).Entity is { } entity
+                            ? EntityWriter.Write(entity)
+                            : ""
+                    )
         );
         var apps = context
             .AdditionalTextsProvider.Combine(context.AnalyzerConfigOptionsProvider)

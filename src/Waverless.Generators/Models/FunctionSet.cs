@@ -16,7 +16,7 @@ internal sealed record FunctionSet(
     string Name,
     EquatableArray<string>? Constructor,
     string? JsonContext,
-    EquatableArray<string> JsonTypes,
+    EquatableArray<JsonType> JsonTypes,
     EquatableArray<FunctionMethod> Functions
 )
 {

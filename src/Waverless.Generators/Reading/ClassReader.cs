@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
 using Waverless.Apps;
+using Waverless.Generators.Imports;
 using Waverless.Generators.Models;
 using Waverless.Generators.Reading.Jobs;
 
@@ -28,35 +29,35 @@ internal sealed class ClassReader
 
     private string JobsName => $"{JobReader.ServiceNameOf(_type)}Jobs";
 
-    public static ClassReadResult Read(GeneratorAttributeSyntaxContext found) =>
-        new ClassReader((INamedTypeSymbol)found.TargetSymbol, found.Attributes[0]).Read();
+    public static ClassReadResult Read(MarkedSymbol found) =>
+        new ClassReader((INamedTypeSymbol)found.Symbol, found.Attribute).Read();
 
     /// <summary>
     /// Reads the type of a job. Null if another job or <c>[Functions]</c> leads to that type.
     /// </summary>
-    public static ClassReadResult? ReadOfJob(GeneratorAttributeSyntaxContext found)
+    public static ClassReadResult? ReadOfJob(MarkedSymbol found)
     {
-        var type = found.TargetSymbol.ContainingType;
+        var type = found.Symbol.ContainingType;
         var first = JobReader.MethodsOf(type).FirstOrDefault();
         if (
-            found.TargetSymbol
+            found.Symbol
             is not IMethodSymbol
             {
                 MethodKind: not (MethodKind.LocalFunction or MethodKind.AnonymousFunction)
             }
         )
         {
-            var location = found.TargetSymbol.Locations.FirstOrDefault();
+            var location = found.Symbol.Locations.FirstOrDefault();
             var finding = Finding.At(
                 Rules.BadJob,
                 location,
-                found.TargetSymbol.Name,
+                found.Symbol.Name,
                 "expected an ordinary method"
             );
             return new(null, new([]), new([finding]));
         }
 
-        var method = (IMethodSymbol)found.TargetSymbol;
+        var method = (IMethodSymbol)found.Symbol;
         var isFirst = SymbolEqualityComparer.Default.Equals(
             first,
             method.PartialDefinitionPart ?? method
@@ -93,7 +94,7 @@ internal sealed class ClassReader
         foreach (var method in _type.GetMembers().OfType<IMethodSymbol>())
         {
             var function = _jobs.Contains(method)
-                ? new JobReader(method, app, json.OrReflection(), _findings).Read(needs)
+                ? new JobReader(method, app, json.ForJob(), _findings).Read(needs)
                 : ReadFunction(method);
             if (function is not null)
             {
@@ -103,12 +104,9 @@ internal sealed class ClassReader
             }
         }
 
-        if (
-            json.Context is null
-            && (json.Used.Count > 0 || functions.Exists(one => one.Job?.Parameters.Count > 0))
-        )
+        if (json.Reflected.Count > 0)
         {
-            Report(Rules.JobsNeedJson, _type.Name);
+            Report(Rules.TrimmedNeedsJson, _type.Name, string.Join(", ", json.Reflected), app);
         }
 
         var set = new FunctionSet(
@@ -119,7 +117,7 @@ internal sealed class ClassReader
             string.Concat(NestingChain(_type).Select(type => type.Name)),
             constructor is null ? null : new EquatableArray<string>([.. constructor.Arguments]),
             json.Context,
-            new EquatableArray<string>([.. json.Used]),
+            new EquatableArray<JsonType>([.. json.Used]),
             new EquatableArray<FunctionMethod>([.. functions])
         )
         {

@@ -110,6 +110,10 @@ internal static class Names
             )
         );
 
+    /// <summary>Returns whether a type is, or implements, the interface with a full name.</summary>
+    public static bool IsOrImplements(ITypeSymbol type, string name) =>
+        type.AllInterfaces.Prepend(type).Any(one => Of(one) == name);
+
     /// <summary>Returns the short name of a type for messages.</summary>
     public static string Short(ITypeSymbol type) =>
         type.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat);

@@ -92,10 +92,16 @@ internal sealed class ParametersReader
             Text = QueryArgument.FormOf(parameter),
             Payload =
                 PlainPayload.Read(parameter) is not null ? PayloadForm.Plain
-                : _json.Contains(type) || _json.Contains(value) ? PayloadForm.Json
+                : IsJson(type) || IsJson(value) ? PayloadForm.Json
                 : PayloadForm.None,
         };
     }
+
+    // In a request, a simple value that the context lacks comes from the query string.
+    private bool IsJson(ITypeSymbol type) =>
+        !IsHttp && (_method.Find(Names.Queue) ?? _method.Find(Names.Rpc)) is not null
+            ? _json.Accepts(type)
+            : _json.Contains(type);
 
     private Argument? ReadOne(Parameter parameter)
     {
@@ -276,11 +282,10 @@ internal static class JsonPayload
         // If the JSON context lacks a nullable type such as int?, read the underlying type (int).
         // The argument can still be null, because OrElse handles an empty payload without reading
         // JSON.
-        var type = json.Contains(parameter.Type)
-            ? parameter.Type
-            : ParameterShape.Underlying(parameter.Type)!;
+        var type = json.PayloadTypeOf(parameter.Type);
         var read =
-            ParameterShape.AcceptsNull(parameter) && json.Contains(parameter.Type)
+            ParameterShape.AcceptsNull(parameter)
+            && SymbolEqualityComparer.Default.Equals(type, parameter.Type)
                 ? "ReadJsonAsync"
                 : "ReadNeededJsonAsync";
         var value = $"await {PlainPayload.Payloads}.{read}(context, {json.Metadata(type)})";

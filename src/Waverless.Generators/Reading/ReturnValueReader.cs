@@ -87,7 +87,7 @@ internal sealed class ReturnValueReader(IMethodSymbol method, JsonTypes json)
 
     private string? AsyncResult(ITypeSymbol type)
     {
-        if (type.AllInterfaces.Prepend(type).Any(one => Names.Of(one) == Names.HostResult))
+        if (Names.IsOrImplements(type, Names.HostResult))
         {
             return $"{ResponseExtensions}.AnswerResultAsync(context, answer)";
         }
@@ -101,7 +101,7 @@ internal sealed class ReturnValueReader(IMethodSymbol method, JsonTypes json)
         var data = ArgumentOf(item, Event);
         var metadata =
             data?.SpecialType == SpecialType.System_String ? "null"
-            : (data ?? item) is { } value && json.Contains(value) ? json.Metadata(value)
+            : (data ?? item) is { } value && json.Accepts(value) ? json.Metadata(value)
             : null;
         var kind = data is null ? "Items" : "Events";
         return metadata is null
@@ -116,7 +116,7 @@ internal sealed class ReturnValueReader(IMethodSymbol method, JsonTypes json)
             "byte[]" or Names.Memory => $"{ResponseExtensions}.AnswerBytes(context, answer)",
             Names.Result => $"{ResponseExtensions}.Answer(context, answer)",
             Names.Response => $"{ResponseExtensions}.Answer(context, answer, {JsonContext})",
-            _ when json.Contains(type) && (json.Context is not null || !IsUnserializable(type)) =>
+            _ when json.Contains(type) || (json.Accepts(type) && !IsUnserializable(type)) =>
                 $"{JsonWriter}.AnswerJson(context, answer, {json.Metadata(type)})",
             _ => null,
         };

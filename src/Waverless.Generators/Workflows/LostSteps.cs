@@ -25,7 +25,7 @@ internal static class LostSteps
         return null;
     }
 
-    public static bool IsDiscarded(IOperation task) =>
+    private static bool IsDiscarded(IOperation task) =>
         task.Ancestors().FirstOrDefault(one => one is not IConversionOperation)
             is IExpressionStatementOperation
                 or ISimpleAssignmentOperation { Target: IDiscardOperation }

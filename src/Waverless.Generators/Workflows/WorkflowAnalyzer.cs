@@ -3,7 +3,6 @@ using System.Collections.Immutable;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
 using Microsoft.CodeAnalysis.Operations;
-using Waverless.Generators.Compatibility;
 
 namespace Waverless.Generators.Workflows;
 
@@ -23,9 +22,7 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
             Rules.StepNotAwaited,
             Rules.WorkflowStatic,
             Rules.WaitInWhenAny,
-            Rules.HiddenCancellation,
             Rules.LoopVariableInStep,
-            Rules.SkippedCleanup,
             Rules.UnstableHash,
             Rules.ResumesElsewhere,
             Rules.BareCleanup,
@@ -41,22 +38,10 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
 
         // A type is analyzed as a whole, because whether a method is a step depends on where it is
         // called.
-        context.RegisterCompilationStartAction(static start =>
-        {
-            var inference = new Lazy<InferenceRules?>(() =>
-                HostLevel.Find(start.Compilation, start.Options) is { } level
-                && level >= HostLevel.V13
-                    ? null
-                    : new(start.Compilation, start.Options)
-            );
-            start.RegisterSymbolStartAction(
-                type => StartType(type, inference),
-                SymbolKind.NamedType
-            );
-        });
+        context.RegisterSymbolStartAction(StartType, SymbolKind.NamedType);
     }
 
-    private static void StartType(SymbolStartAnalysisContext type, Lazy<InferenceRules?> inference)
+    private static void StartType(SymbolStartAnalysisContext type)
     {
         var bodies = new ConcurrentQueue<(ISymbol Owner, IOperation Body)>();
         type.RegisterOperationBlockAction(member =>
@@ -78,7 +63,7 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
         {
             if (bodies.Any(member => MentionsContext(member.Owner, member.Body)))
             {
-                foreach (var finding in Check(new WorkflowCode(bodies), inference.Value))
+                foreach (var finding in Check(new WorkflowCode(bodies)))
                 {
                     end.ReportDiagnostic(finding);
                 }
@@ -95,7 +80,7 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
                 || operation.DeclaredFunction()?.ContextParameter() is not null
             );
 
-    private static IEnumerable<Diagnostic> Check(WorkflowCode code, InferenceRules? inference)
+    private static IEnumerable<Diagnostic> Check(WorkflowCode code)
     {
         var findings = code
             .InSteps.Select(one => CheckInStep(one) ?? LostState.CheckInStep(one, code))
@@ -110,15 +95,12 @@ internal sealed class WorkflowAnalyzer : DiagnosticAnalyzer
                     ?? LostSteps.Check(operation)
                     ?? LateCompensations.Check(operation, flow)
                     ?? CheckInWorkflow(operation)
-                    ?? inference?.Check(operation, flow, code)
             );
         }
 
-        var scoped = inference is null
-            ? code.OutsideSteps.Select(one =>
-                UndeclaredCleanup.Check(one, code) ?? ParallelSteps.Check(one, code)
-            )
-            : [];
+        var scoped = code.OutsideSteps.Select(one =>
+            UndeclaredCleanup.Check(one, code) ?? ParallelSteps.Check(one, code)
+        );
 
         // Report a call chain such as File.OpenText(path).ReadLineAsync() only once, at its first call.
         return findings

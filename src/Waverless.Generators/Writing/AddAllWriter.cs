@@ -5,6 +5,8 @@ namespace Waverless.Generators.Writing;
 /// <summary>Writes the extension method that adds all functions of an assembly.</summary>
 internal static class AddAllWriter
 {
+    public const string Method = "AddGeneratedFunctions";
+
     public static string Write(IEnumerable<FunctionSet> sets, IEnumerable<ClientModel> clients)
     {
         var code = SetWriter
@@ -17,7 +19,7 @@ internal static class AddAllWriter
                 "/// <summary>Adds all functions of this assembly's classes with [Functions].</summary>"
             )
             .Open(
-                $"public static {SetWriter.Builder} AddGeneratedFunctions(this {SetWriter.Builder} waverless)"
+                $"public static {SetWriter.Builder} {Method}(this {SetWriter.Builder} waverless)"
             );
         foreach (var set in sets.OrderBy(set => set.GeneratedType, StringComparer.Ordinal))
         {

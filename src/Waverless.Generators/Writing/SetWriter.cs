@@ -60,11 +60,7 @@ internal static class SetWriter
 
     private static void WriteJson(CodeText code, FunctionSet set)
     {
-        var source = set.JsonContext is null
-            ? "global::System.Text.Json.JsonSerializerOptions.Web"
-            : $"{set.JsonContext}.Default";
-
-        foreach (var type in set.JsonTypes)
+        foreach (var (type, source) in set.JsonTypes)
         {
             var name = JsonTypes.PropertyOf(type);
             code.Line($"private static {Metadata}<{type}>? _{name};")

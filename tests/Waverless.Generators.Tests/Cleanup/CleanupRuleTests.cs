@@ -101,70 +101,12 @@ public sealed class CleanupRuleTests
     ) => Assert.Equal(expected, await WorkflowProject.Of(code).CheckAsync());
 
     [FullRunTheory]
-    [InlineData("w.UseDefaults('1.3');", "PublishAot=true", "WVL038")]
-    [InlineData("const string Level = '1.3'; w.UseDefaults(version: Level);", "=", "WVL038")]
-    [InlineData("w.Configure(o => o.Defaults = '1.3');", "=", "WVL038")]
-    [InlineData(
-        "_ = new Dictionary<string, string> { ['Waverless:Defaults'] = '1.3' };",
-        "=",
-        "WVL038"
-    )]
-    [InlineData(
-        "_ = new Dictionary<string, string> { { 'Waverless:Defaults', '1.3' } };",
-        "=",
-        "WVL038"
-    )]
-    [InlineData("w.UseDefaults(id);", "_WaverlessConfiguredDefaults=1.3", "WVL038")]
-    [InlineData("w.UseDefaults('1.2');", "_WaverlessConfiguredDefaults=1.3", "WVL032")]
-    [InlineData("w.UseDefaults('1.3');", "WaverlessHostDefaults=1.2", "WVL032")]
-    [InlineData("w.UseDefaults(ok ? '1.3' : '1.2');", "=", "WVL032")]
-    [InlineData("w.UseDefaults(id);", "WaverlessHostHasDefaults=true", "WVL032")]
-    [InlineData("string Defaults; Defaults = '1.3'; w.UseDefaults(id + Defaults);", "=", "WVL032")]
-    public async Task Only_a_project_at_level_1_3_gets_the_error(
-        string setup,
-        string property,
-        string expected
-    )
-    {
-        var project = WorkflowProject.Of(
-            $"void Add(IWaverlessBuilder w) {{ {setup} }} Add(null!); "
-                + "TRY catch { } TRY finally { await UNDO; }",
-            new(property.Split('=')[0], property.Split('=')[1])
-        );
-
-        Assert.Equal(expected, await project.CheckAsync());
-    }
-
-    [FullRunTheory]
     [InlineData("TRY catch { await flow.Cleanup(() => UNDO); await Safe(flow); throw; }")]
     [InlineData("TRY finally { foreach (var one in ids) await flow.Cleanup(() => UNDO); }")]
     [InlineData(
         "await flow.Cleanup(async () => { TRY catch { } TRY catch { await UNDO; throw; } });"
     )]
     [InlineData("private async Task A(WorkflowContext flow) { TRY catch { } await Safe(flow); }")]
-    public async Task Native_code_at_level_1_2_accepts_declared_cleanup(string code)
-    {
-        var project = WorkflowProject.Of(
-            code + " string key = 'Waverless:Defaults'.Trim();",
-            new("PublishAot", true)
-        );
-
-        Assert.Equal("", await project.CheckAsync());
-    }
-
-    [FullRunTheory]
-    [InlineData("false", "WVL034")]
-    [InlineData("", "")]
-    public async Task Cleanup_causes_a_warning_only_in_a_host_without_defaults(
-        string hasDefaults,
-        string expected
-    )
-    {
-        var project = WorkflowProject.Of(
-            "TRY finally { await flow.Cleanup(() => UNDO); }",
-            new("WaverlessHostHasDefaults", hasDefaults)
-        );
-
-        Assert.Equal(expected, await project.CheckAsync());
-    }
+    public async Task Declared_cleanup_has_no_finding(string code) =>
+        Assert.Equal("", await WorkflowProject.Of(code).CheckAsync());
 }

@@ -23,14 +23,8 @@ public sealed class ParallelStepTests
     [InlineData(
         "await Task.WhenAll(ids.Select(one => flow.Compensable(() => flow.Step('pay', Work), () => UNDO)));"
     )]
-    public async Task Equal_names_in_branches_that_hide_bugs_are_reported_from_level_13(string code)
-    {
+    public async Task Equal_names_in_branches_that_hide_bugs_are_reported(string code) =>
         Assert.Equal(Rule, await WorkflowProject.Of(code).CheckAsync());
-        Assert.Equal(
-            "",
-            await WorkflowProject.Of(code, new("WaverlessHostDefaults", "1.2")).CheckAsync()
-        );
-    }
 
     [FullRunTheory]
     [InlineData("await Task.WhenAll(ids.Select(one => flow.Step('pay', Work)));")]

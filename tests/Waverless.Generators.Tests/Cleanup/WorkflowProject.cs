@@ -8,8 +8,7 @@ using Waverless.Generators.Workflows;
 namespace Waverless.Generators.Cleanup;
 
 /// <summary>A project with workflow code, as an editor analyzes and fixes it.</summary>
-internal sealed class WorkflowProject(string source, BuildProperty? property = null)
-    : FixAllContext.DiagnosticProvider
+internal sealed class WorkflowProject(string source) : FixAllContext.DiagnosticProvider
 {
     private const string Common = """
         global using System;
@@ -48,13 +47,13 @@ internal sealed class WorkflowProject(string source, BuildProperty? property = n
 
     /// <summary>Puts statements into a workflow, and other code into its class.</summary>
     /// <remarks>TRY is a block with a call, UNDO is another call, and OCE is the cancellation.</remarks>
-    public static WorkflowProject Of(string code, BuildProperty? property = null)
+    public static WorkflowProject Of(string code)
     {
         var members = code.Split(' ')[0] is "class" or "struct" or "readonly" or "private"
             ? code
             : "public async Task<int> Run(WorkflowContext flow, string id, List<string> ids, bool ok) "
                 + $"{{ {code} return 0; }}";
-        return new(Expand($"using Waverless.Workflows; class Sample {{ {members} }}"), property);
+        return new(Expand($"using Waverless.Workflows; class Sample {{ {members} }}"));
     }
 
     public static string Expand(string code) =>
@@ -149,7 +148,7 @@ internal sealed class WorkflowProject(string source, BuildProperty? property = n
         var model = (await _document.GetSemanticModelAsync())!;
         var crashes = new List<Exception>();
         var options = new CompilationWithAnalyzersOptions(
-            new AnalyzerOptions([], property ?? new("WaverlessHostDefaults", "1.3")),
+            new AnalyzerOptions([]),
             (crash, _, _) => crashes.Add(crash),
             concurrentAnalysis: false,
             logAnalyzerExecutionTime: false

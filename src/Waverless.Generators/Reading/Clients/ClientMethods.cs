@@ -67,7 +67,7 @@ internal static class ClientMethods
                 "string" => ("string", "CallText"),
                 "byte[]" or Names.Memory => ("byte[]", "CallBytes"),
                 _ when ReturnValueReader.IsStream(type) => ("byte[]", "CallBytes"),
-                _ when json.Contains(type) => (Names.OfNullable(type), "CallJson"),
+                _ when json.Accepts(type) => (Names.OfNullable(type), "CallJson"),
                 _ => (Names.Result, "Call"),
             };
         return (result, call, call == "CallJson" ? MetadataOf(type!, json) : null);
@@ -103,9 +103,7 @@ internal static class ClientMethods
     /// <summary>Returns the call that sends a value. Empty if clients do not send the value.</summary>
     public static string InputOf(Parameter parameter, string name, string? source, JsonTypes json)
     {
-        var known = json.Contains(parameter.Type)
-            ? parameter.Type
-            : ParameterShape.Underlying(parameter.Type) ?? parameter.Type;
+        var known = json.PayloadTypeOf(parameter.Type);
         return source switch
         {
             null => "",
@@ -124,5 +122,6 @@ internal static class ClientMethods
     }
 
     public static string MetadataOf(ITypeSymbol type, JsonTypes json) =>
-        $"({Metadata}<{Names.Of(type)}>){json.Context}.Default.GetTypeInfo(typeof({Names.Of(type)}))!";
+        $"({Metadata}<{Names.Of(type)}>){json.SourceOf(Names.Of(type))}"
+        + $".GetTypeInfo(typeof({Names.Of(type)}))!";
 }

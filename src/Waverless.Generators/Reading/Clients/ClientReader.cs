@@ -1,6 +1,7 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
+using Waverless.Generators.Imports;
 using Waverless.Generators.Models;
 
 namespace Waverless.Generators.Reading.Clients;
@@ -8,15 +9,15 @@ namespace Waverless.Generators.Reading.Clients;
 /// <summary>Reads a class with the attribute <c>[FunctionClient]</c>.</summary>
 internal static class ClientReader
 {
-    public static ClientReadResult Read(GeneratorAttributeSyntaxContext found)
+    public static ClientReadResult Read(MarkedSymbol found)
     {
-        var type = (INamedTypeSymbol)found.TargetSymbol;
-        var attribute = found.Attributes[0];
+        var type = (INamedTypeSymbol)found.Symbol;
+        var attribute = found.Attribute;
         var functions = attribute.ConstructorArguments.FirstOrDefault().Value as INamedTypeSymbol;
         var declared = functions?.Find(Names.Functions);
         var reason =
             declared is null ? "expected the type of a class with [Functions]"
-            : !((TypeDeclarationSyntax)found.TargetNode).Modifiers.Any(SyntaxKind.PartialKeyword)
+            : !((TypeDeclarationSyntax)found.Node).Modifiers.Any(SyntaxKind.PartialKeyword)
                 ? "expected a partial class"
             : type.ContainingType is not null ? "it must not be nested in another class"
             : type.IsGenericType || type.IsStatic || type.IsAbstract || type.IsRecord

@@ -91,7 +91,7 @@ internal static class DeferredMethods
     )
     {
         string MetadataOf(ITypeSymbol? type) =>
-            type is not null && json.Contains(type)
+            type is not null && json.Accepts(type)
                 ? ClientMethods.MetadataOf(type, json)
                 : WorkflowReader.TextJson;
 

@@ -1,6 +1,7 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
+using Waverless.Generators.Imports;
 using Waverless.Generators.Models;
 using Waverless.Runtime.Managed;
 
@@ -17,12 +18,12 @@ internal sealed class EntityReader
     private readonly List<Finding> _nativeFindings = [];
     private readonly List<IPropertySymbol> _properties;
 
-    private EntityReader(GeneratorAttributeSyntaxContext found)
+    private EntityReader(MarkedSymbol found)
     {
-        _type = (INamedTypeSymbol)found.TargetSymbol;
-        _attribute = found.Attributes[0];
-        _syntax = (TypeDeclarationSyntax)found.TargetNode;
-        _compilation = found.SemanticModel.Compilation;
+        _type = (INamedTypeSymbol)found.Symbol;
+        _attribute = found.Attribute;
+        _syntax = (TypeDeclarationSyntax)found.Node;
+        _compilation = found.Compilation;
         _properties =
         [
             .. EntityMembers
@@ -37,7 +38,7 @@ internal sealed class EntityReader
         ];
     }
 
-    public static EntityReadResult Read(GeneratorAttributeSyntaxContext found)
+    public static EntityReadResult Read(MarkedSymbol found)
     {
         var reader = new EntityReader(found);
         var entity = reader.Read();

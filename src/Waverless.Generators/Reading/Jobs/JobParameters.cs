@@ -87,24 +87,20 @@ internal sealed class JobParameters(IMethodSymbol method, JsonTypes json, List<F
                 + "data, or add [Inject] if the parameter is a service";
         }
 
-        if (!json.Contains(type))
-        {
-            return $"needs JSON metadata; add [JsonSerializable(typeof({Names.Short(type)}))] to {json.Name}";
-        }
-
         return method.Find(Names.Timer) is not null && !ParameterShape.IsOptional(parameter)
             ? "gets no argument from [Timer]; give it a default value, or set the timer with ToTimer"
             : null;
     }
 
     private string MetadataOf(ITypeSymbol type) =>
-        json.Context is null
-            ? $"{Names.JobArguments}.TypeOf<{Names.Of(type)}>()"
-            : ClientMethods.MetadataOf(type, json);
+        json.Contains(type)
+            ? ClientMethods.MetadataOf(type, json)
+            : $"{Names.JobArguments}.TypeOf<{Names.Of(type)}>()";
 
     private Argument Store(Parameter parameter, bool isParams)
     {
         var name = Names.Literal(parameter.Name);
+        json.Use(parameter.Type);
         var metadata = MetadataOf(parameter.Type);
         var omitted = ParameterShape.DefaultValueOf(parameter);
         var declaration =

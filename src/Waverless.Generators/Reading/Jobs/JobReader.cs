@@ -72,7 +72,7 @@ internal sealed class JobReader(
         var limit = IsExclusive ? $"{app}.{function}" : null;
         var settings = SettingsReader
             .Read(method, new(method, arguments, findings))
-            .Concat(SensitiveMembers.Read(method, json.Context is null ? JsonTypes.Of(null) : json))
+            .Concat(SensitiveMembers.Read(method, json))
             .Concat(NeedsOfInstance(needs))
             .Concat(parameters.Settings)
             .Concat(limit is null ? [] : [$".Limit({Names.Literal(limit)})"])

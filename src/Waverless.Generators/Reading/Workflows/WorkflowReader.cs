@@ -150,13 +150,13 @@ internal sealed class WorkflowReader(
                 + "member of the input"
         : null;
 
-    private bool IsJson(ITypeSymbol type) => Names.Of(type) == "string" || json.Contains(type);
+    private bool IsJson(ITypeSymbol type) => Names.Of(type) == "string" || json.Accepts(type);
 
     private string AddToContext(ITypeSymbol type) =>
         $"add [JsonSerializable(typeof({Names.Short(type)}))] to {json.Name}";
 
     private string MetadataOf(ITypeSymbol type) =>
-        json.Contains(type) ? json.Metadata(type) : TextJson;
+        json.Accepts(type) ? json.Metadata(type) : TextJson;
 
     private void Report(ISymbol at, string reason) =>
         findings.Add(

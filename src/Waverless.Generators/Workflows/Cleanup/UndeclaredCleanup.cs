@@ -4,7 +4,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Waverless.Generators.Workflows;
 
-/// <summary>Finds work that is requested after a cancellation, which level 1.3 refuses.</summary>
+/// <summary>Finds work that is requested after a cancellation, which the node refuses.</summary>
 internal static class UndeclaredCleanup
 {
     /// <summary>Reports a mistake in code outside of steps. Returns null if there is none.</summary>

@@ -1,0 +1,120 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Waverless.Apps;
+
+namespace Waverless.Generators.Programs;
+
+public sealed class AddWaverlessTests
+{
+    private const string Interceptors = "Waverless.AddWaverless.g.cs";
+
+    private const string Functions = """
+        [Functions('shop')] public class Shop { [Function] public static string Buy() => 'bought'; }
+        [Functions('admin')] public static class Admin { [Function] public static void Reset() { } }
+        [FunctionClient(typeof(Shop))] public partial class ShopClient;
+        public class Mail { [Job] public void Send() { } }
+
+        static class Own
+        {
+            public static IServiceCollection AddShop(this IServiceCollection services) => services;
+            public static void AddWaverless(this IServiceCollection services, int other) { }
+        }
+        """;
+
+    [Theory]
+    [InlineData("s.AddWaverless();")]
+    [InlineData(
+        "s.AddWaverless(w => w.UseMemory()).AddWaverless(configure: null).AddWaverless(section);"
+    )]
+    [InlineData("s?.AddWaverless(section);")]
+    [InlineData("WaverlessServiceCollectionExtensions.AddWaverless(s);")]
+    [InlineData("s.AddWaverless(w => Console.Write(MailJobs.Send().Function is { } ? '' : 'no'));")]
+    [InlineData("s.AddShop().AddWaverless(); s.AddWaverless(1); // AddAdmin()\n")]
+    [InlineData("s.AddWaverless(w => w.AddFunction('shop/other', () => Shop.Buy()));")]
+    public async Task Each_host_gets_the_functions_of_the_program_once(string code)
+    {
+        var add = ProgramWith(code).Load<Action<IServiceCollection>>("Add");
+
+        Assert.Equal(["admin", "jobs", "shop"], await AppsAsync(add));
+        Assert.Equal(["admin", "jobs", "shop"], await AppsAsync(add));
+    }
+
+    [Theory]
+    [InlineData("s.AddWaverless(w => w.AddGeneratedFunctions());", "admin jobs shop")]
+    [InlineData("s.AddWaverless().AddWaverless(w => w.UseMemory().AddShop());", "shop")]
+    [InlineData("s.AddWaverless(w => GeneratedAdmin.AddAdmin(w));", "admin")]
+    [InlineData("s.AddWaverless(w => w?.AddMail());", "jobs")]
+    [InlineData("s.AddWaverless(w => { if (section is null) w.AddAdmin(); });", "")]
+    [InlineData("s.AddWaverless(); new ServiceCollection().AddWaverless(w => w.AddAdmin());", "")]
+    [InlineData("s.AddWaverless(w => {\n#if NEVER\n w.AddAdmin();\n#endif\n });", "")]
+    [InlineData("s.AddWaverless(w => w.AddFunction('shop/buy', Shop.Buy));", "shop")]
+    public async Task A_program_that_adds_functions_itself_gets_no_others(string code, string apps)
+    {
+        var add = ProgramWith(code).Load<Action<IServiceCollection>>("Add");
+
+        Assert.Equal(apps, string.Join(' ', await AppsAsync(add)));
+    }
+
+    [Fact]
+    public async Task The_callback_runs_and_the_typed_clients_are_added()
+    {
+        var services = new ServiceCollection();
+        var add = ProgramWith("s.AddWaverless(w => w.Services.AddSingleton('ran'));")
+            .Load<Action<IServiceCollection>>("Add");
+
+        add(services);
+
+        Assert.Contains(services, one => one.ServiceType == typeof(string));
+        Assert.Contains(services, one => one.ServiceType.Name == "ShopClient");
+        Assert.Empty(await AppsAsync(other => other.AddWaverless()));
+    }
+
+    [Theory]
+    [InlineData(OutputKind.DynamicallyLinkedLibrary, true)]
+    [InlineData(OutputKind.ConsoleApplication, false)]
+    public void A_library_or_a_project_that_disables_it_adds_nothing(
+        OutputKind kind,
+        bool isEnabled
+    )
+    {
+        var program = new UserProgram(Functions, EntryWith("s.AddWaverless();"))
+        {
+            Kind = kind,
+            HasInterceptors = isEnabled,
+        };
+
+        Assert.Empty(program.Problems);
+        Assert.Null(program.Find(Interceptors));
+    }
+
+    private static UserProgram ProgramWith(string code) =>
+        new(Functions, EntryWith(code)) { Kind = OutputKind.ConsoleApplication };
+
+    private static string EntryWith(string code) =>
+        $$"""
+            public static class Entry
+            {
+                static void Main() { }
+
+                public static void Add(IServiceCollection s)
+                {
+                    var section = new Microsoft.Extensions.Configuration.ConfigurationBuilder().Build();
+                    {{code}}
+                }
+            }
+            """;
+
+    private static async Task<string[]> AppsAsync(Action<IServiceCollection> add)
+    {
+        var ct = TestContext.Current.CancellationToken;
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        add(builder.Services);
+        builder.Services.AddWaverlessTesting();
+        using var host = builder.Build();
+        await host.StartAsync(ct);
+        var apps = await host.Services.GetRequiredService<IApps>().ListAsync(ct);
+        await host.StopAsync(ct);
+        return [.. apps.Select(app => app.Name).Order()];
+    }
+}
