@@ -15,7 +15,7 @@ WARM=${WARM:-15}       # seconds after which a warm-up ends; four times as many 
 BUDGET=${BUDGET:-3600} # seconds after which no further row begins
 SHRINK=${SHRINK:-1} # divides all sizes, for a smoke test
 ROWS=${ROWS:-start queued sql spread messages chain flow hot shared flush flows long fan calls burst locked} # also: beside, broker
-FAST=${FAST-wl wl-disk wl-pg wolverine orleans npgsql} # up together, measured in turns
+FAST=${FAST-wl wl-process wl-pg wolverine orleans npgsql} # up together, measured in turns
 SLOW=${SLOW-hangfire temporal}                         # they poll, so each runs alone, one round
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 TEMPORAL_VERSION_CHECK_DISABLED=1 LC_ALL=C
 data=$WORK/data raw=$WORK/raw.tsv
@@ -39,7 +39,7 @@ pack() {
 # Builds in a copy, because Wolverine generates source files.
 build() (
   local name names=("$@") project options version cache=${NUGET_PACKAGES:-$HOME/.nuget/packages}
-  (($#)) || for name in $(printf '%s\n' ${FAST/wl-disk/wl} $SLOW | sort -u); do
+  (($#)) || for name in $(printf '%s\n' ${FAST/wl-process/wl} $SLOW | sort -u); do
     [[ $name != wl* && -f $WORK/bin/$name/host.dll ]] || names+=("$name")
   done
   [[ " ${names[*]}" == *" wl"* ]] && pack
@@ -127,12 +127,12 @@ start() {
     began=$(now)
   fi
   (
-    cd "$WORK/bin/${name/wl-disk/wl}" || exit 1
+    cd "$WORK/bin/${name/wl-process/wl}" || exit 1
     export BENCH_PORT=$((port[$name] + 1)) Logging__LogLevel__Default=Warning
     # All products get the settings that Waverless uses for its own connections.
     export BENCH_DB="Host=127.0.0.1;Port=$PORT;Username=postgres;Database=${name//-/_};Max Auto Prepare=50;Auto Prepare Min Usages=2;No Reset On Close=true"
     export Waverless__DataFolder=$data/$name
-    [ "$name" = wl-disk ] && export Waverless__Durability=Disk
+    [ "$name" = wl-process ] && export Waverless__Durability=Process
     [[ $name == wl-pg* ]] && export Waverless__Postgres__Address=127.0.0.1:$BENCH_PORT
     ASPNETCORE_URLS=http://127.0.0.1:${port[$name]} exec dotnet host.dll
   ) >>"$data/$name.log" 2>&1 &
@@ -147,7 +147,7 @@ start() {
 
 # The first start creates the tables. The second start, on these tables, is measured.
 prepare() {
-  local name=$1 bin=$WORK/bin/${1/wl-disk/wl} all
+  local name=$1 bin=$WORK/bin/${1/wl-process/wl} all
   sql -c "create database ${name//-/_}" && sql -d "${name//-/_}" -f "$here/schema.sql"
   start "$name"
   wanted start || return
@@ -183,7 +183,7 @@ size() { # of row $2 for product $1: a count, or seconds
     */broker) n=8000 ;;
     */messages | */queued | */sql | */shared | */flush) n=5000 ;;
     */flow) n=51 ;;
-    wl/flows | wl-disk/flows) n=3000 ;;
+    wl/flows | wl-process/flows) n=3000 ;;
     wl-pg*/flows) n=1500 ;;
     */flows) n=256 ;;
   esac
@@ -211,7 +211,7 @@ settle() { # waits up to 5 s until the hosts have stopped compiling and cleaning
 # The other hosts would lose their lease, their membership or their connection to the broker.
 pause() {
   settle
-  case $1 in wl | wl-disk | wolverine | npgsql) kill -STOP "${pid[$1]}" ;; esac
+  case $1 in wl | wl-process | wolverine | npgsql) kill -STOP "${pid[$1]}" ;; esac
 }
 turn() { # turn COMMAND PRODUCT ARGUMENT...
   local status

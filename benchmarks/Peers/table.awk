@@ -100,7 +100,7 @@ END {
   spreads = 1
   table("spread of the rounds")
   print "NOISY: the spread of the baseline is above 15 %. * and NOT LEVEL: the warm-up ended at its time limit."
-  print "Only wl has the default storage. Wolverine queues its statement in both SQL rows."
+  print "Only wl has the default storage, and only wl-process does not wait for the disk. Wolverine queues its statement in both SQL rows."
   if (elapsed) printf "Hosts that waited for their turn used %.1f %% of one core.\n", 100 * others / elapsed
   exit failures > 0
 }

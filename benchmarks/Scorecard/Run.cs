@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Harness.Nodes;
 
 namespace Scorecard;
 
@@ -54,9 +55,12 @@ internal static class Run
             Comparison.RoundsMin = isLead ? Lead.Rounds : 0;
             try
             {
-                foreach (var (index, line) in (await row.MeasureAsync()).Index())
+                var unsynced = BenchmarkNode.UnsyncedStarts;
+                var measured = await row.MeasureAsync();
+                var settings = Settings.Of(row.Name, BenchmarkNode.UnsyncedStarts > unsynced);
+                foreach (var (index, line) in measured.Index())
                 {
-                    lines.Add(line with { Settings = Settings.Of(row.Name) });
+                    lines.Add(line with { Settings = settings });
                     if (isLead && index > 0)
                     {
                         details.Enqueue(lines[^1]);

@@ -7,9 +7,12 @@ namespace Scorecard;
 /// <summary>The host of the README, and the rows that differ from its defaults.</summary>
 internal static class Settings
 {
+    private const string Unsynced = "Durability Process";
+
     private static readonly (string Part, string Setting)[] ByName =
     [
-        ("disk", "Durability Disk"),
+        ("beside-", Unsynced),
+        ("workflow-waiting", Unsynced),
         ("postgres", "UsePostgres"),
         ("mariadb", "UseDbContextStorage"),
         ("partitions", "PartitionBy"),
@@ -32,13 +35,26 @@ internal static class Settings
     ];
 
     /// <summary>Returns the settings of a row that are not the default. Empty if there are none.</summary>
-    public static string Of(string row) =>
-        string.Join(
-            ", ",
-            ByName
-                .Where(one => row.Contains(one.Part, StringComparison.OrdinalIgnoreCase))
-                .Select(one => one.Setting)
-        );
+    /// <param name="row">Name of the row.</param>
+    /// <param name="hasUnsyncedNode">Whether the row has started such a node in this process.</param>
+    public static string Of(string row, bool hasUnsyncedNode)
+    {
+        var settings = ByName
+            .Where(one => row.Contains(one.Part, StringComparison.OrdinalIgnoreCase))
+            .Select(one => one.Setting)
+            .ToList();
+
+        // A database syncs its commits with either durability.
+        if (
+            hasUnsyncedNode
+            && !settings.Exists(one => one is "UsePostgres" or "UseDbContextStorage")
+        )
+        {
+            settings.Add(Unsynced);
+        }
+
+        return string.Join(", ", settings.Distinct());
+    }
 
     /// <summary>Builds a web host, whose route for metrics makes the node record them.</summary>
     public static IHost BuildWebHost(Action<IHostApplicationBuilder> configure)

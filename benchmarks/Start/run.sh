@@ -124,7 +124,7 @@ first_response() {
 
 measure_native() {
   local here=$root/benchmarks/Start
-  local options=(--urls "http://127.0.0.1:$port" --Waverless:Durability=Disk)
+  local options=(--urls "http://127.0.0.1:$port")
   command -v workerd > /dev/null || { echo "workerd is not installed. See $here/README.md." >&2; exit 1; }
   mkdir managed native objects
   readme_host | tee managed/Program.cs > native/Program.cs
@@ -157,7 +157,7 @@ measure_compile() {
   smallest_host > hello/Program.cs
   cp "$root"/src/Waverless.Templates/content/waverless/*.cs template
   for project in hello template; do
-    build "$project" -p:EmitCompilerGeneratedFiles=true -p:WaverlessImplicitUsings=enable
+    build "$project" -p:EmitCompilerGeneratedFiles=true
     cd "$project"
     compiler=$(dotnet msbuild -getProperty:RoslynTargetsPath)/bincore/csc.dll
     grep -vE '^/(noconfig|generatedfilesout)' arguments.rsp > with.rsp

@@ -11,6 +11,8 @@ namespace Harness.Nodes;
 /// <summary>A host with a node that stores its data in a folder.</summary>
 public sealed class BenchmarkNode : IAsyncDisposable
 {
+    private static int s_unsyncedStarts;
+
     private readonly IHost _host;
 
     private BenchmarkNode(IHost host) => _host = host;
@@ -23,6 +25,9 @@ public sealed class BenchmarkNode : IAsyncDisposable
             configure(builder);
             return builder.Build();
         };
+
+    /// <summary>Number of started nodes with the durability <c>Process</c>.</summary>
+    public static int UnsyncedStarts => Volatile.Read(ref s_unsyncedStarts);
 
     public IServiceProvider Services => _host.Services;
 
@@ -52,6 +57,11 @@ public sealed class BenchmarkNode : IAsyncDisposable
             );
         });
         await host.StartAsync();
+        if (durability == StorageDurability.Process)
+        {
+            Interlocked.Increment(ref s_unsyncedStarts);
+        }
+
         return new BenchmarkNode(host);
     }
 

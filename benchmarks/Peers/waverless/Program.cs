@@ -24,7 +24,6 @@ builder.Services.AddWaverless(waverless =>
             rabbit.Consume(Broker.Input, "shop/accept").Publish("shop/accepted", "", Broker.Output)
     );
 #endif
-    waverless.AddGeneratedFunctions();
     waverless.AddWorkflow(
         "flows/steps",
         async (WorkflowContext flow, Size size) =>

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Harness.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Waverless.Runtime;
+using Waverless.Storage;
 
 namespace Scorecard.Children;
 
@@ -25,6 +26,7 @@ internal static class BlockingServer
                 .AddFunction("load/work", WorkAsync, f => f.OnMessage())
                 .AddFunction("load/empty", WorkAsync, f => f.OnMessage())
                 .Configure(options => options.DataFolder = data.At("node"))
+                .Configure(options => options.Durability = StorageDurability.Process)
         );
 
     private static async Task SendAsync(FunctionContext context, byte[] kind)

@@ -3,7 +3,6 @@ using Harness.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Scorecard.Children;
 using Scorecard.Http;
-using Waverless.Storage;
 
 namespace Scorecard.Rows;
 
@@ -50,7 +49,6 @@ internal sealed class ScriptCounterRow : IRow
             waverless
                 .AddApps(data.At("counter"))
                 .Configure(options => options.DataFolder = data.At("node"))
-                .Configure(options => options.Durability = StorageDurability.Disk)
                 .AddScripts(scripts => scripts.AddJavaScript())
         );
     }
