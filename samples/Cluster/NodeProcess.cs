@@ -27,7 +27,6 @@ internal static class NodeProcess
         {
             waverless
                 .AddApps("apps")
-                .AddGeneratedFunctions()
                 .AddFunction("where/am_i", () => $"process {Environment.ProcessId}", f => f.Get())
                 .Configure(options =>
                 {

@@ -9,11 +9,11 @@ builder.Logging.SetMinimumLevel(LogLevel.Warning);
 var log = new LogCheck();
 log.Watch(builder.Logging);
 builder.Services.AddSingleton<PriceList>();
+
+// Also adds the functions of Shop.cs, which are declared by attributes.
 builder.Services.AddWaverless(waverless =>
     waverless
         .UseMemory()
-        // Adds the functions of Shop.cs, which are declared by attributes.
-        .AddGeneratedFunctions()
         // Any method or lambda can be a function. This one is canceled when its timeout expires or
         // when the caller disconnects.
         .AddFunction(

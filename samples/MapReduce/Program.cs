@@ -18,7 +18,7 @@ if (args.Contains("--check"))
 builder.Logging.AddFilter("Microsoft.AspNetCore", LogLevel.Warning);
 builder.Services.AddWaverless(waverless =>
 {
-    waverless.AddGeneratedFunctions().AddApps("apps");
+    waverless.AddApps("apps");
     if (builder.Configuration["postgres"] is { } connectionString)
     {
         waverless.UsePostgres(connectionString);

@@ -25,11 +25,11 @@ builder.Services.AddAuthorization();
 builder.Services.ConfigureHttpJsonOptions(options =>
     options.SerializerOptions.TypeInfoResolverChain.Insert(0, PayloadJson.Default)
 );
+
+// Also adds the functions of Shop.cs, which are declared by attributes.
 builder.Services.AddWaverless(waverless =>
     waverless
         .Configure(options => options.DataFolder = data)
-        // Adds the functions of Shop.cs, which are declared by attributes.
-        .AddGeneratedFunctions()
         .AddSearchIndex()
         .AddMigration<Customer>("shop")
         // WebAssembly apps work too: calls to the native Wasmtime library need no run-time code

@@ -19,13 +19,11 @@ log.Watch(builder.Logging);
 builder.Services.AddSingleton<PriceList>();
 builder.Services.AddSingleton(new MailFolder(Path.Combine(folder, "mails")));
 builder.Services.AddWaverless(waverless =>
-    waverless
-        .Configure(options =>
-        {
-            options.DataFolder = Path.Combine(folder, "data");
-            options.AttemptsMax = 3;
-        })
-        .AddGeneratedFunctions()
+    waverless.Configure(options =>
+    {
+        options.DataFolder = Path.Combine(folder, "data");
+        options.AttemptsMax = 3;
+    })
 );
 
 await using var app = builder.Build();

@@ -110,10 +110,10 @@ public sealed class NewUserTests : IClassFixture<FirstProject>
     {
         var program = Path.Combine(_first.Folder, "Program.cs");
         var code = await File.ReadAllTextAsync(program);
-        const string WithApps = """.AddApps("apps").AddApps("missing").UseDefaults(""";
+        const string WithApps = """AddWaverless(node => node.AddApps("apps").AddApps("missing"))""";
         await File.WriteAllTextAsync(
             program,
-            code.Replace(".UseDefaults(", WithApps, StringComparison.Ordinal)
+            code.Replace("AddWaverless()", WithApps, StringComparison.Ordinal)
         );
         CopyApp("fn2");
         AddSources("words");

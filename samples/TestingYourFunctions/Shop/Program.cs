@@ -2,7 +2,7 @@ using Shop;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddSingleton<IMailServer, ConsoleMailServer>();
-builder.Services.AddWaverless(waverless => waverless.AddGeneratedFunctions());
+builder.Services.AddWaverless();
 var app = builder.Build();
 app.MapWaverless();
 app.Run();

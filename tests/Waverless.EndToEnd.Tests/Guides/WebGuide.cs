@@ -169,7 +169,7 @@ public sealed class WebGuide : IDisposable
     private void Readme(string[] args)
     {
         var builder = WebApplication.CreateBuilder(args);
-        builder.Services.AddWaverless(waverless => waverless.AddGeneratedFunctions());
+        builder.Services.AddWaverless();
         var app = builder.Build();
         app.MapWaverless();
         app.Run();
@@ -332,10 +332,9 @@ public sealed class WebGuide : IDisposable
     }
 }
 
-/// <summary>Replaces the generated method, which would add the functions of other tests.</summary>
+/// <summary>Replaces the intercepted call, which would add the functions of other tests.</summary>
 file static class GuideProject
 {
-    public static Hosting.IWaverlessBuilder AddGeneratedFunctions(
-        this Hosting.IWaverlessBuilder waverless
-    ) => waverless.AddWebGuideHelloFunctions();
+    public static IServiceCollection AddWaverless(this IServiceCollection services) =>
+        services.AddWaverless(waverless => waverless.AddWebGuideHelloFunctions());
 }

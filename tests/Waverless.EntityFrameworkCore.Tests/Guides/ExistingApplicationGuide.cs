@@ -1,5 +1,3 @@
-using System.Text.Json;
-using System.Text.Json.Serialization;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -22,9 +20,8 @@ public sealed class ExistingApplicationGuide(Databases databases)
             options.UseSqlite("Data Source=missing/shop.db")
         );
         builder.Services.AddWaverlessDbContext<ShopDb>();
-        builder.Services.AddWaverless(waverless =>
-            waverless.UseDbContextStorage<ShopDb>().AddGeneratedFunctions()
-        );
+        builder.Services.AddWaverless(waverless => waverless.UseDbContextStorage<ShopDb>());
+        builder.Services.AddWaverless(waverless => waverless.AddOrderFunctions());
         builder
             .Services.AddDbContext<ShopDb>(options => database.Connect(options))
             .RemoveAll<IHostedService>()
@@ -71,7 +68,7 @@ public sealed class ExistingApplicationGuide(Databases databases)
     }
 }
 
-[Functions("shop", Json = typeof(ShopJson))]
+[Functions("shop")]
 public sealed class OrderFunctions(ShopDb db)
 {
     [QueueTrigger]
@@ -81,7 +78,3 @@ public sealed class OrderFunctions(ShopDb db)
         await db.SaveChangesAsync();
     }
 }
-
-[JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
-[JsonSerializable(typeof(int))]
-internal sealed partial class ShopJson : JsonSerializerContext;

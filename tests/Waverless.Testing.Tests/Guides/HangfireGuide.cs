@@ -68,18 +68,16 @@ public sealed class HangfireGuide : IAsyncLifetime
         var services = new ServiceCollection();
 
         services.AddWaverless(waverless =>
-            waverless
-                .AddGeneratedFunctions()
-                .ConfigureApp(
-                    "jobs",
-                    app =>
-                        app.Defaults(jobs =>
-                            jobs.Commit(CommitMode.Immediate)
-                                .Timeout(TimeSpan.FromHours(24))
-                                .Retry(11, TimeSpan.FromSeconds(30), TimeSpan.FromHours(2))
-                                .Concurrency(20)
-                        )
-                )
+            waverless.ConfigureApp(
+                "jobs",
+                app =>
+                    app.Defaults(jobs =>
+                        jobs.Commit(CommitMode.Immediate)
+                            .Timeout(TimeSpan.FromHours(24))
+                            .Retry(11, TimeSpan.FromSeconds(30), TimeSpan.FromHours(2))
+                            .Concurrency(20)
+                    )
+            )
         );
 
         Assert.Contains(services, service => service.ServiceType == typeof(IJobs));
