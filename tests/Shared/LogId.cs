@@ -84,7 +84,6 @@ internal static class LogId
     public const int UsageUnreadable = 1802;
     public const int EventsUnread = 1910;
     public const int EventLate = 1911;
-    public const int EarlierRunRule = 1912;
     public const int IneffectiveMember = 1913;
     public const int WorkflowFailed = 1900;
     public const int WorkflowStuck = 1901;
@@ -92,7 +91,6 @@ internal static class LogId
     public const int StepsRefused = 1904;
     public const int BranchProblem = 1905;
     public const int InputChanged = 1906;
-    public const int CleanupInferred = 1920;
     public const int EndlessTrial = 1921;
     public const int CallOutputDropped = 1930;
     public const int DiskFull = 2000;

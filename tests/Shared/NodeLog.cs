@@ -176,12 +176,6 @@ internal sealed class LogScope(LogScope? parent)
             return;
         }
 
-        // Almost every cancellation and race at level 1.2 logs this warning.
-        if (id == LogId.CleanupInferred)
-        {
-            return;
-        }
-
         lock (_lock)
         {
             if (!_expected.Contains(id) && !_firstEntries.ContainsKey(id))

@@ -83,9 +83,9 @@ public sealed partial class LayerTests
         );
 
     [Fact]
-    public void Only_one_adapter_uses_the_inference_of_clean_up()
+    public void Only_the_composition_uses_the_inference_of_clean_up()
     {
-        const string Inference = Core + "Compatibility/Workflows/Inference/";
+        const string Inference = Core + "Features/Workflows/EarlierRuns/";
 
         // Each entry to the inference takes a type of the workflows.
         var files = Repository
@@ -96,7 +96,7 @@ public sealed partial class LayerTests
             );
 
         Assert.Equal(
-            ["WorkflowAdapters uses InferredRuns"],
+            ["NodeExecution uses InferredRuns"],
             UpwardUses(files, path => path.StartsWith(Inference, StringComparison.Ordinal) ? 1 : 0)
         );
     }

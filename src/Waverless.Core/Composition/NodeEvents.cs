@@ -80,11 +80,7 @@ internal sealed class NodeEvents
             IsLocal = node.IsLocal,
             Stopping = node.Stopping,
         };
-        Starts = new(
-            node.Catalog,
-            node.Parts.Settings.JobRetention,
-            () => parts.Contexts.Formats.Oldest is null
-        );
+        Starts = new(node.Catalog, node.Parts.Settings.JobRetention);
         node.Catalog.Plugins.Add(
             Starts,
             new DebounceHolder(Parts),

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using Waverless.Apps;
 using Waverless.Compatibility;
 using Waverless.Events;
@@ -43,12 +42,7 @@ internal sealed class NodeExecution
         var deadlocks = writes.Locks.Deadlocks;
         var metrics = new TransactionMetrics(parts.Meters, parts.Labels);
         Listeners = CreateListeners(node);
-        Workflows = new(parts.Meters, parts.Labels, parts.Loggers)
-        {
-            UnreadLevel = parts.Settings.Behaviors.ExactWorkflowEvents
-                ? LogLevel.Warning
-                : LogLevel.Information,
-        };
+        Workflows = new(parts.Meters, parts.Labels, parts.Loggers);
         Budget = new PayloadBudget(parts.Settings.BufferedBytesMax, parts.Meters);
         Contention = new Contention(writes.Locks, Ids, metrics, time, parts.Delays)
         {
@@ -199,13 +193,13 @@ internal sealed class NodeExecution
         plugins.Add(
             new JobResults(writes.Jobs, events.Jobs) { Queue = writes.JobQueue },
             new KeptScopes(node.Tasks),
+            new InferredRuns(),
             new WorkflowCache(parts.Settings.Memory.WorkflowBytes),
             new WorkflowHosts(
                 (run, hosts) =>
                     new WorkflowHost(run, hosts)
                     {
                         Records = events.Jobs,
-                        Behaviors = parts.Settings.Behaviors,
                         Middleware = parts.Middleware,
                         Retries = events.Retries,
                         Reports = Workflows,

@@ -65,10 +65,9 @@ internal sealed class NodeWrites
         };
         node.Catalog.Plugins.Add(
             new JobOwner(Jobs, events.Jobs, node.Catalog.Plugins),
-            IrrevocableCalls.Adapt(new CallOwners(Commits, events.Jobs), settings.Behaviors)
+            new CallOwners(Commits, events.Jobs)
         );
 
-        WorkflowAdapters.AddTo(node.Catalog.Plugins, settings.Behaviors);
         FormerRecords = new(Commits, settings.IdempotencyRetention);
         JobQueue = new(Commits, FormerRecords, events.Jobs);
         node.Catalog.Plugins.Add(CommitPlugins.Select(Commits, FormerRecords, events, parts));

@@ -1,4 +1,3 @@
-using Waverless.Compatibility;
 using Waverless.Jobs;
 using Waverless.Kv;
 using Waverless.Runtime;
@@ -75,20 +74,6 @@ public sealed class WorkflowIdTests
             Assert.Null(await SendAsync("event", "ann", kind: "user"));
             Assert.Equal("Succeeded acme", await StateAsync());
         });
-
-    [Fact]
-    [ExpectsLog(LogId.TrapMet)]
-    public void Without_the_option_an_event_of_another_key_arrives_with_a_warning()
-    {
-        _sim.Level = new("", loggers: new CheckedLoggers());
-        Run(async () =>
-        {
-            await StartAsync(Once);
-            Assert.Null(await SendAsync("event", "globex"));
-            Assert.Equal("Succeeded acme", await StateAsync());
-            Assert.False(_sim.Level.Behaviors.Traps.IsWatched(nameof(Behaviors.StrictWorkflowIds)));
-        });
-    }
 
     [Fact]
     public void An_id_keeps_its_key_until_its_status_expires() =>

@@ -17,6 +17,7 @@ public sealed class PausedWorkflowTests
     [Theory]
     [InlineData(0, "1 2 3 4")]
     [InlineData(2, "timeout")]
+    [ExpectsLog(LogId.EventLate, LogId.EventsUnread)]
     public async Task Events_from_other_keys_wait_in_order_and_race_with_the_timeout_as_without_a_pause(
         int hours,
         string expected

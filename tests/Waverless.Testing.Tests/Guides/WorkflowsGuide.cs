@@ -67,6 +67,7 @@ public sealed class WorkflowsGuide
     }
 
     [Fact]
+    [ExpectsLog(LogId.ImportPaused)]
     public async Task An_export_is_checked_against_the_code()
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>

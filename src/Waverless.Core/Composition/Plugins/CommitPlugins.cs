@@ -57,9 +57,7 @@ internal static class CommitPlugins
                 : new RejectedBatches(behaviors.Traps),
             // Events
             new ShortEventValues(behaviors),
-            new RequestFormat(),
             new DebounceFormat(),
-            behaviors.PropagateContext ? new ScopedFormats() : null,
             behaviors.MergeAtQuota ? new DebounceMerger(engine) : null,
         ];
         return [.. all.OfType<IPlugin>()];

@@ -48,8 +48,7 @@ internal sealed class CallOwners(CommitPipeline commits, JobRecords records) : I
 
         // A throttled call is stored again with the same number of failed attempts.
         if (
-            commits.Behaviors.ReportFailedWorkflows
-            && record.Attempt == OpenSteps.FailingErrorsMin
+            record.Attempt == OpenSteps.FailingErrorsMin
             && record.Attempt > change.Event.Record.Attempt
         )
         {

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
 using Waverless.Apps;
+using Waverless.Compatibility;
 using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Kv.Messages;
@@ -96,7 +97,7 @@ public static class FunctionContextWorkflowExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(context);
-        var json = JsonCodec.WritePayload(data, type, context.Behaviors.Losses);
+        var json = JsonCodec.WritePayload(data, type, LossPolicy.RefuseStale);
         return CommitAsync(context, WorkflowMessage.Event(function, id, name, json));
     }
 
@@ -139,8 +140,8 @@ public static class FunctionContextWorkflowExtensions
     {
         ArgumentNullException.ThrowIfNull(context);
         StartingEvents.DemandData(data);
-        var (batch, losses) = (new KvBatch(), context.Behaviors.Losses);
-        var json = JsonCodec.WritePayload(data, dataType, losses);
+        var batch = new KvBatch();
+        var json = JsonCodec.WritePayload(data, dataType, LossPolicy.RefuseStale);
         batch.Add(
             await new WorkflowSender(context.Host, context.Call).CombineAsync(
                 function,
@@ -247,7 +248,7 @@ public static class FunctionContextWorkflowExtensions
         JsonTypeInfo<T> type
     )
     {
-        var json = JsonCodec.WritePayload(input, type, context.Behaviors.Losses);
+        var json = JsonCodec.WritePayload(input, type, LossPolicy.RefuseStale);
         PayloadReceiver
             .Of((context.Host as INodeHost)?.Catalog, function, context.Address.App)
             .DemandMatch(new(input, type), json);

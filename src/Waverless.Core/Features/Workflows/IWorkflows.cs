@@ -5,8 +5,7 @@ namespace Waverless.Workflows;
 
 /// <summary>
 /// Starts workflows, sends events to them and reads their status. Get this service through
-/// dependency injection. With the defaults of 1.2, it joins the transaction of a running function.
-/// Thread-safe.
+/// dependency injection. It joins the transaction of a running function. Thread-safe.
 /// </summary>
 /// <remarks>
 /// A workflow is identified by its function (<c>app/function</c>) and its id. The status of an
@@ -20,8 +19,7 @@ public interface IWorkflows
     /// <param name="options">Id and delay. Null for a new id and no delay.</param>
     /// <param name="ct">Cancels the wait for the start of the commit.</param>
     /// <exception cref="ArgumentException">
-    /// The address, the id or the delay is invalid. With the defaults of 1.2, also if the id belongs to
-    /// another partition key.
+    /// The address, the id or the delay is invalid, or the id belongs to another partition key.
     /// </exception>
     /// <exception cref="KvWriteException">The store rejected the workflow.</exception>
     /// <exception cref="StorageException">The store is closed or failed.</exception>
@@ -217,7 +215,7 @@ public interface IWorkflows
     /// <summary>Returns a copy that starts and signals workflows only if a transaction commits.</summary>
     /// <param name="transaction">An open Npgsql transaction in the database of <c>UsePostgres</c>.</param>
     /// <exception cref="InvalidOperationException">
-    /// The host lacks <c>UsePostgres</c> or the defaults of 1.2, or the transaction has ended.
+    /// The host lacks <c>UsePostgres</c> , or the transaction has ended.
     /// </exception>
     IWorkflows InTransaction(DbTransaction transaction) =>
         throw new NotSupportedException($"{GetType().Name} does not implement InTransaction.");

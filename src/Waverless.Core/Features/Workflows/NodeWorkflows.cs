@@ -27,7 +27,7 @@ internal sealed class NodeWorkflows(
 
     private readonly OldMarkers _markers = new(commits);
 
-    public LossPolicy Losses => commits.Behaviors.Losses;
+    public LossPolicy Losses => LossPolicy.RefuseStale;
 
     public CatalogSnapshot Catalog => commits.Catalog;
 
@@ -161,10 +161,7 @@ internal sealed class NodeWorkflows(
         await _markers.CheckAsync(location, status, ct);
 
         // The transaction of another host can have stored a start or a restart.
-        if (
-            outbox is not null
-            && (status is null || (status.HasEnded && commits.Behaviors.ExactWorkflowEvents))
-        )
+        if (outbox is not null && status is null or { HasEnded: true })
         {
             var (subject, read) = (OutboxEntry.OrderOf(address, id), location.IfUnchanged());
             read.RequireAbsent(
@@ -452,7 +449,7 @@ internal sealed class NodeWorkflows(
         CancellationToken ct
     )
     {
-        var sent = InFlowOf(run, commits.Catalog.Plugins.Find<IStopRules>()!.Address(run, message));
+        var sent = InFlowOf(run, AddressedTo(run, message));
         return TryCommitAsync(
             LocationOf(message.Target, run.StoredId).Directory,
             commit,

@@ -56,7 +56,7 @@ public sealed record Workflow
 
     /// <summary>
     /// The work that cancelled code has requested in vain, such as <c>step 'refund'</c>. Lists each name
-    /// once, and at most 100. Empty if the workflow began below level 1.3.
+    /// once, and at most 100. Empty in a run with the rules of an earlier release.
     /// </summary>
     public IReadOnlyList<string> RefusedSteps { get; init; } = [];
 

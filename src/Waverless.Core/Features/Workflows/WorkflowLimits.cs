@@ -8,10 +8,10 @@ internal static class WorkflowLimits
     /// <summary>Maximum number of steps before a workflow must call <c>ContinueAsNew</c>.</summary>
     public const int StepsMax = 10_000;
 
-    /// <summary>Replaces <see cref="StepsMax"/> in a run of level 1.3.</summary>
+    /// <summary>Replaces <see cref="StepsMax"/> in a scoped run.</summary>
     public const int ScopedStepsMax = 50_000;
 
-    /// <summary>Replaces <see cref="HistoryBytesMax"/> in a run of level 1.3.</summary>
+    /// <summary>Replaces <see cref="HistoryBytesMax"/> in a scoped run.</summary>
     public const int ScopedBytesMax = 16 * 1024 * 1024;
 
     /// <summary>Maximum number of open children and calls at <c>ContinueAsNew</c>.</summary>

@@ -7,7 +7,7 @@ public enum WorkflowState
     Running = 0,
 
     /// <summary>
-    /// The code no longer matches the history or, at level 1.3, has thrown an unexpected exception. To
+    /// The code no longer matches the history or has thrown an unexpected exception. To
     /// continue the workflow, deploy corrected code or call <see cref="IWorkflows.RetryAsync"/>.
     /// </summary>
     NeedsAttention = 1,

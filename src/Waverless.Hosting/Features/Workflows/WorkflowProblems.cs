@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Hosting;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Hosting.Api;
 using Waverless.Hosting.Checks;
 using Waverless.Nodes;
@@ -12,7 +11,6 @@ namespace Waverless.Hosting.Views;
 internal sealed class WorkflowProblems(
     Node node,
     TimeProvider time,
-    Behaviors behaviors,
     IHostApplicationLifetime? host = null
 )
 {
@@ -96,7 +94,6 @@ internal sealed class WorkflowProblems(
             .. Largest(counts.Of(Failed).Select(one => (one.Function, one.Recent)))
                 .Select(one => AlertOf(one, Failed, "workflows_failed", "failed in the last day")),
             .. Largest(counts.Failing.Select(one => (one.Key, one.Value.Count)))
-                .Where(_ => behaviors.ReportFailedWorkflows)
                 .Select(one =>
                     AlertOf(one.Function, one.Count, counts.Failing[one.Function].First)
                 ),

@@ -10,14 +10,10 @@ public sealed class CancelAfterCrashTests
     private readonly Sim _sim = new();
     private readonly List<string> _log = [];
 
-    [Theory]
-    [InlineData("")]
-    [InlineData("1.2")]
-    [InlineData("1.3")]
+    [Fact]
     [ExpectsLog(LogId.StepsRefused)]
-    public void A_step_that_a_crash_has_interrupted_is_finished_and_compensated(string level)
+    public void A_step_that_a_crash_has_interrupted_is_finished_and_compensated()
     {
-        _sim.Level = new(level);
         var functions = new ManagedFunctions(
             [WorkflowFunction.Create("app/pay", PayAsync, null)],
             _ => 1

@@ -19,15 +19,12 @@ public sealed class CrashingWorkflowTests
     private bool _isFixed;
     private int _deaths;
 
-    public static TheoryData<string> Levels => ["", "1.2", "1.3"];
-
     private NodeWorkflows Workflows => _node.Node.Workflows;
 
-    [Theory, MemberData(nameof(Levels))]
+    [Fact]
     [ExpectsLog(LogId.EventsUnread)]
-    public void A_payment_before_crashing_code_is_refunded_after_the_fix(string level) =>
+    public void A_payment_before_crashing_code_is_refunded_after_the_fix() =>
         Run(
-            level,
             async flow =>
             {
                 await flow.Compensable(() => Step(flow, "pay"), () => Step(flow, "refund"));
@@ -45,25 +42,18 @@ public sealed class CrashingWorkflowTests
             }
         );
 
-    [Theory, MemberData(nameof(Levels))]
-    public void A_branch_that_makes_progress_does_not_hide_a_crashing_step(string level) =>
+    [Fact]
+    public void A_branch_that_makes_progress_does_not_hide_a_crashing_step() =>
         Run(
-            level,
             flow => Task.WhenAll(PollAsync(flow), flow.Step("bad", () => CrashAsync(1_500))),
             () => Task.CompletedTask
         );
 
     [Theory]
-    [InlineData("", true)]
-    [InlineData("1.3", true)]
-    [InlineData("", false)]
-    [InlineData("1.3", false)]
-    public void A_held_workflow_keeps_its_events_until_a_retry_or_a_replay(
-        string level,
-        bool replays
-    ) =>
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_held_workflow_keeps_its_events_until_a_retry_or_a_replay(bool replays) =>
         Run(
-            level,
             async flow =>
             {
                 for (var number = 0; number < 3; number++)
@@ -97,9 +87,8 @@ public sealed class CrashingWorkflowTests
         );
 
     /// <summary>Starts the workflow with one event, and continues when the workflow is held.</summary>
-    private void Run(string level, Func<WorkflowContext, Task> code, Func<Task> then)
+    private void Run(Func<WorkflowContext, Task> code, Func<Task> then)
     {
-        _sim.Level = new(level);
         _functions = new([WorkflowFunction.Create(Flow, CodeAsync, null)], _ => 1);
         _sim.Run(async () =>
         {

@@ -37,8 +37,7 @@ public sealed class FlowSimulationTests
     /// </summary>
     private static (string Text, int Repeated, int Interrupted) Run(int seed, int crashes)
     {
-        // Earlier levels run workflows with other code.
-        var sim = new Sim(seed) { Level = new(TestLevel.AnyOf(seed)) };
+        var sim = new Sim(seed);
         var flows = new FlowSimulation(sim, Flows);
         var text = "";
         var rejected = 0;

@@ -104,7 +104,7 @@ public sealed class AdoptedWorkflowTests : IDisposable
                             return $"{input} {AmbientTenant.Current.Key} {child}";
                         }
                     ),
-            TestNode.Settings(("DataFolder", _folder["data"]), ("Defaults", "1.2"))
+            TestNode.Settings(("DataFolder", _folder["data"]))
         );
         await Eventually.HoldsAsync(() => !node.Node.Layouts.Changes.Any());
         await use(node.Services.GetRequiredService<IWorkflows>());

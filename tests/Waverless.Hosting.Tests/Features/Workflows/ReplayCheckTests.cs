@@ -92,17 +92,6 @@ public sealed class ReplayCheckTests : IDisposable
     }
 
     [FullRunFact]
-    public async Task Without_the_defaults_a_start_runs_no_workflow_code()
-    {
-        await WriteAsync(1);
-        await using var node = await StartAsync("b", "check", isStrict: null);
-
-        await Task.Delay(300, Ct);
-
-        Assert.Equal((0, 0), (_replays, node.Node.Health.Failing.Count));
-    }
-
-    [FullRunFact]
     public async Task A_check_that_three_processes_did_not_finish_is_skipped_and_reported()
     {
         await WriteAsync(1);
@@ -217,12 +206,10 @@ public sealed class ReplayCheckTests : IDisposable
         (_replays, _steps) = (0, 0);
     }
 
-    private Task<TestNode> StartAsync(string name, string step, bool? isStrict = true) =>
+    private Task<TestNode> StartAsync(string name, string step) =>
         TestNode.StartAsync(waverless =>
             waverless
                 .Configure(options => options.DataFolder = _folder["data"])
-                .Configure(options => options.Defaults = _ids > 0 ? "1.3" : options.Defaults)
-                .Configure(options => options.Compatibility.StrictReplay = isStrict)
                 .AddWorkflow<string>(
                     "app/a",
                     (flow, _) => RunAsync(flow, "pay"),

@@ -39,60 +39,6 @@ public sealed class WorkflowRestartTests
         Assert.Equal(["one", "long", "long", "three"], _log);
     }
 
-    [Theory]
-    [InlineData(false, true)]
-    [InlineData(false, null)]
-    [InlineData(true, false)]
-    [InlineData(null, false)]
-    public async Task A_replay_refuses_lossy_values_only_if_the_first_run_did(
-        bool? refuses,
-        bool? later
-    )
-    {
-        using var folder = new TempFolder();
-        await using (var first = await StartWithAsync(refuses))
-        {
-            await Workflows(first).StartAsync("app/flow", 0, new WorkflowOptions { Id = "1" }, Ct);
-            await UntilAsync(first, "event 'go'");
-        }
-
-        await using var second = await StartWithAsync(later);
-        await Workflows(second).RaiseEventAsync("app/flow", "1", "go", ct: Ct);
-        var ended = await Workflows(second).WaitAsync("app/flow", "1", Ct);
-
-        Assert.Equal(refuses != false ? "-1" : "3", ended!.Result!.Value.Text);
-
-        Task<TestNode> StartWithAsync(bool? isRefused) =>
-            TestNode.StartAsync(waverless =>
-                waverless
-                    .Configure(options => options.DataFolder = folder["data"])
-                    .Configure(options => options.Compatibility.RefuseLossyValues = isRefused)
-                    .AddFunction(
-                        "app/sum",
-                        (List<int> numbers) => numbers.Sum(),
-                        f => f.OnMessage()
-                    )
-                    .AddWorkflow(
-                        "app/flow",
-                        async (WorkflowContext flow, int _) =>
-                        {
-                            int sum;
-                            try
-                            {
-                                sum = await flow.Call<int>("app/sum", new Stack<int>([1, 2]));
-                            }
-                            catch (NotSupportedException)
-                            {
-                                sum = -1;
-                            }
-
-                            await flow.WaitForEvent("go");
-                            return sum;
-                        }
-                    )
-            );
-    }
-
     private Task<TestNode> StartAsync(TempFolder folder)
     {
         var isLast = _log.Contains("long");

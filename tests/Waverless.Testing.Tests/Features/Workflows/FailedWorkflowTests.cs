@@ -12,7 +12,7 @@ public sealed class FailedWorkflowTests
     [ExpectsLog(LogId.WorkflowFailed, LogId.WorkflowStuck)]
     public async Task A_failure_is_reported_once(string input, string text)
     {
-        await using var flow = await StartAsync("1.3", input);
+        await using var flow = await StartAsync(input);
 
         var failure = await Assert.ThrowsAsync<FailedEventsException>(() =>
             flow.Host.RunUntilIdleAsync()
@@ -24,28 +24,22 @@ public sealed class FailedWorkflowTests
         await flow.Host.AdvanceAsync(TimeSpan.FromMinutes(5));
     }
 
-    [Theory]
-    [InlineData("1.2", "fail", WorkflowState.Failed)]
-    [InlineData("1.3", "parent", WorkflowState.Succeeded)]
+    [Fact]
     [ExpectsLog(LogId.WorkflowFailed)]
-    public async Task Earlier_levels_and_handled_children_are_not_reported(
-        string level,
-        string input,
-        WorkflowState state
-    )
+    public async Task A_child_whose_failure_is_handled_is_not_reported()
     {
-        await using var flow = await StartAsync(level, input);
+        await using var flow = await StartAsync("parent");
 
         await flow.Host.RunUntilIdleAsync();
 
-        Assert.Equal(state, (await flow.FindAsync("one")).State);
+        Assert.Equal(WorkflowState.Succeeded, (await flow.FindAsync("one")).State);
     }
 
     [Fact]
     [ExpectsLog(LogId.WorkflowFailed)]
     public async Task A_reset_discards_unreported_failures()
     {
-        await using var flow = await StartAsync("1.3", "fail");
+        await using var flow = await StartAsync("fail");
         await flow.Workflows.WaitAsync(FlowHost.Function, "one");
 
         await flow.Host.ResetAsync();
@@ -53,9 +47,9 @@ public sealed class FailedWorkflowTests
         await flow.Host.RunUntilIdleAsync();
     }
 
-    private static async Task<FlowHost> StartAsync(string level, string input)
+    private static async Task<FlowHost> StartAsync(string input)
     {
-        var flow = await FlowHost.StartAsync(RunAsync, w => w.UseDefaults(level));
+        var flow = await FlowHost.StartAsync(RunAsync);
         await flow.Workflows.StartAsync(
             FlowHost.Function,
             input,

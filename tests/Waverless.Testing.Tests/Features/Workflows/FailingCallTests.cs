@@ -20,27 +20,21 @@ public sealed class FailingCallTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _host.DisposeAsync();
 
-    [Theory]
-    [InlineData("1.3", "bank/charge")]
-    [InlineData("1.2", null)]
+    [Fact]
     [ExpectsLog(Faults.Functions)]
-    public async Task A_call_is_reported_from_its_third_error_until_the_last_failing_call_ends(
-        string level,
-        string? expected
-    )
+    public async Task A_call_is_reported_from_its_third_error_until_the_last_failing_call_ends()
     {
-        await StartAsync(
-            flow => Task.WhenAll(flow.Call("bank/charge", 1), flow.Call("bank/charge", 2)),
-            level
+        await StartAsync(flow =>
+            Task.WhenAll(flow.Call("bank/charge", 1), flow.Call("bank/charge", 2))
         );
         var first = await AfterAttemptsAsync(2);
         var healthy = await AfterAttemptsAsync(4);
         Assert.Null(healthy.FailingStep);
         Assert.Equal(first.Revision, healthy.Revision);
 
-        Assert.Equal(expected, (await AfterAttemptsAsync(6)).FailingStep);
+        Assert.Equal("bank/charge", (await AfterAttemptsAsync(6)).FailingStep);
         _repaired.Add(1);
-        Assert.Equal(expected, (await AfterAttemptsAsync(8)).FailingStep);
+        Assert.Equal("bank/charge", (await AfterAttemptsAsync(8)).FailingStep);
         _repaired.Add(2);
 
         Assert.True(
@@ -104,12 +98,11 @@ public sealed class FailingCallTests : IAsyncDisposable
         );
     }
 
-    private async Task StartAsync(Func<WorkflowContext, Task> calls, string level = "1.3")
+    private async Task StartAsync(Func<WorkflowContext, Task> calls)
     {
         _host = await WaverlessTestHost.StartAsync(
             w =>
-                w.UseDefaults(level)
-                    .DecorateStorage((inner, _) => _store = new(inner))
+                w.DecorateStorage((inner, _) => _store = new(inner))
                     .AddFunction(
                         "bank/charge",
                         (int n) => Charge(n),

@@ -10,7 +10,13 @@ internal sealed class FlowHost : IAsyncDisposable
 {
     public const string Function = "app/flow";
 
-    private FlowHost(WaverlessTestHost host) => Host = host;
+    private readonly RunStart _start;
+
+    private FlowHost(WaverlessTestHost host, RunStart start)
+    {
+        Host = host;
+        _start = start;
+    }
 
     public WaverlessTestHost Host { get; }
 
@@ -25,7 +31,8 @@ internal sealed class FlowHost : IAsyncDisposable
     public static async Task<FlowHost> StartAsync(
         Func<WorkflowContext, string, Task<string>> code,
         Action<IWaverlessBuilder>? configure = null,
-        Action<FunctionBuilder>? declare = null
+        Action<FunctionBuilder>? declare = null,
+        RunStart start = RunStart.Current
     )
     {
         FlowHost? flow = null;
@@ -42,13 +49,17 @@ internal sealed class FlowHost : IAsyncDisposable
             },
             Ct
         );
-        return flow = new FlowHost(host) { Code = code };
+        return flow = new FlowHost(host, start) { Code = code };
     }
+
+    /// <summary>Starts a workflow with the host's <see cref="RunStart"/>, and returns its id.</summary>
+    public Task<string> StartRunAsync(string input = "", string? id = null) =>
+        _start.StartAsync(Host.Services, Function, input, id);
 
     /// <summary>Starts a workflow, and waits until it has ended or waits for something.</summary>
     public async Task<string> BeginAsync(string input = "", string? id = null)
     {
-        id = await Workflows.StartAsync(Function, input, new WorkflowOptions { Id = id }, Ct);
+        id = await StartRunAsync(input, id);
         await Host.RunUntilIdleAsync(Ct).AllowFailedWorkflowsAsync();
         return id;
     }

@@ -96,21 +96,38 @@ public sealed class LibraryTests
     }
 
     [Fact]
-    public async Task Without_the_defaults_pool_work_starts_while_the_code_runs()
+    public async Task A_strict_earlier_run_awaits_a_library_without_the_declaration()
+    {
+        await using var flow = await FlowHost.StartAsync(
+            (context, _) =>
+                LibraryShapes.All["loop"](async name =>
+                    await context.Step(name, () => Note(name)).ConfigureAwait(false)
+                ),
+            start: RunStart.Strict
+        );
+
+        Assert.Equal("\"ab\"", await flow.ResultAsync(await flow.BeginAsync()));
+    }
+
+    [Theory]
+    [InlineData(RunStart.Current)]
+    [InlineData(RunStart.Lenient)]
+    public async Task Without_the_declaration_pool_work_starts_while_the_code_runs(RunStart start)
     {
         await using var flow = await FlowHost.StartAsync(
             (_, _) =>
             {
                 var work = Task.Run(() => { });
                 return Note($"{SpinWait.SpinUntil(() => work.IsCompleted, 20_000)}");
-            }
+            },
+            start: start
         );
 
         Assert.Equal("\"True\"", await flow.ResultAsync(await flow.BeginAsync()));
     }
 
     private static Task<FlowHost> StartAsync(Func<WorkflowContext, string, Task<string>> code) =>
-        FlowHost.StartAsync(code, waverless => waverless.UseDefaults("1.2"));
+        FlowHost.StartAsync(code, declare: f => f.AwaitsLibraries());
 
     private static async Task<SynchronizationContext?> ObserveAsync(Task signal)
     {

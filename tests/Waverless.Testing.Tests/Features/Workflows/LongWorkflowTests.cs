@@ -118,7 +118,7 @@ public sealed class LongWorkflowTests
 
     [Fact]
     [ExpectsLog(LogId.WorkflowFailed)]
-    public async Task A_full_history_fails_further_results_and_still_runs_compensations()
+    public async Task A_full_earlier_run_fails_further_results_and_still_runs_compensations()
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, _) =>
@@ -130,7 +130,8 @@ public sealed class LongWorkflowTests
             waverless =>
                 waverless
                     .AddFunction("app/large", () => new string('x', 1_000_000))
-                    .AddFunction("app/count", () => _runs++)
+                    .AddFunction("app/count", () => _runs++),
+            start: RunStart.Strict
         );
 
         var workflow = await flow.FindAsync(await flow.BeginAsync());
@@ -142,9 +143,11 @@ public sealed class LongWorkflowTests
         );
     }
 
-    [Fact]
-    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
-    public async Task Events_beyond_a_full_history_become_dead_letters()
+    [FullRunTheory]
+    [InlineData(RunStart.Current, 34)]
+    [InlineData(RunStart.Strict, 12)]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter, LogId.EventsUnread)]
+    public async Task Events_beyond_a_full_history_become_dead_letters(RunStart start, int accepted)
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, _) =>
@@ -152,11 +155,11 @@ public sealed class LongWorkflowTests
                 await context.Sleep(TimeSpan.FromDays(1));
                 return "";
             },
-            waverless => waverless.UseDefaults("1.2")
+            start: start
         );
         var id = await flow.BeginAsync();
 
-        for (var i = 0; i < 12; i++)
+        for (var i = 0; i < accepted; i++)
         {
             await flow.RaiseAsync(id, "unread", new string('x', 1_000_000));
         }
@@ -172,7 +175,7 @@ public sealed class LongWorkflowTests
 
     [FullRunFact]
     [ExpectsLog(LogId.WorkflowFailed)]
-    public async Task A_workflow_that_exceeds_its_steps_can_call_functions_to_compensate()
+    public async Task An_earlier_run_that_exceeds_its_steps_can_call_functions_to_compensate()
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, _) =>
@@ -186,7 +189,8 @@ public sealed class LongWorkflowTests
                     await context.Step("more", () => Task.CompletedTask);
                 }
             },
-            waverless => waverless.AddFunction("app/count", () => _runs++)
+            waverless => waverless.AddFunction("app/count", () => _runs++),
+            start: RunStart.Strict
         );
 
         var workflow = await flow.FindAsync(await flow.BeginAsync());

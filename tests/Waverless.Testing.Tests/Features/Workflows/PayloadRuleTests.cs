@@ -159,7 +159,7 @@ public sealed partial class PayloadRuleTests
         static async Task<string> RefusalOfAsync<T>(T value) =>
             (
                 await Assert.ThrowsAsync<NotSupportedException>(() =>
-                    CopyAsync(value, WebType<T>(), isStrict: false)
+                    CopyAsync(value, WebType<T>())
                 )
             ).Message;
 
@@ -189,10 +189,10 @@ public sealed partial class PayloadRuleTests
     private static JsonTypeInfo<T> WebType<T>() =>
         (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T));
 
-    private static async Task<T?> CopyAsync<T>(T value, JsonTypeInfo<T> type, bool isStrict = true)
+    private static async Task<T?> CopyAsync<T>(T value, JsonTypeInfo<T> type)
     {
         await using var host = await WaverlessTestHost.StartAsync(waverless =>
-            (isStrict ? waverless.UseDefaults("1.2") : waverless).AddFunction(
+            waverless.AddFunction(
                 "a/echo",
                 (T input, FunctionContext _) => ValueTask.FromResult(input),
                 type,

@@ -20,7 +20,7 @@ public sealed class RunningStepTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Cancelling_finishes_and_compensates_the_running_step_and_starts_no_further_step()
+    public async Task An_interrupting_run_finishes_and_compensates_its_step_and_starts_no_further_step()
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, _) =>
@@ -30,7 +30,7 @@ public sealed class RunningStepTests
                 await context.Step("charge", () => Note("charge"));
                 return "";
             },
-            Interrupt
+            start: RunStart.Interrupting
         );
         var id = await BeginAsync(flow);
 
@@ -44,7 +44,7 @@ public sealed class RunningStepTests
     }
 
     [Fact]
-    public async Task A_step_that_observes_the_cancellation_is_not_retried()
+    public async Task An_interrupted_step_that_observes_the_cancellation_is_not_retried()
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, _) =>
@@ -52,7 +52,7 @@ public sealed class RunningStepTests
                 await context.Step("reserve", async ct => await HoldAsync(ct).WaitAsync(ct));
                 return "";
             },
-            Interrupt
+            start: RunStart.Interrupting
         );
         var id = await BeginAsync(flow);
 
@@ -66,7 +66,7 @@ public sealed class RunningStepTests
     [Theory]
     [InlineData(true, "held finally undo")]
     [InlineData(false, "held undo")]
-    public async Task A_step_in_finally_runs_only_if_the_cancelled_step_throws(
+    public async Task A_step_in_finally_runs_only_if_the_interrupted_step_throws(
         bool throws,
         string expected
     )
@@ -96,7 +96,7 @@ public sealed class RunningStepTests
 
                 return "";
             },
-            Interrupt
+            start: RunStart.Interrupting
         );
         var id = await BeginAsync(flow);
 
@@ -118,8 +118,7 @@ public sealed class RunningStepTests
                 await context.Step("reserve", HoldAsync);
                 await context.Step("charge", () => Note("charge"));
                 return "";
-            },
-            waverless => waverless.UseDefaults("1.2")
+            }
         );
         var id = await BeginAsync(flow);
 
@@ -150,8 +149,7 @@ public sealed class RunningStepTests
                 return await Task.WhenAny(step, context.Sleep(TimeSpan.FromSeconds(2))) == step
                     ? "step"
                     : "pause";
-            },
-            waverless => waverless.UseDefaults("1.2")
+            }
         );
         var id = await flow.Workflows.StartAsync(FlowHost.Function, "", null, Ct);
 
@@ -202,8 +200,7 @@ public sealed class RunningStepTests
                 }
 
                 return seen;
-            },
-            waverless => waverless.UseDefaults("1.2")
+            }
         );
         var id = await BeginAsync(flow);
 
@@ -270,12 +267,9 @@ public sealed class RunningStepTests
         Assert.Equal(["mail"], _log);
     }
 
-    private static void Interrupt(IWaverlessBuilder waverless) =>
-        waverless.Configure(options => options.Compatibility.InterruptCancelledSteps = true);
-
     private async Task<string> BeginAsync(FlowHost flow)
     {
-        var id = await flow.Workflows.StartAsync(FlowHost.Function, "", null, Ct);
+        var id = await flow.StartRunAsync();
         await _begun.Task;
         return id;
     }

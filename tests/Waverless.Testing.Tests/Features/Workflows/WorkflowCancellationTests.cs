@@ -12,27 +12,39 @@ public sealed class WorkflowCancellationTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    [ExpectsLog(LogId.EventFailed, LogId.TrapMet)]
-    public async Task Cancelling_waits_for_a_pending_call_and_then_runs_its_compensation()
+    [ExpectsLog(LogId.StepsRefused)]
+    public async Task Cancelling_waits_for_a_running_call_and_then_runs_its_compensation()
     {
         await using var flow = await FlowHost.StartAsync(
             async (context, _) =>
             {
                 await context.Call("charge");
                 context.OnFailure(() => context.Step("refund", () => Note("refund")));
-                context.Write(new KvBatch().Set("own_charged", "1"u8));
+                await context.Cleanup(() =>
+                {
+                    context.Write(new KvBatch().Set("own_charged", "1"u8));
+                    return Task.CompletedTask;
+                });
                 await context.Call("ship");
                 return "";
             },
             waverless =>
                 waverless
-                    .AddFunction("app/charge", () => Note("charge"))
+                    .AddFunction(
+                        "app/charge",
+                        async (TimeProvider time) =>
+                        {
+                            await Task.Delay(TimeSpan.FromSeconds(5), time);
+                            await Note("charge");
+                        }
+                    )
                     .AddFunction("app/ship", () => Note("ship"))
         );
-        flow.Host.Faults.Fail("app/charge");
-        var id = await flow.BeginAsync();
+        var id = await flow.StartRunAsync();
+        await flow.AdvanceAsync(TimeSpan.FromSeconds(1));
 
-        await CancelAsync(flow, id);
+        Assert.True(await flow.Workflows.CancelAsync(FlowHost.Function, id, Ct));
+        await flow.AdvanceAsync(TimeSpan.FromSeconds(1));
         Assert.Empty(_log);
         await flow.AdvanceAsync(TimeSpan.FromMinutes(1));
 
@@ -113,6 +125,7 @@ public sealed class WorkflowCancellationTests
     [InlineData("return")]
     [InlineData("write")]
     [InlineData("call")]
+    [ExpectsLog(LogId.StepsRefused)]
     public async Task Cancelling_a_workflow_with_changed_code_runs_only_its_compensations(
         string instead
     )

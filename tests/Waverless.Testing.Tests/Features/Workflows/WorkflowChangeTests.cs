@@ -138,7 +138,7 @@ public sealed class WorkflowChangeTests
 
     [Theory]
     [InlineData(false, "Code: step 'one', end.")]
-    [InlineData(true, "Code: step 'one', end. The code failed: FormatException: unreadable")]
+    [InlineData(true, "Code: step 'one', end. The code failed: unreadable")]
     [ExpectsLog(LogId.WorkflowStuck)]
     public async Task Code_that_ends_before_the_end_of_the_history_stops_the_workflow(
         bool throws,
@@ -150,7 +150,7 @@ public sealed class WorkflowChangeTests
         flow.Code = async (context, _) =>
         {
             await context.Step("one", () => Note("one"));
-            return throws ? throw new FormatException("unreadable") : "short";
+            return throws ? throw new StepFailedException("unreadable") : "short";
         };
 
         await flow.RaiseAsync(id, "go");
@@ -197,7 +197,7 @@ public sealed class WorkflowChangeTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.WorkflowStuck)]
+    [ExpectsLog(LogId.WorkflowStuck, LogId.EventsUnread, LogId.StepsRefused)]
     public async Task Cancelling_a_stuck_workflow_runs_its_compensations()
     {
         await using var flow = await FlowHost.StartAsync(OldAsync);

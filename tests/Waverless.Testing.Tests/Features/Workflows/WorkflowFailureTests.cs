@@ -29,7 +29,8 @@ public sealed class WorkflowFailureTests
                     }
                 );
                 return "";
-            }
+            },
+            declare: f => f.FailsOn<IOException>()
         );
 
         var id = await flow.BeginAsync();
@@ -191,7 +192,8 @@ public sealed class WorkflowFailureTests
                 await context.Step("one", () => Note(log, $"one {input}"));
                 await context.Step("two", () => Note(log, $"two {input}"));
                 return input == "good" ? input : throw new InvalidOperationException("bad input");
-            }
+            },
+            declare: f => f.FailsOn<InvalidOperationException>()
         );
         var id = await flow.BeginAsync("bad");
         var failed = await flow.FindAsync(id);

@@ -32,8 +32,7 @@ public sealed class WorkflowLifetimeTests
                 );
                 await context.Step("note", async () => _log.Add(await Task.FromResult(input)));
                 return "";
-            },
-            waverless => waverless.UseDefaults("1.2")
+            }
         );
         var id = await flow.BeginAsync("parent");
 

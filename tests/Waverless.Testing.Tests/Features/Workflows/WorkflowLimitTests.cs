@@ -24,7 +24,8 @@ public sealed class WorkflowLimitTests
 
                 await context.Sleep(TimeSpan.FromDays(1));
                 return "";
-            }
+            },
+            start: RunStart.Strict
         );
 
         var id = await flow.BeginAsync();
@@ -49,7 +50,8 @@ public sealed class WorkflowLimitTests
                 }
 
                 return "";
-            }
+            },
+            start: RunStart.Strict
         );
 
         var id = await flow.BeginAsync();
@@ -132,7 +134,7 @@ public sealed class WorkflowLimitTests
     public async Task Long_errors_are_truncated()
     {
         await using var flow = await FlowHost.StartAsync(
-            (_, _) => throw new InvalidOperationException(new string('x', 2_000))
+            (_, _) => throw new StepFailedException(new string('x', 2_000))
         );
 
         var id = await flow.BeginAsync();
@@ -149,7 +151,7 @@ public sealed class WorkflowLimitTests
             {
                 if (input == "fail")
                 {
-                    throw new InvalidOperationException("bad");
+                    throw new StepFailedException("bad");
                 }
 
                 await context.WaitForEvent("go");

@@ -9,14 +9,10 @@ public sealed class WorkflowMemoryTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData("1.2", false)]
-    [InlineData("1.3", false)]
-    [InlineData("1.3", true)]
+    [InlineData(false)]
+    [InlineData(true)]
     [ExpectsLog(LogId.StepRetried, LogId.WorkflowFailed)]
-    public async Task A_step_that_runs_out_of_memory_fails_after_its_attempts(
-        string level,
-        bool awaits
-    )
+    public async Task A_step_that_runs_out_of_memory_fails_after_its_attempts(bool awaits)
     {
         var runs = 0;
         await using var flow = await FlowHost.StartAsync(
@@ -33,8 +29,7 @@ public sealed class WorkflowMemoryTests
 
                         return Allocate(int.MaxValue);
                     }
-                ),
-            waverless => waverless.UseDefaults(level)
+                )
         );
 
         var id = await flow.BeginAsync();
@@ -45,32 +40,24 @@ public sealed class WorkflowMemoryTests
         Assert.Contains(nameof(OutOfMemoryException), workflow.Error, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("1.2", WorkflowState.Failed)]
-    [InlineData("1.3", WorkflowState.NeedsAttention)]
-    [ExpectsLog(LogId.WorkflowFailed, LogId.WorkflowStuck)]
-    public async Task Workflow_code_that_runs_out_of_memory_ends_as_after_any_exception(
-        string level,
-        WorkflowState state
-    )
+    [Fact]
+    [ExpectsLog(LogId.WorkflowStuck)]
+    public async Task Workflow_code_that_runs_out_of_memory_is_held_as_after_any_exception()
     {
         await using var flow = await FlowHost.StartAsync(
-            (_, _) => Task.FromResult(Allocate(int.MaxValue)),
-            waverless => waverless.UseDefaults(level)
+            (_, _) => Task.FromResult(Allocate(int.MaxValue))
         );
 
         var workflow = await flow.FindAsync(await flow.BeginAsync());
 
-        Assert.Equal(state, workflow.State);
+        Assert.Equal(WorkflowState.NeedsAttention, workflow.State);
         Assert.Contains(nameof(OutOfMemoryException), workflow.Error, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("1.2", true)]
-    [InlineData("1.3", true)]
-    [InlineData("1.3", false)]
+    [InlineData(true)]
+    [InlineData(false)]
     public async Task Large_workflows_take_turns_and_leave_room_for_small_ones_and_other_functions(
-        string level,
         bool isInput
     )
     {
@@ -107,7 +94,6 @@ public sealed class WorkflowMemoryTests
             },
             waverless =>
                 waverless
-                    .UseDefaults(level)
                     .AddWorkflow(
                         "app/other",
                         (WorkflowContext context, string input) => Task.CompletedTask

@@ -28,6 +28,7 @@ public sealed class WorkflowOrderTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventsUnread)]
     public async Task An_unreadable_event_is_ignored_and_shown()
     {
         await using var flow = await FlowHost.StartAsync(
@@ -57,7 +58,7 @@ public sealed class WorkflowOrderTests
     }
 
     [Fact]
-    [ExpectsLog(LogId.WorkflowFailed, LogId.TrapMet)]
+    [ExpectsLog(LogId.WorkflowFailed)]
     public async Task A_retry_gets_the_results_and_pauses_that_ended_after_the_failure()
     {
         var isBroken = true;
@@ -133,6 +134,7 @@ public sealed class WorkflowOrderTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventsUnread)]
     public async Task The_history_shows_which_waits_have_ended()
     {
         await using var flow = await FlowHost.StartAsync(

@@ -72,6 +72,7 @@ public sealed class WorkflowRaceTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventsUnread)]
     public async Task A_late_event_also_loses_if_it_is_received_during_a_step()
     {
         await using var flow = await FlowHost.StartAsync(
@@ -173,7 +174,7 @@ public sealed class WorkflowRaceTests
 
         await using var flow = await FlowHost.StartAsync(
             async (context, _) =>
-                $"{await context.Race(() => context.Step("s", Block), () => context.WaitForEvent("stop"))}"
+                $"{await context.Race(() => context.Step("s", Block, new() { Interruptible = true }), () => context.WaitForEvent("stop"))}"
         );
         var id = await flow.Workflows.StartAsync(FlowHost.Function, "");
         await begun.Task;
@@ -184,6 +185,7 @@ public sealed class WorkflowRaceTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.StepsRefused)]
     public async Task A_losing_loop_that_catches_the_cancellation_does_not_block_the_workflow()
     {
         static async Task PollAsync(WorkflowContext context)

@@ -46,7 +46,7 @@ public sealed class WorkflowReportTests : IDisposable
     [ExpectsLog(LogId.EventFailed, LogId.WorkflowFailed)]
     public async Task A_workflow_failure_is_reported_once_although_its_commit_is_retried()
     {
-        await using var flow = await StartAsync((_, _) => throw new IOException("no bank"));
+        await using var flow = await StartAsync((_, _) => throw new StepFailedException("no bank"));
         flow.Host.Faults.CrashBeforeCommit(FlowHost.Function, times: 2);
 
         await flow.BeginAsync();
@@ -64,7 +64,7 @@ public sealed class WorkflowReportTests : IDisposable
             async (context, input) =>
             {
                 context.OnFailure(() =>
-                    input == "bad" ? throw new IOException("no refund") : Task.CompletedTask
+                    input == "bad" ? throw new StepFailedException("no refund") : Task.CompletedTask
                 );
                 return (await context.WaitForEvent<string>("go"))!;
             }
@@ -164,27 +164,23 @@ public sealed class WorkflowReportTests : IDisposable
     }
 
     [Theory]
-    [InlineData("1.1", false)]
-    [InlineData("1.2", true)]
-    [InlineData("1.3", false)]
-    [InlineData("1.3", true)]
+    [InlineData(RunStart.Interrupting, false)]
+    [InlineData(RunStart.Strict, true)]
+    [InlineData(RunStart.Current, false)]
+    [InlineData(RunStart.Current, true)]
     [ExpectsLog(LogId.EventsUnread, LogId.EventLate, LogId.EventFailed)]
-    public async Task Unread_and_late_events_are_reported_once(string level, bool terminates)
+    public async Task Unread_and_late_events_are_reported_once(RunStart start, bool terminates)
     {
         await using var flow = await StartAsync(
             (context, _) => context.WaitForEvent<string>("go")!,
             waverless =>
-                waverless
-                    .UseDefaults(level)
-                    .AddFunction(
-                        "app/raise",
-                        (FunctionContext context, string id) =>
-                            context.RaiseWorkflowEventAsync("flow", id, "late"),
-                        f => f.Rpc().Sends("flow")
-                    )
-                    .Services.AddLogging(log =>
-                        log.AddFilter("Waverless.Workflows", LogLevel.Information)
-                    )
+                waverless.AddFunction(
+                    "app/raise",
+                    (FunctionContext context, string id) =>
+                        context.RaiseWorkflowEventAsync("flow", id, "late"),
+                    f => f.Rpc().Sends("flow")
+                ),
+            start: start
         );
         await flow.BeginAsync(id: "7");
         await flow.RaiseAsync("7", "typo");
@@ -223,12 +219,14 @@ public sealed class WorkflowReportTests : IDisposable
 
     private async Task<FlowHost> StartAsync(
         Func<WorkflowContext, string, Task<string>> code,
-        Action<IWaverlessBuilder>? configure = null
+        Action<IWaverlessBuilder>? configure = null,
+        RunStart start = RunStart.Current
     )
     {
         var flow = await FlowHost.StartAsync(
             code,
-            configure + (waverless => waverless.Services.AddSingleton<ILoggerProvider>(_log))
+            configure + (waverless => waverless.Services.AddSingleton<ILoggerProvider>(_log)),
+            start: start
         );
         var meters = flow.Host.Services.GetRequiredService<IMeterFactory>();
         _listener.InstrumentPublished = (instrument, listener) =>

@@ -240,6 +240,7 @@ public sealed class WorkflowTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.EventsUnread)]
     public async Task Functions_start_workflows_and_send_events()
     {
         await using var flow = await FlowHost.StartAsync(

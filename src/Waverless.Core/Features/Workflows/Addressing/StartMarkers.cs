@@ -12,12 +12,7 @@ namespace Waverless.Workflows;
 /// </summary>
 /// <param name="catalog">Deployed apps.</param>
 /// <param name="retention">Time for which the marker of a termination is kept.</param>
-/// <param name="isUnderstood">Returns whether all nodes delete the records.</param>
-internal sealed partial class StartMarkers(
-    AppCatalog catalog,
-    TimeSpan retention,
-    Func<bool> isUnderstood
-) : IArrivalRule
+internal sealed partial class StartMarkers(AppCatalog catalog, TimeSpan retention) : IArrivalRule
 {
     public const string Prefix = "workflow-start/";
 
@@ -55,7 +50,7 @@ internal sealed partial class StartMarkers(
 
         var id = Encoding.UTF8.GetString(record.OrderingKey.Span);
         var layout = catalog.Current.Apps.GetValueOrDefault(home.App)?.Partitions;
-        if (layout?.DirectoryOf(id).Number != home.Number || !isUnderstood())
+        if (layout?.DirectoryOf(id).Number != home.Number)
         {
             return;
         }

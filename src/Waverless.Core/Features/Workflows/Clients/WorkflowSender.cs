@@ -48,10 +48,7 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
             if (
                 options?.Id is not null
                 && host.Catalog.TryFind(target.App, target.Function, out var deployed)
-                && await host
-                    .Catalog.Plugins.Find<IIdRules>()!
-                    .FindHolderAsync(host, deployed, message, null, cancellation)
-                    is { } existing
+                && await FindAsync(host, deployed, message, cancellation()) is { } existing
             )
             {
                 Demand(
@@ -124,18 +121,13 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
         {
             var input = WorkflowInput.Decode(message.Request.Span)! with { Type = own };
             message = message with { Request = input.Encode() };
+            workflow ??= await FindAsync(host, deployed, message, cancellation());
             if (
-                await host
-                    .Catalog.Plugins.Find<IIdRules>()!
-                    .FindHolderAsync(host, deployed, message, workflow, cancellation) is
-                { } holder
+                workflow is not null
+                && KeyConflicts.Find(deployed, workflow, input, null) is { } conflict
             )
             {
-                workflow = holder;
-                if (KeyConflicts.Find(deployed, holder, input, null) is { } conflict)
-                {
-                    Demand(host, message, conflict);
-                }
+                Demand(host, message, conflict);
             }
         }
 
@@ -198,7 +190,7 @@ internal readonly struct WorkflowSender(IInvocationHost node, Invocation call)
         }
     }
 
-    public static async ValueTask<Workflow?> FindAsync(
+    private static async ValueTask<Workflow?> FindAsync(
         IWorkflowHost host,
         DeployedFunction target,
         Message message,

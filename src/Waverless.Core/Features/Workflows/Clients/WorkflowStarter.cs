@@ -136,7 +136,6 @@ internal sealed class WorkflowStarter(
                     message.PartitionKey
                 )
                     is { } conflict
-                && commits.Catalog.Plugins.Find<IIdRules>()!.Refuses(conflict)
             )
             {
                 // The sender of an outbox has already committed, so its start becomes a dead letter.
@@ -160,18 +159,14 @@ internal sealed class WorkflowStarter(
 
             if (existing is not null && !(existing.HasEnded && restarts))
             {
-                // A termination can be waiting, so the workflow's queue decides. Earlier releases would
-                // misread the message.
+                // A termination can be waiting, so the workflow's queue decides.
                 await markers.CheckAsync(location, existing, ct);
                 var isInDoubt =
                     markers.IsInDoubt(location, existing) && message.Options.Delay <= TimeSpan.Zero;
                 var queued = isInDoubt
                     ? original
                     : WorkflowMessage.AfterStop(message, commits.NowMs);
-                return (restarts || isInDoubt)
-                    && mayQueue
-                    && commits.Contexts.Formats.Oldest is null
-                    && await QueueAsync(queued);
+                return (restarts || isInDoubt) && mayQueue && await QueueAsync(queued);
             }
 
             commit = location.IfUnchanged();
@@ -245,8 +240,7 @@ internal sealed class WorkflowStarter(
             }
         }
 
-        var isMarked = commits.Catalog.Plugins.Find<IIdRules>()!.MarksClaims;
-        location.Assign(commit, run, isMarked ? location.Layout.Epoch : null).Transaction = within;
+        location.Assign(commit, run, location.Layout.Epoch).Transaction = within;
         if (!await workflows.TryCommitAsync(location.Directory, commit, messages, ct, sender))
         {
             return false;

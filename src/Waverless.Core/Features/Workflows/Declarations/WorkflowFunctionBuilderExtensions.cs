@@ -6,8 +6,8 @@ namespace Waverless.Workflows;
 public static class WorkflowFunctionBuilderExtensions
 {
     /// <summary>
-    /// Declares an exception that fails the workflow and runs its compensations. From level 1.3, any other
-    /// exception than <see cref="StepFailedException"/> holds the workflow until its code is corrected.
+    /// Declares an exception that fails the workflow and runs its compensations. Any other exception
+    /// than <see cref="StepFailedException"/> holds the workflow until its code is corrected.
     /// </summary>
     /// <typeparam name="TException">Type of the exception, or one of its base types.</typeparam>
     /// <param name="workflow">The workflow's builder.</param>

@@ -1,5 +1,4 @@
 using System.Text;
-using Waverless.Compatibility;
 
 namespace Waverless.Workflows;
 
@@ -81,28 +80,11 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// </summary>
     public const string Rejected = "/refused";
 
-    /// <summary>
-    /// Value of <see cref="Type"/> at the start of a run whose values keep fields and get-only properties.
-    /// </summary>
-    public const string WholeValues = "/whole";
-
-    /// <summary>Value of <see cref="Name"/> at the start of a run that accepts lossy values.</summary>
-    public const string LossyValues = "/lossy";
-
-    /// <summary>Value of <see cref="Name"/> at the start of a run that refuses only corruption.</summary>
-    public const string PartialValues = "/partial";
-
-    /// <summary>Value of <see cref="Name"/> at the start of a run that refuses every loss.</summary>
-    public const string ExactValues = "/exact";
-
-    /// <summary>Value of <see cref="Name"/> for a cancellation that lets resumed branches run.</summary>
+    /// <summary>Value of <see cref="Name"/> for a stored cancellation that lets resumed branches run.</summary>
     public const string ResumedBranches = "/resume";
 
     /// <summary>Value of <see cref="Name"/> for a retry that does not count as an attempt.</summary>
     public const string Deferral = "/later";
-
-    /// <summary>End of <see cref="Name"/> at the start of a run with strict cancellation.</summary>
-    public const string Strict = "/strict";
 
     /// <summary>Value of <see cref="Name"/> for a result that a lost branch does not receive yet.</summary>
     public const string Withheld = "/withheld";
@@ -131,13 +113,13 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
     /// <summary>Open steps that continue as clean-up, although an input has made their branch lose.</summary>
     public long[] Spared { get; init; } = [];
 
-    /// <summary>Whether the item starts a run with the rules of level 1.3.</summary>
+    /// <summary>Whether the item starts a scoped run. Only earlier releases wrote other starts.</summary>
     public bool IsScoped { get; init; }
 
     /// <summary>Null unless the item is an event that was sent together with a start.</summary>
     public NextStart? NextStart { get; init; }
 
-    /// <summary>Identifies the input of a detached start or of a large call. Null below level 1.3.</summary>
+    /// <summary>Identifies the input of a detached start or of a large call. Null in an earlier run.</summary>
     public string? InputDigest { get; init; }
 
     /// <summary>Null unless the item is the first step of a compensation.</summary>
@@ -209,39 +191,14 @@ internal sealed record HistoryItem(HistoryKind Kind, long Step, long TimeMs)
         + 24;
 
     /// <summary>Creates the first item of a run.</summary>
-    public static HistoryItem Start(
-        long timeMs,
-        ReadOnlyMemory<byte> input,
-        Behaviors? behaviors = null
-    ) =>
+    public static HistoryItem Start(long timeMs, ReadOnlyMemory<byte> input) =>
         new(HistoryKind.Started, 0, timeMs)
         {
             Data = input,
-            Type = WholeValues,
-            IsScoped = behaviors is { ScopedWorkflows: true },
-            Name =
-                behaviors switch
-                {
-                    { AcceptHiddenLosses: true } => "",
-                    { RefuseLossyValues: false } => LossyValues,
-                    { RefuseLossyValues: null } => PartialValues,
-                    _ => ExactValues,
-                } + (behaviors is { StrictCancellation: true } ? Strict : ""),
+            Type = StartRules.WholeValues,
+            Name = StartRules.Current,
+            IsScoped = true,
         };
-
-    /// <summary>Returns the settings that the first item of a run records.</summary>
-    public (bool IsStrict, WorkflowSerializer Serializer) ReadStart(LossPolicy defaultLosses)
-    {
-        var isStrict = Name.EndsWith(Strict, StringComparison.Ordinal);
-        var losses = Name[..^(isStrict ? Strict.Length : 0)] switch
-        {
-            LossyValues => LossPolicy.Ignore,
-            PartialValues => defaultLosses,
-            ExactValues => LossPolicy.RefuseAll,
-            _ => LossPolicy.Refuse,
-        };
-        return (isStrict, new(IsPlain: Type != WholeValues) { Losses = losses });
-    }
 
     /// <summary>Creates the final error of a step.</summary>
     public static HistoryItem Failure(long step, long timeMs, string text) =>

@@ -1,5 +1,4 @@
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.History;
@@ -17,11 +16,6 @@ internal interface IWorkflowHost
 {
     /// <summary>Deployed apps.</summary>
     CatalogSnapshot Catalog { get; }
-
-    Behaviors Behaviors { get; }
-
-    /// <summary>Finds the nodes of earlier releases.</summary>
-    FormatGate Formats { get; }
 
     /// <summary>Null if the host has no middleware.</summary>
     MiddlewarePipeline? Middleware { get; }

@@ -234,7 +234,7 @@ internal sealed class JoinedWorkflows(
         {
             message = WorkflowMessage.InFlowOf(
                 workflow,
-                Commits.Catalog.Plugins.Find<IStopRules>()!.Address(workflow, message)
+                WorkflowMessage.AddressedTo(workflow, message)
             );
         }
         else if (!await HasPendingAsync(function, id, orInputs: false))
@@ -257,12 +257,10 @@ internal sealed class JoinedWorkflows(
 
     /// <summary>Returns the restart in the outbox that covers the next event to an id, or null.</summary>
     private async ValueTask<Message?> FindRestartAsync(FunctionAddress address, string id) =>
-        Commits.Catalog.Plugins.Find<StartingEvents>()!.CombinesPairs
-            ? (await ReadOutboxAsync(OutboxEntry.OrderOf(address, id)))
-                .Select(one => one.Message)
-                .Where(one => one.Options.OrderingKey == id && one.Target == address)
-                .Aggregate(default(Message), StartingEvents.Follow)
-            : null;
+        (await ReadOutboxAsync(OutboxEntry.OrderOf(address, id)))
+            .Select(one => one.Message)
+            .Where(one => one.Options.OrderingKey == id && one.Target == address)
+            .Aggregate(default(Message), StartingEvents.Follow);
 
     private ValueTask<bool> HasPendingAsync(FunctionAddress address, string id, bool orInputs)
     {

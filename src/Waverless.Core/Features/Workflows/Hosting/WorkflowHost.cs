@@ -1,6 +1,5 @@
 using System.Text;
 using Waverless.Apps;
-using Waverless.Compatibility;
 using Waverless.Events;
 using Waverless.Flow;
 using Waverless.History;
@@ -22,11 +21,7 @@ internal sealed class WorkflowHost(InvocationRun run, InvocationHosts node)
 
     public CatalogSnapshot Catalog => run.Commits.Catalog;
 
-    public FormatGate Formats => run.Commits.Contexts.Formats;
-
     public TimeProvider Time => run.Time;
-
-    public required Behaviors Behaviors { get; init; }
 
     public required MiddlewarePipeline? Middleware { get; init; }
 

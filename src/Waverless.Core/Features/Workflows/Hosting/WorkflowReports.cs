@@ -41,9 +41,6 @@ internal sealed partial class WorkflowReports
         );
     }
 
-    /// <summary>Level of the log entries about unread events.</summary>
-    public LogLevel UnreadLevel { get; init; } = LogLevel.Warning;
-
     /// <summary>Receives each workflow that fails or gets stuck. Null outside tests.</summary>
     public Action<Workflow>? FailureObserver { get; set; }
 
@@ -79,31 +76,22 @@ internal sealed partial class WorkflowReports
         {
             _unread.Add(events.Values.Sum(), TagsOf(_labels.Function(function)));
             var names = string.Join(", ", events.Select(one => $"'{one.Key}' ({one.Value})"));
-            LogUnread(UnreadLevel, function, workflow, names);
+            LogUnread(function, workflow, names);
         }
     }
 
     public void ReportLate(FunctionAddress function, string workflow, string name)
     {
         _unread.Add(1, TagsOf(_labels.Function(function)));
-        LogLate(UnreadLevel, function, workflow, name);
+        LogLate(function, workflow, name);
     }
 
-    /// <summary>Logs once for each function and node that runs cannot use the host's level.</summary>
-    public void ReportEarlierRule(FunctionAddress function, string reason)
-    {
-        if (_reported.TryAdd((function, reason), true))
-        {
-            LogEarlierRule(function, reason);
-        }
-    }
-
-    /// <summary>Logs once for each function and node that a member needs a higher level.</summary>
-    public void ReportIneffective(FunctionAddress function, string member, string level)
+    /// <summary>Logs once for each function and node that an earlier run ignores a member.</summary>
+    public void ReportIneffective(FunctionAddress function, string member)
     {
         if (_reported.TryAdd((function, member), true))
         {
-            LogIneffective(function, member, level);
+            LogIneffective(function, member);
         }
     }
 
@@ -111,40 +99,25 @@ internal sealed partial class WorkflowReports
         1913,
         LogLevel.Warning,
         "A workflow of {Function} uses 'flow.{Member}', which only calls its code, because the workflow "
-            + "began without the rules of 'Waverless:Defaults' {Level}. Set that level for new workflows."
+            + "began with the rules of an earlier release. The member takes effect after ContinueAsNew."
     )]
-    private partial void LogIneffective(FunctionAddress function, string member, string level);
+    private partial void LogIneffective(FunctionAddress function, string member);
 
     [LoggerMessage(
-        EventId = 1910,
-        Message = "Workflow '{Workflow}' of {Function} ended without reading these events: {Events}. "
+        1910,
+        LogLevel.Warning,
+        "Workflow '{Workflow}' of {Function} ended without reading these events: {Events}. "
             + "Check their names. StartOrRaiseAsync passes an unread event to a new run."
     )]
-    private partial void LogUnread(
-        LogLevel level,
-        FunctionAddress function,
-        string workflow,
-        string events
-    );
+    private partial void LogUnread(FunctionAddress function, string workflow, string events);
 
     [LoggerMessage(
-        EventId = 1911,
-        Message = "The event '{Name}' was discarded, because workflow '{Workflow}' of {Function} was not "
+        1911,
+        LogLevel.Warning,
+        "The event '{Name}' was discarded, because workflow '{Workflow}' of {Function} was not "
             + "running. To start a run in this case, use StartOrRaiseAsync."
     )]
-    private partial void LogLate(
-        LogLevel level,
-        FunctionAddress function,
-        string workflow,
-        string name
-    );
-
-    [LoggerMessage(
-        1912,
-        LogLevel.Warning,
-        "New workflows of {Function} follow the rules of 'Waverless:Defaults' 1.2 until they end. {Reason}"
-    )]
-    private partial void LogEarlierRule(FunctionAddress function, string reason);
+    private partial void LogLate(FunctionAddress function, string workflow, string name);
 
     [LoggerMessage(1900, LogLevel.Error, "Workflow '{Workflow}' of {Function} failed: {Error}")]
     public partial void LogFailed(FunctionAddress function, string workflow, string error);
@@ -172,8 +145,8 @@ internal sealed partial class WorkflowReports
     [LoggerMessage(
         1903,
         LogLevel.Warning,
-        "Workflow '{Workflow}' of {Function} was cancelled, but began without 'StrictCancellation', so its "
-            + "waiting calls still run. To remove them, terminate the workflow."
+        "Workflow '{Workflow}' of {Function} was cancelled, but began with the rules of an earlier "
+            + "release, so its waiting calls still run. To remove them, terminate the workflow."
     )]
     public partial void LogOpenCalls(FunctionAddress function, string workflow);
 
@@ -198,20 +171,11 @@ internal sealed partial class WorkflowReports
     public partial void LogProblem(FunctionAddress function, string workflow, string problem);
 
     [LoggerMessage(
-        1920,
-        LogLevel.Warning,
-        "The node has run the code of {Function} with default results to infer its clean-up, which can "
-            + "repeat or skip work. Put the clean-up into 'flow.Cleanup', and then set 'Waverless:Defaults' "
-            + "to '1.3'. See docs/reference/upgrade.md. This warning appears once for each function."
-    )]
-    public partial void LogInferred(FunctionAddress function);
-
-    [LoggerMessage(
         1921,
         LogLevel.Error,
         "The code of workflow '{Workflow}' of {Function} did not return while it ran with default results, "
             + "and was abandoned. Its thread can use a processor until the process ends. Make its loops end "
-            + "for the results 0 and null. Workflows that begin at level 1.3 receive no such results."
+            + "for the results 0 and null. Only workflows of earlier releases receive such results."
     )]
     public partial void LogEndlessTrial(FunctionAddress function, string workflow);
 

@@ -10,15 +10,8 @@ namespace Waverless.Workflows;
 /// <remarks>
 /// The payload remains the input, so the message gets its key, tenant and route like any other start.
 /// </remarks>
-internal sealed class StartingEvents(CommitPipeline commits) : IMessageStage, IFormatRule
+internal sealed class StartingEvents(CommitPipeline commits) : IMessageStage
 {
-    public FormatLevel Level => FormatLevel.Mailbox;
-
-    /// <summary>Whether an event is combined with an earlier restart of its transaction.</summary>
-    public bool CombinesPairs =>
-        commits.Behaviors is { ExactWorkflowEvents: true, StrictWorkflowIds: true }
-        && commits.Contexts.Formats.FindBelow(Level) is null;
-
     /// <summary>Returns the options of the restart that carries an event.</summary>
     /// <exception cref="ArgumentException">The options have another id, or a delay.</exception>
     public static WorkflowOptions OptionsOf(string id, WorkflowOptions? options)
@@ -82,7 +75,7 @@ internal sealed class StartingEvents(CommitPipeline commits) : IMessageStage, IF
     public IReadOnlyList<Message> Bind(CatalogSnapshot catalog, string app, in CommitOrigin origin)
     {
         var messages = origin.Messages!;
-        if (messages.Count < 2 || !HasStart(messages) || !CombinesPairs)
+        if (messages.Count < 2 || !HasStart(messages))
         {
             return messages;
         }
@@ -130,9 +123,6 @@ internal sealed class StartingEvents(CommitPipeline commits) : IMessageStage, IF
                 new(message.Target, input.ReadEvent().Data, MessageOptions.Default)
             )
             : null;
-
-    public string? FindInEvent(EventRecord record, FormatLevel level) =>
-        WorkflowInput.Of(record) is { CarriesEvent: true } ? "StartOrRaiseAsync" : null;
 
     private static bool HasStart(IReadOnlyList<Message> messages)
     {

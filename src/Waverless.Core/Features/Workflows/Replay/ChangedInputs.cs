@@ -6,7 +6,7 @@ namespace Waverless.Workflows;
 /// <remarks>
 /// A replay matches calls by position and function, so that their inputs can change. If the code gains a call
 /// in a series, each later call would get the result of its neighbor, and the last one would run twice.
-/// From level 1.3, such a moved call stops the run.
+/// Such a moved call stops a scoped run.
 /// </remarks>
 internal sealed class ChangedInputs(WorkflowRun run)
 {

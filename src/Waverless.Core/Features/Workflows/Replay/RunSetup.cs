@@ -1,4 +1,3 @@
-using Waverless.Compatibility;
 using Waverless.Invocations;
 
 namespace Waverless.Workflows;
@@ -14,8 +13,6 @@ internal sealed record RunSetup(
 )
 {
     public required bool IsChild { get; init; }
-
-    public required LossPolicy DefaultLosses { get; init; }
 
     /// <summary>Whether the code runs in a <see cref="PoolDiversion"/>.</summary>
     public required bool DivertsPool { get; init; }

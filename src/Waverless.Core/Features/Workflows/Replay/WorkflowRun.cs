@@ -128,14 +128,23 @@ internal abstract class WorkflowRun(RunSetup setup, TurnScheduler scheduler)
     /// <summary>Whether a cancellation has reached the code.</summary>
     public abstract bool IsCancelled { get; }
 
-    /// <summary>Whether the run uses <see cref="OpenSteps.Stopping"/>. False before 1.2.</summary>
+    /// <summary>Whether the run is strict, and so uses <see cref="OpenSteps.Stopping"/>.</summary>
     public virtual bool StopsSingleSteps => true;
 
-    /// <summary>Whether a run from before 1.2 is cancelled, and waits for its running steps.</summary>
+    /// <summary>Whether a run that is not strict is cancelled, and waits for its running steps.</summary>
     public virtual bool StopsAllSteps => false;
 
     /// <summary>Finds the calls that such a run still needs. Null if they are unknown.</summary>
     public virtual Predicate<long>? CleanupCalls => null;
+
+    /// <inheritdoc cref="StartRules.InterruptsSteps"/>
+    public virtual bool InterruptsSteps => false;
+
+    /// <summary>Whether all running steps must be cancelled now.</summary>
+    public bool InterruptsAllSteps => InterruptsSteps && StopsAllSteps;
+
+    /// <summary>Whether a cancellation waits until the steps up to the next wait have run.</summary>
+    public bool DefersCancellation => CanBeCancelled && !StopsSingleSteps && !InterruptsSteps;
 
     public virtual bool HasStepsToStop => Open.Stopping.Count > 0;
 

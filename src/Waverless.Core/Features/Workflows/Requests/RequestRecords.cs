@@ -1,5 +1,3 @@
-using Waverless.Events;
-using Waverless.Invocations;
 using Waverless.Kv;
 using Waverless.Repartitioning;
 
@@ -39,13 +37,4 @@ internal sealed class RequestRecords()
         var home = status?.HomeIn(placement.Next) ?? placement.Next.DirectoryOf(id);
         return [placement.To(home.Number, key, entry)];
     }
-}
-
-/// <summary>Finds requests, which nodes before 1.3.0 would treat as unread events.</summary>
-internal sealed class RequestFormat : IFormatRule
-{
-    public FormatLevel Level => FormatLevel.Mailbox;
-
-    public string? FindInEvent(EventRecord record, FormatLevel level) =>
-        WorkflowInput.Of(record) is { IsRequest: true } ? "requests to workflows" : null;
 }

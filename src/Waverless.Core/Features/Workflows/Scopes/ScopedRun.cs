@@ -4,7 +4,7 @@ using Waverless.Invocations;
 namespace Waverless.Workflows;
 
 /// <summary>
-/// A run with the rules of level 1.3. A cancelled scope refuses all new work, and a bug holds the run.
+/// A run in which a cancelled scope refuses all new work, and a bug holds the run.
 /// </summary>
 [SuppressMessage(
     "Design",
@@ -297,7 +297,7 @@ internal sealed class ScopedRun(RunSetup setup, WorkflowSettings settings)
         switch (item.Kind, Open.Find(item.Step))
         {
             case (HistoryKind.Started, _):
-                Serializer = item.ReadStart(Setup.DefaultLosses).Serializer;
+                Serializer = new StartRules(item).Serializer;
                 _ = RunAsync(item.Data);
                 break;
             case (HistoryKind.Raised, _):

@@ -42,7 +42,7 @@ public static class WorkflowContextScopeExtensions
     /// Runs code, and holds the workflow as soon as an unexpected exception leaves that code. Otherwise,
     /// parallel branches and <c>finally</c> blocks continue until the exception leaves the workflow.
     /// </summary>
-    /// <remarks>In a workflow that began below level 1.3, this method only calls the code.</remarks>
+    /// <remarks>In a run with the rules of an earlier release, this method only calls the code.</remarks>
     /// <param name="flow">Context of the workflow.</param>
     /// <param name="code">Workflow code, such as a branch of <c>Task.WhenAll</c>.</param>
     public static Task HoldOnBug(this WorkflowContext flow, Func<Task> code) => Watch(flow, code);
@@ -57,7 +57,7 @@ public static class WorkflowContextScopeExtensions
         ArgumentNullException.ThrowIfNull(code);
         if (!flow.Turn.Run.StopsSingleSteps)
         {
-            flow.Turn.ReportIneffective(nameof(Cleanup), "1.2");
+            flow.Turn.ReportIneffective(nameof(Cleanup));
         }
 
         return flow.Turn.Run;
@@ -72,7 +72,7 @@ public static class WorkflowContextScopeExtensions
         flow.Turn.Run.EnsureCurrent();
         if (flow.Turn.Run is not ScopedRun run)
         {
-            flow.Turn.ReportIneffective(nameof(HoldOnBug), "1.3");
+            flow.Turn.ReportIneffective(nameof(HoldOnBug));
             return code();
         }
 

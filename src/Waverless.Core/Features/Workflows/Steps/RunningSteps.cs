@@ -37,24 +37,6 @@ internal sealed class RunningSteps
         }
     }
 
-    /// <summary>Stops waiting for all attempts, and cancels those that outlast a timeout.</summary>
-    public void DetachAll(TimeSpan timeout, TimeProvider time)
-    {
-        foreach (var attempt in _running.Values)
-        {
-            attempt.Dispose();
-            var timer = time.CreateTimer(
-                _ => attempt.Cancel(),
-                null,
-                timeout,
-                Timeout.InfiniteTimeSpan
-            );
-            _ = ReleaseLaterAsync(attempt.Ended!, timer);
-        }
-
-        _running.Clear();
-    }
-
     /// <summary>Cancels all attempts, and optionally stops waiting for them.</summary>
     public void CancelAll(bool abandons)
     {
@@ -146,11 +128,8 @@ internal sealed class RunningSteps
     }
 
     // Rolls back the transaction of an abandoned step.
-    private static async Task ReleaseLaterAsync(Task<StepEnd> ended, IDisposable? timer = null)
-    {
-        using var owned = timer;
+    private static async Task ReleaseLaterAsync(Task<StepEnd> ended) =>
         await (await ended).DiscardAsync(InvocationStatus.Cancelled);
-    }
 }
 
 /// <summary>A running attempt of a step.</summary>

@@ -88,11 +88,6 @@ internal sealed class StepLoop(
                         return false;
                     }
 
-                    if (_hasWaitingCancellation)
-                    {
-                        turn.InterruptRules.OnLateStep(turn);
-                    }
-
                     runner.StartSteps();
                     progress.OnStepsStarted();
                     _hasStartedSteps = true;
@@ -130,11 +125,9 @@ internal sealed class StepLoop(
         var isOver = run.HasEnded || progress.Termination is not null;
         if (isOver && !hadEnded && Running.Count > 0)
         {
-            turn.OrphanRules.EndSteps(turn, Running);
+            Running.CancelAll(abandons: true);
         }
-        else if (
-            (progress.IsEnding && run.HeldFrom is null) || turn.InterruptRules.InterruptsSteps(run)
-        )
+        else if ((progress.IsEnding && run.HeldFrom is null) || run.InterruptsAllSteps)
         {
             Running.CancelAll(abandons: isOver);
         }
@@ -369,8 +362,7 @@ internal sealed class StepLoop(
             // A cancellation gets its own turn after the steps, because the next step may clean up or
             // complete the running one. No later input may overtake the cancellation.
             _hasWaitingCancellation |=
-                message.Kind == WorkflowInputKind.Cancel
-                && turn.InterruptRules.DefersCancellation(run);
+                message.Kind == WorkflowInputKind.Cancel && run.DefersCancellation;
             if (
                 _hasWaitingCancellation
                 && message.Kind is not (WorkflowInputKind.Terminate or WorkflowInputKind.Rewind)

@@ -26,9 +26,7 @@ internal sealed class StepRunner(
 
     public StepLimits Limits => field ??= new(turn, run.Open, steps);
 
-    private bool SeparatesSteps =>
-        turn.Host.Behaviors.SeparateParallelSteps
-        && turn.Function.Resources.Environment.HasTransactions;
+    private bool SeparatesSteps => turn.Function.Resources.Environment.HasTransactions;
 
     /// <summary>Starts the steps that are ready.</summary>
     public void StartSteps()
@@ -59,7 +57,7 @@ internal sealed class StepRunner(
                 MayWaitForTurn = mayHoldRows && SeparatesSteps,
             };
             steps.Add(step.Number, attempt);
-            if (turn.InterruptRules.InterruptsSteps(run))
+            if (run.InterruptsAllSteps)
             {
                 attempt.Cancel();
             }
@@ -192,9 +190,7 @@ internal sealed class StepRunner(
 
             // The step spends a long delay in the queue of its limits, where a resume reaches it.
             var queues =
-                attempt.Permit is { HasHeldBack: true }
-                && turn.Host.Behaviors.EndLimitHolds
-                && later.Delay > Throttle.Default.Delay;
+                attempt.Permit is { HasHeldBack: true } && later.Delay > Throttle.Default.Delay;
             outcome = Deferral(step, queues ? Throttle.Default : later, "");
         }
         catch (Exception failure)
@@ -388,7 +384,7 @@ internal sealed class StepRunner(
 
         var error =
             failure is InvocationRefusedException refused ? ErrorClasses.Of(refused.Status)
-            : failure is KvWriteException write && turn.Host.Behaviors.ThrowOnRefusedWrites
+            : failure is KvWriteException write
                 ? ErrorClasses.Of(CommitFailures.StatusOf(write.Result))
             : failure is OperationCanceledException && turn.Function.Resources.DeadlineFired
                 ? ErrorClass.TimedOut

@@ -93,7 +93,7 @@ internal sealed class StepStopper(
             )
             {
                 run.Open.Stopping.Add(step);
-                if (turn.InterruptRules.InterruptsUnneeded(step))
+                if (step.IsInterruptible || run.InterruptsSteps)
                 {
                     progress.Running.Cancel(step.Number);
                 }

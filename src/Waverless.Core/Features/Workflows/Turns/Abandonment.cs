@@ -37,12 +37,12 @@ internal static class Abandonment
         turn.Outbox.DiscardAll();
         if (isIntact)
         {
-            await turn.CancelEarlierCallsAsync(journal);
+            await journal.CancelEarlierCallsAsync();
         }
         else
         {
             await journal.SignalChildrenAsync(WorkflowInputKind.Cancel, default);
-            turn.RevokeFrom(journal, 0);
+            journal.RevokeFrom(0);
         }
 
         journal.Truncate(at);

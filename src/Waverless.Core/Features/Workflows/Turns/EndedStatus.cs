@@ -5,6 +5,23 @@ namespace Waverless.Workflows;
 /// <summary>Changes the status of a run that has ended.</summary>
 internal static class EndedStatus
 {
+    /// <summary>Records a stop that arrives after the end, so that a restart can follow the stop.</summary>
+    public static async ValueTask RecordLateStopAsync(
+        TurnContext turn,
+        Workflow? status,
+        KvEntry? stored
+    )
+    {
+        if (
+            turn.Input.Stops
+            && status is { HasEnded: true, WasStopped: false }
+            && stored is { } entry
+        )
+        {
+            await ReplaceAsync(turn, entry, status with { HasLateStop = true });
+        }
+    }
+
     /// <summary>Replaces a stored status unless it has changed, and keeps its expiry.</summary>
     /// <remarks>Host code can replace the status at any time, and that must not fail the turn.</remarks>
     public static async ValueTask ReplaceAsync(TurnContext turn, KvEntry stored, Workflow status)

@@ -104,23 +104,12 @@ internal sealed class TurnContext
             )
         );
 
-    /// <summary>Returns the first item of a history, which records the host's behaviors.</summary>
-    public HistoryItem StartWith(ReadOnlyMemory<byte> input)
-    {
-        var start = HistoryItem.Start(
+    /// <summary>Returns the first item of a history.</summary>
+    public HistoryItem StartWith(ReadOnlyMemory<byte> input) =>
+        HistoryItem.Start(
             NowMs,
-            InputType is null ? input : KeyCopies.FillInput(Function, InputType, input),
-            Host.Behaviors
+            InputType is null ? input : KeyCopies.FillInput(Function, InputType, input)
         );
-        if (start.IsScoped && Host.Formats.FindBelow(FormatLevel.Mailbox) is { } node)
-        {
-            // The workflow's partition can move to that node, which could not continue the run.
-            Host.Reports.ReportEarlierRule(Address, node.Reason);
-            return start with { IsScoped = false };
-        }
-
-        return start;
-    }
 
     public long NowMs => Now.ToUnixTimeMilliseconds();
 
@@ -156,7 +145,6 @@ internal sealed class TurnContext
     public void SetContextOf(Workflow status) =>
         Host.SetContext(
             status.Key is { } key
-            && Host.Behaviors.StrictEntities
             && WorkKeys.PredatesKeyChange(
                 Host.Function.App,
                 status.CreatedAt.ToUnixTimeMilliseconds()

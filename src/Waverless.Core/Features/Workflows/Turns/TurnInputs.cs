@@ -1,6 +1,7 @@
 using System.Text;
 using Waverless.Invocations;
 using Waverless.Jobs;
+using Waverless.Kv;
 
 namespace Waverless.Workflows;
 
@@ -47,6 +48,20 @@ internal static class TurnInputs
             _ => status is { HasEnded: false },
         };
 
+    /// <summary>Returns whether the turn's event was already waiting when a run took its id.</summary>
+    /// <remarks>
+    /// A queued start needs no claim, because the earlier events have left the queue when the start runs.
+    /// The revisions of different layouts cannot be compared.
+    /// </remarks>
+    /// <param name="turn">The turn.</param>
+    /// <param name="claim">The run's status or pointer in the turn's partition.</param>
+    public static bool PrecedesRun(TurnContext turn, KvEntry? claim) =>
+        turn.Input.Kind == WorkflowInputKind.Event
+        && claim is { } record
+        && record.Number > turn.Host.EventRevision
+        && WorkflowJson.Read(turn.Address, turn.Id, record.Value)?.ClaimEpoch
+            == turn.Host.Function.App.Partitions.Epoch;
+
     /// <summary>Returns whether the message has a new input that the code cannot receive now.</summary>
     public static bool IsOnlyStored(TurnContext turn, WorkflowJournal journal) =>
         (journal.AwaitsRecheck || journal.Status.HasEnded || !journal.HasStarted)
@@ -61,6 +76,7 @@ internal static class TurnInputs
         && !journal.Records.HasRecorded(turn.Cause);
 
     /// <summary>Returns the status of a workflow that the turn's message creates.</summary>
+    /// <remarks>A termination names a queued run by the time of its start's message.</remarks>
     public static Workflow NewStatus(TurnContext turn) =>
         new()
         {

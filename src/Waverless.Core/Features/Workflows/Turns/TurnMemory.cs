@@ -214,7 +214,7 @@ internal sealed class TurnMemory(TurnContext turn, WorkflowDefinition definition
             return next with { Code = loaded };
         }
 
-        // Before level 1.3, each turn has new scoped services, which the code gets in a replay.
+        // In an earlier run, each turn has new scoped services, which the code gets in a replay.
         return _journal.IsScoped && turn.TryPassScope(loaded.Run, Scopes) is { } scope
             ? next with
             {

@@ -64,16 +64,8 @@ internal sealed class TurnProgress(
     public bool TryMarkSeen(PendingEvent message, WorkflowInput input) =>
         (_seen ??= []).Add(message.Id)
         && !journal.Records.HasRecorded(message.Id.ToString())
-        && !(
-            KeyConflicts.Find(
-                turn.Host.Function,
-                journal.Status,
-                input,
-                message.Record.PartitionKey
-            )
-                is { } conflict
-            && (input.CarriesEvent || turn.IdRules.Refuses(conflict))
-        );
+        && KeyConflicts.Find(turn.Host.Function, journal.Status, input, message.Record.PartitionKey)
+            is null;
 
     /// <summary>
     /// Passes an input to the workflow's code, unless the input belongs to a step that has already
@@ -84,10 +76,6 @@ internal sealed class TurnProgress(
         if (item.Kind == HistoryKind.Cancelled && run.CanBeCancelled)
         {
             await StopCallsAsync();
-            if (turn.Host.Behaviors.ResumeCancelledBranches)
-            {
-                item = item with { Name = HistoryItem.ResumedBranches };
-            }
         }
 
         if (Needs(item))
@@ -371,10 +359,10 @@ internal sealed class TurnProgress(
     {
         if (run.StopsSingleSteps)
         {
-            return turn.CancelEarlierCallsAsync(journal);
+            return journal.CancelEarlierCallsAsync();
         }
 
-        turn.StopRules.RevokeUnneeded(turn, journal, run.CleanupCalls);
+        CallStops.RevokeUnneeded(turn, journal, run.CleanupCalls);
         return journal.SignalChildrenAsync(WorkflowInputKind.Cancel, default);
     }
 

@@ -48,17 +48,11 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
     /// <summary>Makes the message a dead letter if the workflow has another partition key.</summary>
     /// <param name="turn">The turn.</param>
     /// <param name="status">The run that has the id.</param>
-    /// <param name="isRequired">Whether to refuse even if the host accepts other keys.</param>
-    public static async ValueTask DemandKeyAsync(
-        TurnContext turn,
-        Workflow status,
-        bool isRequired = false
-    )
+    public static async ValueTask DemandKeyAsync(TurnContext turn, Workflow status)
     {
         if (
             KeyConflicts.Find(turn.Host.Function, status, turn.Input, turn.Outbox.StartKey)
-                is not { } conflict
-            || !(isRequired || turn.Input.CarriesEvent || turn.IdRules.Refuses(conflict))
+            is not { } conflict
         )
         {
             return;
@@ -121,7 +115,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         {
             var commit = at == here ? turn.Outbox.Batch.Commit : new();
             commit.DeleteIfRevision(key, marker.Number, KeyArea.System);
-            await (restarts ? default : turn.IdRules.ClearStartAsync(turn, store, commit));
+            await (restarts ? default : DuplicateStarts.ClearStartAsync(turn, store, commit));
             if (at != here)
             {
                 await turn.Host.TryCommitAsync(at, commit);
@@ -129,7 +123,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
         }
         else if (takesEffect && !restarts && at == here)
         {
-            turn.IdRules.RecordStart(turn, marker);
+            DuplicateStarts.RecordStart(turn, marker);
         }
     }
 
@@ -240,7 +234,7 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
 
         if (
             location.Home != Here
-            && (Precedes(location) || await turn.IdRules.IsDuplicateAsync(turn))
+            && (Precedes(location) || await DuplicateStarts.IsDuplicateAsync(turn))
         )
         {
             return null;
@@ -284,9 +278,9 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
     }
 
     private bool Precedes(WorkflowLocation found) =>
-        found.Status is { } run
+        found.Status is not null
         && Here == found.Directory
-        && turn.IdRules.PrecedesRun(turn, run, found.Claim);
+        && TurnInputs.PrecedesRun(turn, found.Claim);
 
     /// <summary>Updates the records of the id. Returns false if they must be read again.</summary>
     private async ValueTask<bool> PrepareAsync(Workflow? local, Commit claim)
@@ -361,7 +355,10 @@ internal sealed class TurnRouter(TurnContext turn, WorkflowLocation location)
                     turn.Input
                         is { Kind: WorkflowInputKind.Announce, Step: not 0, Restarts: false },
             }
-            : await location.RestartedAsync(turn.StopRules.RestartTimeOf(turn), turn.StoppingToken);
+            : await location.RestartedAsync(
+                TurnInputs.NewStatus(turn).CreatedAt,
+                turn.StoppingToken
+            );
         run = run.WithKey(turn.Call.PartitionKey, turn.Host.Function) with
         {
             Context = WorkTags.In(turn.Event.Context.Baggage).Over(run.Context),

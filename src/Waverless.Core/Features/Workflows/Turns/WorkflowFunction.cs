@@ -164,7 +164,7 @@ internal static class WorkflowFunction
                 ? JsonCodec.Write(
                     (T)(object)WebPayload.TextOf(context),
                     type,
-                    context.Behaviors.Losses
+                    LossPolicy.RefuseStale
                 )
                 : text;
         }
@@ -196,13 +196,13 @@ internal static class WorkflowFunction
 
         var ofRequest = WebPayload.Resolve(context, type);
         var json = KeyCopies.FillJson(context, ofRequest).ToArray();
-        if (json.Length == 0 && AcceptsMissing())
+        if (json.Length == 0 && isOptional)
         {
             return [];
         }
 
         var value = PayloadJson.Read(context, ofRequest);
-        if (value is null && !AcceptsMissing())
+        if (value is null && !isOptional)
         {
             throw PayloadJson.InvalidPayload(context, typeof(T), "it is null.");
         }
@@ -211,12 +211,10 @@ internal static class WorkflowFunction
         // setters, which a request must not set.
         if (ofRequest != type || JsonCodec.Of(type).HasAddedMembers)
         {
-            return JsonCodec.Write(value!, type, context.Behaviors.Losses);
+            return JsonCodec.Write(value!, type, LossPolicy.RefuseStale);
         }
 
         return json.AsSpan().StartsWith("\uFEFF"u8) ? json[3..] : json;
-
-        bool AcceptsMissing() => isOptional || !WebPayload.IsStrict(context);
     }
 
     /// <summary>Returns whether a message can come from another system.</summary>
@@ -233,10 +231,7 @@ internal static class WorkflowFunction
         Func<FunctionContext, byte[]>? readRequest
     )
     {
-        if (
-            ((INodeHost)context.Host).Workflows.Behaviors.StrictJobs
-            && JobTag.Of(context.Call.Event) is not null
-        )
+        if (JobTag.Of(context.Call.Event) is not null)
         {
             throw new InvocationRefusedException(
                 InvocationStatus.BadPayload,
@@ -297,8 +292,7 @@ internal static class WorkflowFunction
             }
         );
         if (
-            context.Behaviors.StrictTimers
-            && context.Call
+            context.Call
                 is {
                     Event: { Kind: EventKind.Timer, OrderingKey: var timer } fired,
                     Home: var home

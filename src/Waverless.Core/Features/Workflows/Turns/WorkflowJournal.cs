@@ -34,16 +34,17 @@ internal sealed class WorkflowJournal(
 
     public List<HistoryItem> History { get; } = history;
 
-    /// <summary>Whether the run has begun with the rules of level 1.3.</summary>
+    /// <summary>Whether the code has received the start of a scoped run.</summary>
     public bool IsScoped => History is [{ IsScoped: true }, ..];
+
+    /// <summary>Whether the stored start, which can still be waiting, is not scoped.</summary>
+    public bool IsEarlierRun =>
+        (History is [] ? Records.Waiting : History)
+            is [{ Kind: HistoryKind.Started, IsScoped: false }, ..];
 
     /// <summary>Size at which the history is full. The last commit must hold the whole history.</summary>
     public int StoredBytesMax =>
-        (
-            IsScoped && turn.Host.Behaviors.LongTransactions
-                ? HistoryCapacity.Scoped
-                : HistoryCapacity.Earlier
-        ).StoredBytesMax;
+        (IsScoped ? HistoryCapacity.Scoped : HistoryCapacity.Earlier).StoredBytesMax;
 
     /// <summary>Null until a turn has needed <see cref="Lookup"/>.</summary>
     public HistoryLookup? KnownLookup { get; set; }
@@ -203,10 +204,6 @@ internal sealed class WorkflowJournal(
         Status = Status with { Rewound = [.. kept, new(first, Status.LastStep)] };
     }
 
-    /// <summary>Returns the calls of the child workflows that have not responded.</summary>
-    public IEnumerable<HistoryItem> FindOpenChildren() =>
-        FindOpenCalls().Where(call => call.Child is not null);
-
     /// <summary>Revokes some calls without reading all the others.</summary>
     public void Revoke(List<HistoryItem> calls)
     {
@@ -288,7 +285,12 @@ internal sealed class WorkflowJournal(
         WorkflowInputKind kind,
         ReadOnlyMemory<byte> reason,
         long firstStep = 0
-    ) => SignalAsync(FindOpenChildren().Where(call => call.Step >= firstStep), kind, reason);
+    ) =>
+        SignalAsync(
+            FindOpenCalls().Where(call => call.Child is not null && call.Step >= firstStep),
+            kind,
+            reason
+        );
 
     public async ValueTask SignalAsync(
         IEnumerable<HistoryItem> children,

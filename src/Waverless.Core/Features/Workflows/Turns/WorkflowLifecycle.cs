@@ -11,8 +11,6 @@ internal sealed class WorkflowLifecycle(
     WorkflowTimers timers
 )
 {
-    public static ReadOnlySpan<byte> RetriedReason => "The parent workflow was retried."u8;
-
     /// <summary>Whether this turn has ended the workflow.</summary>
     public bool HasEnded { get; private set; }
 
@@ -133,12 +131,8 @@ internal sealed class WorkflowLifecycle(
             : journal.SinceCancellation();
         if (later is not [] && !later.Exists(RunSuccession.IsRestart))
         {
-            return await turn.StopRules.TryRestartAfterCleanupAsync(
-                turn,
-                journal,
-                StartContext,
-                delay
-            );
+            await RestartAfterCleanupAsync(delay);
+            return true;
         }
 
         if (delay is { } time && !TurnRouter.IsAnnouncedBy(turn, journal.Status))
@@ -218,13 +212,7 @@ internal sealed class WorkflowLifecycle(
 
     public async ValueTask TerminateAsync(ReadOnlyMemory<byte> reason)
     {
-        // A retry starts all descendants again, so the old ones must end.
-        await (
-            reason.Span.SequenceEqual(RetriedReason)
-                ? journal.SignalChildrenAsync(WorkflowInputKind.Terminate, reason)
-                : turn.OrphanRules.EndChildrenAsync(turn, journal, reason)
-        );
-
+        await journal.SignalChildrenAsync(WorkflowInputKind.Terminate, reason);
         foreach (
             var step in WorkflowTimeline.Of(journal.History).Where(step => step.EndedAt is null)
         )
@@ -232,7 +220,7 @@ internal sealed class WorkflowLifecycle(
             timers.Discard(step.Number, step.DueAt?.ToUnixTimeMilliseconds() ?? 0);
         }
 
-        turn.RevokeFrom(journal, 0);
+        journal.RevokeFrom(0);
         await timers.DeleteTimeoutsAsync();
         End(WorkflowState.Terminated, Encoding.UTF8.GetString(reason.Span), null);
     }
@@ -246,7 +234,7 @@ internal sealed class WorkflowLifecycle(
         journal.Truncate(0);
         journal.RemoveRecords();
         var status = journal.Status.HasEnded
-            ? journal.Status.Restarted(turn.StopRules.RestartTimeOf(turn))
+            ? journal.Status.Restarted(TurnInputs.NewStatus(turn).CreatedAt)
             : journal.Status;
         journal.Put(status with { WaitsFor = ["start"] });
     }
@@ -363,7 +351,7 @@ internal sealed class WorkflowLifecycle(
                 ),
                 HasLateStop =
                     state is WorkflowState.Succeeded or WorkflowState.Failed
-                    && turn.StopRules.HasLateStop(journal),
+                    && journal.SinceCancellation() is not [],
                 EndedAt = turn.Now,
             }
         );
@@ -402,6 +390,28 @@ internal sealed class WorkflowLifecycle(
         }
     }
 
+    /// <summary>Stores a restart that finds a cancelled run, so that it follows the clean-up.</summary>
+    private async ValueTask RestartAfterCleanupAsync(TimeSpan? delay)
+    {
+        // The commit that ends the run cannot create a run in another partition.
+        await TurnRouter.DemandKeyAsync(turn, journal.Status);
+        var next = TurnInputs.NewStatus(turn);
+        next = next with
+        {
+            Context = StartContext,
+            CreatedAt = next.CreatedAt + (delay ?? default),
+        };
+        journal.Records.AppendWaiting(
+            turn.Cause,
+            new(HistoryKind.Raised, 0, turn.NowMs)
+            {
+                Name = HistoryItem.Restart,
+                Type = Encoding.UTF8.GetString(WorkflowJson.Write(next)),
+                Data = turn.Event.Payload,
+            }
+        );
+    }
+
     private HistoryItem RetriedStart(HistoryItem start) =>
         start with
         {
@@ -415,7 +425,7 @@ internal sealed class WorkflowLifecycle(
         IEnumerable<HistoryItem> unread
     )
     {
-        var open = turn.StopRules.CallsToCarry(journal);
+        HistoryItem[] open = [.. journal.FindOpenCalls()];
         if (open.Length > WorkflowLimits.EarlierCallsMax)
         {
             var error =

@@ -155,6 +155,18 @@ internal static class WorkflowMessage
             : Create(function, id, new WorkflowInput(WorkflowInputKind.Event, Name: name), data);
     }
 
+    /// <summary>Addresses a termination to its run, so that a restart can wait for the run's end.</summary>
+    public static Message AddressedTo(Workflow run, Message request) =>
+        EventHeaders.Has(request.Request.Span, EventTraits.Terminates)
+            ? request with
+            {
+                Request = new WorkflowInput(
+                    WorkflowInputKind.Terminate,
+                    run.CreatedAt.ToUnixTimeMilliseconds()
+                ).Encode(),
+            }
+            : request;
+
     /// <summary>Gives a message the stored id, fairness key and priority of its workflow.</summary>
     public static Message InFlowOf(Workflow workflow, Message message) =>
         message with

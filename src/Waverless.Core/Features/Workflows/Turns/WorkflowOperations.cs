@@ -83,11 +83,11 @@ internal sealed class WorkflowOperations(TurnContext turn, WorkflowJournal journ
     }
 
     /// <summary>Reports a member that has no effect under the rules with which the run began.</summary>
-    public void ReportIneffective(string member, string level)
+    public void ReportIneffective(string member)
     {
         if (!IsReplaying && !turn.Call.IsDryRun)
         {
-            turn.Host.Reports.ReportIneffective(turn.Address, member, level);
+            turn.Host.Reports.ReportIneffective(turn.Address, member);
         }
     }
 

@@ -19,15 +19,14 @@ internal static class WorkflowRuns
         )
         {
             IsChild = journal.Status.Parent is not null,
-            DefaultLosses = turn.Function.Behaviors.DefaultLosses,
             DivertsPool = turn.Settings.AwaitsLibraries,
             HoldsOnChangedInput = turn.Settings.HoldsOnChangedInput,
         };
         var items = journal.History is [] ? inputs : journal.History;
-        return items.Find(item => item.Kind == HistoryKind.Started) is { IsScoped: false }
+        return items.Find(item => item.Kind == HistoryKind.Started) is { IsScoped: false } start
             ? turn
                 .Host.Catalog.Plugins.Find<IEarlierRuns>()!
-                .Create(setup, flow, code, turn.Call.IsDryRun)
+                .Create(start, setup, flow, code, turn.Call.IsDryRun)
             : new ScopedRun(setup, turn.Settings);
     }
 

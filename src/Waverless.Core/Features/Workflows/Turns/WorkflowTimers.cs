@@ -36,9 +36,6 @@ internal sealed class WorkflowTimers(TurnContext turn, WorkflowJournal journal)
     private string Birth =>
         journal.Status.CreatedAt.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>Time after a timeout in which a message that is sent can still win.</summary>
-    private int GraceMs => turn.Host.Behaviors.ExactWorkflowEvents ? 0 : LateMsMax;
-
     // The timers of earlier releases have no name.
     public bool IsOfEarlierWorkflow(WorkflowInput timer, EventRecord record) =>
         timer.Name.Length > 0
@@ -68,7 +65,7 @@ internal sealed class WorkflowTimers(TurnContext turn, WorkflowJournal journal)
                 or WorkflowInputKind.Timer
         && run is { HasEnded: false, BlockedReason: null }
         && run.Open.NextWait is { } wait
-        && wait.DueMs < Math.Min(record.CreatedMs, turn.NowMs) - GraceMs
+        && wait.DueMs < Math.Min(record.CreatedMs, turn.NowMs)
             ? new HistoryItem(HistoryKind.Fired, wait.Number, turn.NowMs)
             : null;
 

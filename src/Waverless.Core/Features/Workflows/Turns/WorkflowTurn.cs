@@ -45,7 +45,7 @@ internal sealed class WorkflowTurn(
                 ? WorkflowJson.Read(turn.Address, turn.Id, json.Value)
                 : null;
 
-            if (status is null && await turn.IdRules.IsExpiredDuplicateAsync(turn))
+            if (status is null && await DuplicateStarts.IsExpiredDuplicateAsync(turn))
             {
                 await TurnRouter.ClearMarkerAsync(
                     turn,
@@ -86,13 +86,10 @@ internal sealed class WorkflowTurn(
                 && turn.Event.Source is null
                 && stored?.Number == turn.Host.EventRevision;
             await (hasOwnStatus ? default : TurnRouter.ClearMarkersAsync(turn));
-            await turn.StopRules.RecordLateStopAsync(turn, status, stored);
+            await EndedStatus.RecordLateStopAsync(turn, status, stored);
             if (
                 !TurnInputs.CanAffect(turn, status)
-                || (
-                    status is { WaitsFor: ["start"] }
-                    && turn.IdRules.PrecedesRun(turn, status, stored)
-                )
+                || (status is { WaitsFor: ["start"] } && TurnInputs.PrecedesRun(turn, stored))
                 || (
                     precedesStatus
                     && !turn.Input.IsStart
@@ -139,8 +136,9 @@ internal sealed class WorkflowTurn(
             }
 
             var next = new WorkflowTurn(turn, definition, journal, timers, lifecycle, memory);
-            var earlier = turn.Host.Catalog.Plugins.Find<IEarlierRuns>()!;
-            loaded = await earlier.ContinueAsync(turn, journal, () => next.ContinueAsync(loaded));
+            loaded = journal.IsEarlierRun
+                ? await next.ContinueEarlierAsync(loaded)
+                : await next.ContinueAsync(loaded);
             await (lifecycle.Unanswered?.FailAsync(turn, journal) ?? default);
             await (
                 lifecycle.HasEnded ? TurnRouter.ReleasePointerAsync(turn, journal.Status) : default
@@ -196,6 +194,11 @@ internal sealed class WorkflowTurn(
         }
     }
 
+    private ValueTask<LoadedWorkflow?> ContinueEarlierAsync(LoadedWorkflow? loaded) =>
+        turn
+            .Host.Catalog.Plugins.Find<IEarlierRuns>()!
+            .ContinueAsync(turn, () => ContinueAsync(loaded));
+
     /// <summary>Handles the message. Returns the workflow if it can stay in memory, or null.</summary>
     private async ValueTask<LoadedWorkflow?> ContinueAsync(LoadedWorkflow? loaded)
     {
@@ -224,10 +227,10 @@ internal sealed class WorkflowTurn(
             var firstStep = Math.Max(turn.Input.Step, earlier + 1);
             await journal.SignalChildrenAsync(
                 WorkflowInputKind.Terminate,
-                WorkflowLifecycle.RetriedReason.ToArray(),
+                "The parent workflow was retried."u8.ToArray(),
                 firstStep
             );
-            turn.RevokeFrom(journal, firstStep);
+            journal.RevokeFrom(firstStep);
         }
 
         if (await RequestAdmission.TryDropAsync(turn, journal) || !Receive(out var inputs))

@@ -45,7 +45,6 @@ internal sealed class FlowClusterSimulation
             Moves = createDatabase is null,
             SkewOf = _skews.GetValueOrDefault,
         };
-        _sim.Level = new(TestLevel.AnyOf(seed));
         Outside = new FlowOutside(_sim);
 
         // Most histories are too short to stay in memory. With faults, most seeds therefore keep all.

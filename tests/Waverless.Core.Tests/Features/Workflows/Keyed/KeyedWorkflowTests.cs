@@ -8,12 +8,13 @@ public sealed class KeyedWorkflowTests
     [Theory]
     [InlineData(2)]
     [InlineData(64)]
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
     public void The_id_alone_finds_signals_and_cancels_a_workflow_with_a_key(int partitions) =>
         Run(
             async shop =>
             {
                 Assert.True(await StartAsync(shop, "w", "a"));
-                Assert.False(await StartAsync(shop, "w", "b"));
+                Assert.False(await StartAsync(shop, "w", "a"));
                 await shop.SendAsync(
                     "c",
                     new(),
@@ -37,7 +38,7 @@ public sealed class KeyedWorkflowTests
                 Assert.True(await StartAsync(shop, "w", "b"));
                 Assert.Equal("b:", await shop.FinishAsync("w"));
             },
-            WithSharedIds(partitions)
+            new(partitions: partitions)
         );
 
     [Fact]
@@ -71,41 +72,40 @@ public sealed class KeyedWorkflowTests
     [Theory]
     [InlineData(2)]
     [InlineData(64)]
-    public void An_ended_workflow_restarts_with_any_key(int partitions) =>
+    public void An_ended_workflow_restarts_from_host_code_and_from_a_function(int partitions) =>
         Run(
             async shop =>
             {
-                var turn = 0;
-                foreach (var tenant in "a b a a w c c d b".Split(' '))
+                for (var turn = 0; turn < 4; turn++)
                 {
-                    if (turn++ % 2 == 0)
+                    if (turn % 2 == 0)
                     {
                         Assert.True(
-                            await StartAsync(shop, "w", tenant, new() { RestartIfEnded = true })
+                            await StartAsync(shop, "w", "a", new() { RestartIfEnded = true })
                         );
                     }
                     else
                     {
                         await shop.SendAsync(
-                            tenant,
+                            "a",
                             new(),
                             WorkflowMessage.Create(
                                 KeyedShop.Flow,
                                 "w",
                                 WorkflowMessage.Restart,
-                                Of(tenant)
+                                Of("a")
                             )
                         );
                         await shop.Sim.DelayAsync(500);
                     }
 
-                    Assert.Equal($"{tenant}:", await shop.FinishAsync("w"));
+                    Assert.Equal("a:", await shop.FinishAsync("w"));
                     Assert.Single((await shop.Flows.ListAsync()).Workflows, one => one.Id == "w");
                 }
 
-                Assert.Equal("3,2,2", await shop.ReadAsync("n_a", "n_b", "n_c"));
+                Assert.Equal("4", await shop.ReadAsync("n_a"));
             },
-            WithSharedIds(partitions)
+            new(partitions: partitions)
         );
 
     [Theory]
@@ -130,7 +130,8 @@ public sealed class KeyedWorkflowTests
     [Theory]
     [InlineData(2)]
     [InlineData(64)]
-    public void A_delayed_workflow_is_listed_keeps_events_and_ignores_the_start_of_another_key(
+    [ExpectsLog(LogId.EventFailed, LogId.DeadLetter)]
+    public void A_delayed_workflow_is_listed_keeps_events_and_refuses_the_start_of_another_key(
         int partitions
     ) =>
         Run(
@@ -150,7 +151,7 @@ public sealed class KeyedWorkflowTests
                 Assert.Equal("a:1", await shop.FinishAsync("w"));
                 Assert.Equal("yes,", await shop.ReadAsync("done_a", "done_b"));
             },
-            WithSharedIds(partitions)
+            new(partitions: partitions)
         );
 
     [Theory]
@@ -160,14 +161,14 @@ public sealed class KeyedWorkflowTests
         Run(
             async shop =>
             {
-                foreach (var tenant in "a b b".Split(' '))
+                for (var turn = 0; turn < 3; turn++)
                 {
                     var (start, delay) = (
                         WorkflowMessage.StartOf(shop.Sim.Time.GetUtcNow()),
                         TimeSpan.FromSeconds(1)
                     );
                     await shop.SendAsync(
-                        tenant,
+                        "a",
                         new(),
                         WorkflowMessage.Create(
                             KeyedShop.Flow,
@@ -189,9 +190,9 @@ public sealed class KeyedWorkflowTests
                     await shop.Sim.DelayAsync(5_000);
                 }
 
-                Assert.Equal("1,2", await shop.ReadAsync("n_a", "n_b"));
+                Assert.Equal("3", await shop.ReadAsync("n_a"));
             },
-            WithSharedIds(partitions)
+            new(partitions: partitions)
         );
 
     [DeepRunFact]
@@ -206,7 +207,6 @@ public sealed class KeyedWorkflowTests
         int Delay() => random.Next(3) == 0 ? random.Next(1, 20) : 0;
         shop.Node.Engine.Delay = Delay;
         var won = new Dictionary<string, bool>();
-        var isStrict = shop.Sim.Level.Behaviors.StrictWorkflowIds;
         foreach (var id in ids)
         {
             await shop.SendAsync(
@@ -228,7 +228,7 @@ public sealed class KeyedWorkflowTests
 
         foreach (var id in ids)
         {
-            if (won[id] && isStrict)
+            if (won[id])
             {
                 // The events of the other key become dead letters.
                 await shop.Sim.DelayAsync(1_000);
@@ -237,7 +237,7 @@ public sealed class KeyedWorkflowTests
             }
 
             var ended = await shop.Flows.WaitAsync(KeyedShop.Flow, id);
-            Assert.Equal((won[id] ? "b" : "a", "123"), (ended!.PartitionKey, ended.Result?.Text));
+            Assert.Equal(("a", "123"), (ended!.PartitionKey, ended.Result?.Text));
         }
 
         Assert.Equal("6", await shop.ReadAsync("total"));
@@ -251,7 +251,7 @@ public sealed class KeyedWorkflowTests
             {
                 return await StartAsync(shop, id, "b");
             }
-            catch (ArgumentException) when (isStrict)
+            catch (ArgumentException)
             {
                 return false;
             }
@@ -273,11 +273,4 @@ public sealed class KeyedWorkflowTests
                 PartitionKey = tenant,
             }
         );
-
-    /// <summary>Lets several partition keys use one id. <c>WorkflowIdTests</c> has the refusals.</summary>
-    private static KeyedShop WithSharedIds(int partitions) =>
-        new(partitions: partitions)
-        {
-            Sim = { Level = SimLevel.With(set => set.StrictWorkflowIds = false) },
-        };
 }

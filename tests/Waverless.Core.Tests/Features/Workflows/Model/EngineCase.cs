@@ -15,7 +15,7 @@ internal sealed class EngineCase(int seed, CaseScript script)
 {
     private const string Function = "app/flow";
 
-    private readonly Sim _sim = new(seed) { Level = SimLevel.Latest };
+    private readonly Sim _sim = new(seed);
     private readonly CaseFacts _facts = new();
     private readonly HashSet<string> _fixedBugs = [];
     private readonly Dictionary<string, (string Id, Func<bool> HasEnded)> _runs = [];

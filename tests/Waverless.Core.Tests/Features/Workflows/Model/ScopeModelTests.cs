@@ -4,7 +4,7 @@ using static Waverless.Workflows.Situation;
 
 namespace Waverless.Workflows;
 
-/// <summary>Compares the engine of level 1.3 with a reference model of its rules.</summary>
+/// <summary>Compares scoped runs with a reference model of their rules.</summary>
 [ExpectsLog(
     LogId.FunctionThrew,
     LogId.EventFailed,

@@ -130,7 +130,7 @@ public sealed class EventVersionTests
         };
         TimerChange.Set(timers, TimerKeys.TimerOf("t", null), timer, 1);
         var rules = new Plugins();
-        rules.Add(new TimerWrites(), new DebounceFormat(), new ScopedFormats());
+        rules.Add(new TimerWrites(), new DebounceFormat());
         foreach (var level in Enum.GetValues<FormatLevel>())
         {
             var gate = new FormatGate

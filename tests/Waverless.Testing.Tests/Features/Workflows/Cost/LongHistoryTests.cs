@@ -33,8 +33,7 @@ public sealed class LongHistoryTests
                 {
                     await flow.Cleanup(() => flow.Step("close", () => Task.FromResult(undone++)));
                 }
-            },
-            waverless => waverless.UseDefaults("1.3")
+            }
         );
 
         var held = await host.FindAsync(await host.BeginAsync());

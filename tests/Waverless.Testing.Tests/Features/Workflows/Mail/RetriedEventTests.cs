@@ -11,14 +11,11 @@ public sealed class RetriedEventTests
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
-    [Theory]
-    [InlineData("1.2")]
-    [InlineData("1.3")]
-    public async Task An_event_that_corrected_code_has_read_is_not_unread(string level)
+    [Fact]
+    public async Task An_event_that_corrected_code_has_read_is_not_unread()
     {
         await using var flow = await StartAsync(
-            async (context, _) => $"{await context.WaitForEvent<int>("pay")}",
-            waverless => waverless.UseDefaults(level)
+            async (context, _) => $"{await context.WaitForEvent<int>("pay")}"
         );
         await flow.Workflows.StartOrRaiseAsync(Function, "1", "", "pay", "much");
         await flow.Host.RunUntilIdleAsync();
@@ -32,11 +29,11 @@ public sealed class RetriedEventTests
     }
 
     [Theory]
-    [InlineData("1.2", false)]
-    [InlineData("1.2", true)]
-    [InlineData("1.3", true)]
+    [InlineData(RunStart.Strict, false)]
+    [InlineData(RunStart.Strict, true)]
+    [InlineData(RunStart.Current, true)]
     public async Task An_unreadable_event_that_precedes_its_wait_is_reported(
-        string level,
+        RunStart start,
         bool terminates
     )
     {
@@ -46,7 +43,7 @@ public sealed class RetriedEventTests
                 await context.Sleep(Hour);
                 return $"{await context.WaitForEvent<int>("pay", 5 * Hour)}";
             },
-            waverless => waverless.UseDefaults(level)
+            start: start
         );
         var id = await flow.BeginAsync();
         await flow.RaiseAsync(id, "pay", "much");
@@ -82,8 +79,7 @@ public sealed class RetriedEventTests
     )
     {
         await using var flow = await StartAsync(
-            async (context, input) => input + await context.WaitForEvent<string>("e"),
-            waverless => waverless.UseDefaults("1.3")
+            async (context, input) => input + await context.WaitForEvent<string>("e")
         );
         await flow.Workflows.StartAsync(
             Function,

@@ -20,17 +20,11 @@ public sealed class StartOrRaiseTests
     private string Read => string.Join(' ', _read);
 
     [Theory]
-    [InlineData("1.1", "plain", 1)]
-    [InlineData("1.2", "keys", 2)]
-    [InlineData("1.3", "plain", 3)]
-    [InlineData("1.3", "keys", 4)]
-    [InlineData("1.3", "tenants", 5)]
+    [InlineData("plain", 3)]
+    [InlineData("keys", 4)]
+    [InlineData("tenants", 5)]
     [ExpectsLog(LogId.EventFailed)]
-    public async Task Runs_that_keep_ending_read_every_event_in_order(
-        string level,
-        string layout,
-        int seed
-    )
+    public async Task Runs_that_keep_ending_read_every_event_in_order(string layout, int seed)
     {
         var (random, key) = (new Random(seed), layout == "keys" ? "acme" : null);
         var options = new WorkflowOptions
@@ -57,7 +51,7 @@ public sealed class StartOrRaiseTests
                 return "";
             },
             waverless =>
-                Arrange(waverless.UseDefaults(level), layout)
+                Arrange(waverless, layout)
                     .AddFunction(
                         "app/send0",
                         (FunctionContext context, string item) =>
@@ -91,15 +85,7 @@ public sealed class StartOrRaiseTests
 
         for (var item = 0; item < 40; item++)
         {
-            var sender = random.Next(
-                -1,
-                level switch
-                {
-                    "1.1" => 1,
-                    "1.2" => 2,
-                    _ => 3,
-                }
-            );
+            var sender = random.Next(-1, 3);
             await (
                 sender < 0
                     ? SendAsync(flow, $"{item}", options)
@@ -227,17 +213,12 @@ public sealed class StartOrRaiseTests
     }
 
     [Theory]
-    [InlineData("1.2", "plain", "x:before")]
-    [InlineData("1.3", "plain", "x:after")]
-    [InlineData("1.3", "keys", "x:after")]
+    [InlineData("plain")]
+    [InlineData("keys")]
     [ExpectsLog(LogId.EventLate)]
-    public async Task The_order_of_commits_decides_which_run_gets_an_event(
-        string level,
-        string layout,
-        string expected
-    )
+    public async Task The_order_of_commits_decides_which_run_gets_an_event(string layout)
     {
-        await using var flow = await StartAsync(layout, level);
+        await using var flow = await StartAsync(layout);
         await flow.Host.Flow.PauseAsync(FlowTarget.ForFunction(Function));
 
         await flow.Host.Invoke("app/send", "before");
@@ -250,7 +231,7 @@ public sealed class StartOrRaiseTests
         await flow.Host.Flow.ResumeAsync(FlowTarget.ForFunction(Function));
         await flow.Host.RunUntilIdleAsync();
 
-        Assert.Equal(expected, Read);
+        Assert.Equal("x:after", Read);
     }
 
     [Theory]
@@ -360,11 +341,11 @@ public sealed class StartOrRaiseTests
         }
     }
 
-    private Task<FlowHost> StartAsync(string layout = "plain", string level = "1.3") =>
+    private Task<FlowHost> StartAsync(string layout = "plain") =>
         FlowHost.StartAsync(
             ReadOneAsync,
             waverless =>
-                Arrange(waverless.UseDefaults(level), layout)
+                Arrange(waverless, layout)
                     .AddFunction("app/send", SendTogetherAsync, f => f.Rpc().Sends(Function))
         );
 

@@ -12,12 +12,8 @@ namespace Waverless.Testing.Workflows;
 /// the script's cut. This file compiles with every release, and the files <c>cuts-*.txt</c> are the output
 /// of <see cref="RecordAsync"/>. Never replace such a file.
 /// </summary>
-/// <param name="configure">Sets the host's level.</param>
 /// <param name="declare">Declares clean-up. Null for the code that a release has run.</param>
-internal sealed class CutHistories(
-    Action<IWaverlessBuilder> configure,
-    Func<WorkflowContext, Func<Task>, Task>? declare = null
-)
+internal sealed class CutHistories(Func<WorkflowContext, Func<Task>, Task>? declare = null)
 {
     private const int Seconds = 12;
 
@@ -177,7 +173,6 @@ internal sealed class CutHistories(
     private Task<WaverlessTestHost> StartAsync() =>
         WaverlessTestHost.StartAsync(waverless =>
         {
-            configure(waverless);
             waverless.AddFunction(
                 "app/notify",
                 (string id) => _ran.Enqueue((id.Trim('"'), "notify")),

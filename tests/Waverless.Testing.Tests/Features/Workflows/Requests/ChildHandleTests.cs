@@ -11,16 +11,13 @@ public sealed class ChildHandleTests
     private const string Child = "kids/join";
 
     [Theory]
-    [InlineData("1.1", "keys")]
-    [InlineData("1.2", "keys")]
-    [InlineData("1.3", "keys")]
-    [InlineData("1.3", "tenants")]
-    [InlineData("1.3", "plain")]
+    [InlineData("keys")]
+    [InlineData("tenants")]
+    [InlineData("plain")]
     [ExpectsLog(LogId.EventFailed)]
-    public async Task Events_follow_the_start_once_and_in_order(string level, string layout)
+    public async Task Events_follow_the_start_once_and_in_order(string layout)
     {
         await using var host = await StartAsync(
-            level,
             async (flow, key) =>
             {
                 var child = await flow.StartChild<string>(Child, new Order(key));
@@ -46,13 +43,11 @@ public sealed class ChildHandleTests
     }
 
     [Theory]
-    [InlineData("1.2", false)]
-    [InlineData("1.3", false)]
-    [InlineData("1.3", true)]
-    public async Task A_parent_cancels_its_child_and_continues(string level, bool waits)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_parent_cancels_its_child_and_continues(bool waits)
     {
         await using var host = await StartAsync(
-            level,
             async (flow, _) =>
             {
                 var child = await flow.StartChild(Child, new Order("k"));
@@ -81,7 +76,6 @@ public sealed class ChildHandleTests
     public async Task A_loser_stops_waiting_and_reaches_the_child_only_in_a_cleanup()
     {
         await using var host = await StartAsync(
-            "1.3",
             async (flow, _) =>
             {
                 var child = await flow.StartChild<string>(Child, new Order("k"));
@@ -117,13 +111,10 @@ public sealed class ChildHandleTests
         Assert.EndsWith(":lost \"", await host.ResultAsync(id));
     }
 
-    [Theory]
-    [InlineData("1.2")]
-    [InlineData("1.3")]
-    public async Task A_cancellation_of_the_parent_reaches_the_child(string level)
+    [Fact]
+    public async Task A_cancellation_of_the_parent_reaches_the_child()
     {
         await using var host = await StartAsync(
-            level,
             async (flow, _) =>
                 (await (await flow.StartChild(Child, new Order("k"))).WaitForResult()).Text
         );
@@ -144,7 +135,6 @@ public sealed class ChildHandleTests
     public async Task Only_a_workflow_can_be_a_child(string function, string error)
     {
         await using var host = await StartAsync(
-            "1.3",
             async (flow, _) => (await flow.StartChild(function, "")).Id
         );
 
@@ -152,7 +142,6 @@ public sealed class ChildHandleTests
     }
 
     private static Task<FlowHost> StartAsync(
-        string level,
         Func<WorkflowContext, string, Task<string>> code,
         string layout = "plain"
     ) =>
@@ -160,7 +149,6 @@ public sealed class ChildHandleTests
             code,
             waverless =>
                 (layout == "tenants" ? waverless.UseTenants(_ => { }) : waverless)
-                    .UseDefaults(level)
                     .ConfigureApp("kids", app => app.Partitions(4))
                     .AddWorkflow<Order, string>(
                         Child,

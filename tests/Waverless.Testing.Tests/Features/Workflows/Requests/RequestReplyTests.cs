@@ -14,15 +14,15 @@ public sealed class RequestReplyTests
     private const int BytesMax = 1024 * 1024;
 
     [Theory]
-    [InlineData("1.1")]
-    [InlineData("1.2")]
-    [InlineData("1.3")]
+    [InlineData(RunStart.Interrupting)]
+    [InlineData(RunStart.Strict)]
+    [InlineData(RunStart.Current)]
     [ExpectsLog(LogId.EventFailed)]
     public async Task Repeated_requests_are_delivered_once_across_faults_and_ContinueAsNew(
-        string level
+        RunStart start
     )
     {
-        await using var host = await StartAsync(SumAsync, level);
+        await using var host = await StartAsync(SumAsync, start: start);
         host.Host.Faults.Randomize(seed: 7);
 
         var calls = Task.WhenAll(
@@ -42,11 +42,11 @@ public sealed class RequestReplyTests
     }
 
     [Theory]
-    [InlineData("1.2")]
-    [InlineData("1.3")]
-    public async Task Bad_requests_fail_and_leave_the_workflow_running(string level)
+    [InlineData(RunStart.Strict)]
+    [InlineData(RunStart.Current)]
+    public async Task Bad_requests_fail_and_leave_the_workflow_running(RunStart start)
     {
-        await using var host = await StartAsync(SumAsync, level);
+        await using var host = await StartAsync(SumAsync, start: start);
 
         await FailsAsync(Invalid, "as Int32", AskAsync(host, "text"));
         await FailsAsync(Invalid, "as Int32", AskAsync(host, null));
@@ -148,10 +148,10 @@ public sealed class RequestReplyTests
     }
 
     [Theory]
-    [InlineData("1.1")]
-    [InlineData("1.2")]
-    [InlineData("1.3")]
-    public async Task The_loser_of_a_race_releases_its_caller(string level)
+    [InlineData(RunStart.Interrupting)]
+    [InlineData(RunStart.Strict)]
+    [InlineData(RunStart.Current)]
+    public async Task The_loser_of_a_race_releases_its_caller(RunStart start)
     {
         await using var host = await StartAsync(
             async (flow, _) =>
@@ -166,7 +166,7 @@ public sealed class RequestReplyTests
                 );
                 return await SumAsync(flow, "0");
             },
-            level
+            start: start
         );
         var call = AskAsync(host, 1);
         await ReceivedAsync(host, 1);
@@ -241,7 +241,7 @@ public sealed class RequestReplyTests
     [Fact]
     public async Task A_full_history_fails_a_request()
     {
-        await using var host = await StartAsync(SumAsync, "1.2");
+        await using var host = await StartAsync(SumAsync, start: RunStart.Strict);
         for (var n = 0; n < 11; n++)
         {
             await host.RaiseAsync("w", "unread", new string('x', BytesMax - 2));
@@ -332,14 +332,11 @@ public sealed class RequestReplyTests
 
     private static async Task<FlowHost> StartAsync(
         Func<WorkflowContext, string, Task<string>> code,
-        string level = "1.3",
-        Action<IWaverlessBuilder>? add = null
+        Action<IWaverlessBuilder>? add = null,
+        RunStart start = RunStart.Current
     )
     {
-        var host = await FlowHost.StartAsync(
-            code,
-            add + (waverless => waverless.UseDefaults(level))
-        );
+        var host = await FlowHost.StartAsync(code, add, start: start);
         await host.BeginAsync("0", "w");
         return host;
     }

@@ -13,7 +13,6 @@ public sealed class BulkChildTests : IAsyncDisposable
     private readonly ConcurrentQueue<string> _effects = [];
     private FlowHost _flow = null!;
     private bool _isDown;
-    private bool _keepsChildren;
 
     public ValueTask DisposeAsync() => _flow.DisposeAsync();
 
@@ -62,11 +61,11 @@ public sealed class BulkChildTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("1.1", true)]
-    [InlineData("1.3", true)]
-    [InlineData("1.3", false)]
+    [InlineData(RunStart.Interrupting, true)]
+    [InlineData(RunStart.Current, true)]
+    [InlineData(RunStart.Current, false)]
     public async Task A_cancellation_spares_children_that_are_clean_up(
-        string level,
+        RunStart start,
         bool isCompensation
     )
     {
@@ -83,24 +82,13 @@ public sealed class BulkChildTests : IAsyncDisposable
                 );
                 throw new StepFailedException("Sold out.");
             },
-            level: level
+            start: start
         );
 
         var done = await RunAsync(BulkAction.Cancel, new() { App = "post" });
 
         Assert.Equal((0, 2), (done.Total, done.LeftToAncestors));
         Assert.All(await StatesAsync(), one => Assert.Equal(WorkflowState.Running, one));
-    }
-
-    [Fact]
-    public async Task A_termination_that_reaches_no_children_counts_each_of_them()
-    {
-        _keepsChildren = true;
-        await StartAsync(flow => flow.Call("post/ship", ""));
-
-        var counted = await Bulk().PrepareAsync(new WorkflowSearch(), BulkAction.Terminate);
-
-        Assert.Equal((3, 0), (counted.Total, counted.LeftToAncestors));
     }
 
     [Fact]
@@ -141,7 +129,7 @@ public sealed class BulkChildTests : IAsyncDisposable
     private async Task StartAsync(
         Func<WorkflowContext, Task> order,
         bool isQueued = false,
-        string level = "1.3"
+        RunStart start = RunStart.Current
     )
     {
         _flow = await FlowHost.StartAsync(
@@ -152,8 +140,6 @@ public sealed class BulkChildTests : IAsyncDisposable
             },
             waverless =>
                 waverless
-                    .UseDefaults(level)
-                    .Configure(options => options.Compatibility.StopAbandonedWork = !_keepsChildren)
                     .AddWorkflow<string>("post/ship", (flow, _) => flow.Call("carry", ""))
                     .AddWorkflow<string>(
                         "post/carry",
@@ -168,7 +154,8 @@ public sealed class BulkChildTests : IAsyncDisposable
                             );
                             await flow.WaitForEvent("delivered");
                         }
-                    )
+                    ),
+            start: start
         );
         await (isQueued ? _flow.Host.Flow.PauseAsync(FlowTarget.ForApp("post")) : default);
         await _flow.BeginAsync();

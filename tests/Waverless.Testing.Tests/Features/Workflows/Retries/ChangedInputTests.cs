@@ -20,18 +20,18 @@ public sealed class ChangedInputTests
     private int _steps;
 
     [Theory]
-    [InlineData("1.1", "milk", 1, OtherInput)]
-    [InlineData("1.3", "milk", 1, OtherInput)]
-    [InlineData("1.3", "tea", 2, OtherIds)]
+    [InlineData(RunStart.Interrupting, "milk", 1, OtherInput)]
+    [InlineData(RunStart.Current, "milk", 1, OtherInput)]
+    [InlineData(RunStart.Current, "tea", 2, OtherIds)]
     [ExpectsLog(LogId.InputChanged)]
     public async Task The_status_lists_a_change_and_the_run_continues(
-        string level,
+        RunStart start,
         string item,
         int ids,
         string change
     )
     {
-        await using var flow = await BeginAsync(level);
+        await using var flow = await BeginAsync(start);
         Assert.Empty((await flow.FindAsync(Id)).ChangedInputs);
 
         flow.Code = CodeOf(item, ids);
@@ -42,18 +42,18 @@ public sealed class ChangedInputTests
     }
 
     [Theory]
-    [InlineData("1.1", "milk", 1, OtherInput)]
-    [InlineData("1.3", "milk", 1, OtherInput)]
-    [InlineData("1.3", "tea", 2, OtherIds)]
+    [InlineData(RunStart.Interrupting, "milk", 1, OtherInput)]
+    [InlineData(RunStart.Current, "milk", 1, OtherInput)]
+    [InlineData(RunStart.Current, "tea", 2, OtherIds)]
     [ExpectsLog(LogId.WorkflowStuck)]
     public async Task A_declaration_holds_the_run_until_its_retry(
-        string level,
+        RunStart start,
         string item,
         int ids,
         string change
     )
     {
-        await using var flow = await BeginAsync(level, f => f.HoldsOnChangedInput());
+        await using var flow = await BeginAsync(start, f => f.HoldsOnChangedInput());
         flow.Code = CodeOf(item, ids);
         await flow.RaiseAsync(Id, "go");
 
@@ -103,12 +103,12 @@ public sealed class ChangedInputTests
     }
 
     [Theory]
-    [InlineData("1.1")]
-    [InlineData("1.3")]
+    [InlineData(RunStart.Interrupting)]
+    [InlineData(RunStart.Current)]
     [ExpectsLog(LogId.ImportPaused)]
-    public async Task An_export_is_replayed_without_running_a_step(string level)
+    public async Task An_export_is_replayed_without_running_a_step(RunStart start)
     {
-        await using var old = await BeginAsync(level);
+        await using var old = await BeginAsync(start);
         await old.BeginAsync(id: "two");
 
         // The export has a message that would continue this workflow.
@@ -116,10 +116,7 @@ public sealed class ChangedInputTests
         await old.RaiseAsync("two", "go");
         using var export = new MemoryStream();
         await old.Host.Services.GetRequiredService<IAppExports>().ExportAsync("app", export);
-        await using var next = await FlowHost.StartAsync(
-            CodeOf("tea", 1),
-            waverless => waverless.UseDefaults(level)
-        );
+        await using var next = await FlowHost.StartAsync(CodeOf("tea", 1));
 
         Assert.Equal(2, await ReplayAsync());
 
@@ -215,13 +212,9 @@ public sealed class ChangedInputTests
             return result!;
         };
 
-    private async Task<FlowHost> BeginAsync(string level, Action<FunctionBuilder>? declare = null)
+    private async Task<FlowHost> BeginAsync(RunStart start, Action<FunctionBuilder>? declare = null)
     {
-        var flow = await FlowHost.StartAsync(
-            CodeOf("tea", 1),
-            waverless => waverless.UseDefaults(level),
-            declare
-        );
+        var flow = await FlowHost.StartAsync(CodeOf("tea", 1), declare: declare, start: start);
         await flow.BeginAsync(id: Id);
         return flow;
     }

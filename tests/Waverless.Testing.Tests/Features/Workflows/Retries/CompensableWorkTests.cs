@@ -27,18 +27,18 @@ public sealed class CompensableWorkTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _flow.DisposeAsync();
 
     [Theory]
-    [InlineData("1.2", false, WorkflowState.Failed)]
-    [InlineData("1.3", false, WorkflowState.NeedsAttention)]
-    [InlineData("1.3", true, WorkflowState.NeedsAttention)]
+    [InlineData(RunStart.Strict, false, WorkflowState.Failed)]
+    [InlineData(RunStart.Current, false, WorkflowState.NeedsAttention)]
+    [InlineData(RunStart.Current, true, WorkflowState.NeedsAttention)]
     [ExpectsLog(LogId.WorkflowFailed, LogId.WorkflowStuck)]
     public async Task Work_that_only_returns_an_earlier_task_is_refused(
-        string level,
+        RunStart start,
         bool hasEnded,
         WorkflowState state
     )
     {
         await BeginAsync(
-            level,
+            start,
             async flow =>
             {
                 var paying = Note(flow, "pay");
@@ -58,7 +58,7 @@ public sealed class CompensableWorkTests : IAsyncDisposable
     public async Task Work_that_waits_for_an_earlier_child_is_refused_despite_its_own_write()
     {
         await BeginAsync(
-            "1.3",
+            RunStart.Current,
             async flow =>
             {
                 var child = await flow.StartChild("bank/pay", "");
@@ -74,7 +74,7 @@ public sealed class CompensableWorkTests : IAsyncDisposable
     public async Task A_child_that_the_work_has_started_is_undone_and_repeated()
     {
         await BeginAsync(
-            "1.3",
+            RunStart.Current,
             async flow =>
             {
                 await flow.Compensable(
@@ -90,17 +90,17 @@ public sealed class CompensableWorkTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("1.1", "pay refund")]
-    [InlineData("1.2", "pay void")]
-    [InlineData("1.3", "pay void")]
+    [InlineData(RunStart.Lenient, "pay refund")]
+    [InlineData(RunStart.Strict, "pay void")]
+    [InlineData(RunStart.Current, "pay void")]
     [ExpectsLog(LogId.WorkflowFailed)]
     public async Task A_child_that_is_not_awaited_at_a_failure_is_undone_and_repeated(
-        string level,
+        RunStart start,
         string effects
     )
     {
         await BeginAsync(
-            level,
+            start,
             async flow =>
             {
                 var paying = flow.Compensable(
@@ -121,10 +121,10 @@ public sealed class CompensableWorkTests : IAsyncDisposable
 
     [Fact]
     [ExpectsLog(LogId.WorkflowFailed)]
-    public async Task A_cancellation_ends_the_wait_for_a_child_below_strict_cancellation()
+    public async Task A_cancellation_ends_the_wait_for_a_child_in_a_lenient_run()
     {
         await BeginAsync(
-            "1.1",
+            RunStart.Lenient,
             async flow =>
             {
                 await flow.Compensable(() => Note(flow, "book"), () => Note(flow, "release"));
@@ -146,20 +146,20 @@ public sealed class CompensableWorkTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("1.1", "step")]
-    [InlineData("1.2", "step")]
-    [InlineData("1.3", "step")]
-    [InlineData("1.1", "bank/call")]
-    [InlineData("1.2", "bank/call")]
-    [InlineData("1.3", "bank/call")]
-    [InlineData("1.1", "bank/child")]
-    [InlineData("1.2", "bank/child")]
-    [InlineData("1.3", "bank/child")]
+    [InlineData(RunStart.Lenient, "step")]
+    [InlineData(RunStart.Strict, "step")]
+    [InlineData(RunStart.Current, "step")]
+    [InlineData(RunStart.Lenient, "bank/call")]
+    [InlineData(RunStart.Strict, "bank/call")]
+    [InlineData(RunStart.Current, "bank/call")]
+    [InlineData(RunStart.Lenient, "bank/child")]
+    [InlineData(RunStart.Strict, "bank/child")]
+    [InlineData(RunStart.Current, "bank/child")]
     [ExpectsLog(LogId.WorkflowFailed)]
-    public async Task Work_that_succeeds_after_the_failure_is_undone(string level, string work)
+    public async Task Work_that_succeeds_after_the_failure_is_undone(RunStart start, string work)
     {
         await BeginAsync(
-            level,
+            start,
             async flow =>
             {
                 var paying = flow.Compensable(
@@ -195,7 +195,7 @@ public sealed class CompensableWorkTests : IAsyncDisposable
         long? step
     )
     {
-        await BeginAsync("1.3", flow => flow.Call("bank/broken", ""));
+        await BeginAsync(RunStart.Current, flow => flow.Call("bank/broken", ""));
         var workflows = isDecorated ? Decorator.Of(_flow.Workflows) : _flow.Workflows;
 
         var plan = await workflows.PlanRetryAsync(FlowHost.Function, Id, step);
@@ -208,7 +208,7 @@ public sealed class CompensableWorkTests : IAsyncDisposable
     public async Task One_retry_repeats_all_parallel_failures_although_only_one_was_thrown()
     {
         await BeginAsync(
-            "1.3",
+            RunStart.Current,
             flow =>
                 Task.WhenAll(
                     flow.Call("bank/late", ""),
@@ -269,7 +269,7 @@ public sealed class CompensableWorkTests : IAsyncDisposable
         await flow.WaitForEvent("confirmed", TimeSpan.FromMinutes(5));
     }
 
-    private async Task BeginAsync(string level, Func<WorkflowContext, Task> code)
+    private async Task BeginAsync(RunStart start, Func<WorkflowContext, Task> code)
     {
         _flow = await FlowHost.StartAsync(
             async (flow, _) =>
@@ -279,13 +279,13 @@ public sealed class CompensableWorkTests : IAsyncDisposable
             },
             waverless =>
                 waverless
-                    .UseDefaults(level)
                     .AddWorkflow<string>("bank/broken", (flow, _) => PayWithoutRefundAsync(flow))
                     .AddWorkflow<string>("bank/late", (flow, _) => ShipLateAsync(flow))
                     .AddFunction("bank/call", (string _) => PayLateAsync(), f => f.OnMessage())
                     .AddWorkflow<string>("bank/child", (flow, _) => flow.Step("pay", PayLateAsync))
                     .AddWorkflow<string>("bank/stuck", (flow, _) => flow.WaitForEvent("never"))
-                    .AddWorkflow<string>("bank/pay", (flow, _) => PayAsync(flow))
+                    .AddWorkflow<string>("bank/pay", (flow, _) => PayAsync(flow)),
+            start: start
         );
         await _flow.BeginAsync(id: Id);
         await _flow.AdvanceAsync(TimeSpan.FromMinutes(10));

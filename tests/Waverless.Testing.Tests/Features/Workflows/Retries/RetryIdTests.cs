@@ -27,12 +27,12 @@ public sealed class RetryIdTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _flow.DisposeAsync();
 
     [Theory]
-    [InlineData("1.1", false)]
-    [InlineData("1.2", true)]
-    [InlineData("1.3", false)]
-    [InlineData("1.3", true)]
+    [InlineData(RunStart.Interrupting, false)]
+    [InlineData(RunStart.Strict, true)]
+    [InlineData(RunStart.Current, false)]
+    [InlineData(RunStart.Current, true)]
     public async Task Only_undone_steps_and_their_compensations_get_new_ids(
-        string level,
+        RunStart start,
         bool usesGuids
     )
     {
@@ -47,7 +47,7 @@ public sealed class RetryIdTests : IAsyncDisposable
                 await Send(flow, "mail", usesGuids);
                 await Send(flow, "ship", usesGuids);
             },
-            level
+            start
         );
         await RetryAllAsync();
         _down.Clear();
@@ -215,10 +215,10 @@ public sealed class RetryIdTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("1.2")]
-    [InlineData("1.3")]
+    [InlineData(RunStart.Strict)]
+    [InlineData(RunStart.Current)]
     public async Task A_compensation_that_returns_has_undone_its_step_despite_a_lost_branch(
-        string level
+        RunStart start
     )
     {
         await FailAsync(
@@ -234,7 +234,7 @@ public sealed class RetryIdTests : IAsyncDisposable
                 );
                 await Send(flow, "ship");
             },
-            level
+            start
         );
         await RetryAllAsync();
 
@@ -312,9 +312,12 @@ public sealed class RetryIdTests : IAsyncDisposable
     }
 
     [Fact]
+    [ExpectsLog(LogId.WorkflowStuck)]
     public async Task The_key_is_refused_outside_of_a_step()
     {
-        await FailAsync(flow => Task.FromResult(KeyOf(flow)), "1.2");
+        _flow = await FlowHost.StartAsync((flow, _) => Task.FromResult($"{KeyOf(flow)}"));
+
+        await _flow.BeginAsync(id: Id);
 
         Assert.Contains("IdempotencyKey outside of a step", (await _flow.FindAsync(Id)).Error);
 
@@ -340,7 +343,10 @@ public sealed class RetryIdTests : IAsyncDisposable
         return _down.Contains(name) ? throw new StepFailedException("Closed.") : Task.CompletedTask;
     }
 
-    private async Task FailAsync(Func<WorkflowContext, Task> code, string level = "1.3")
+    private async Task FailAsync(
+        Func<WorkflowContext, Task> code,
+        RunStart start = RunStart.Current
+    )
     {
         _flow = await FlowHost.StartAsync(
             async (flow, _) =>
@@ -348,7 +354,7 @@ public sealed class RetryIdTests : IAsyncDisposable
                 await code(flow);
                 return "";
             },
-            waverless => waverless.UseDefaults(level)
+            start: start
         );
         await _flow.BeginAsync(id: Id);
         await _flow.AdvanceAsync(TimeSpan.FromMinutes(1));

@@ -5,7 +5,7 @@ using Waverless.Workflows;
 
 namespace Waverless.Testing.Workflows.Scopes;
 
-/// <summary>One workflow at level 1.3, and the effects of its steps.</summary>
+/// <summary>One workflow , and the effects of its steps.</summary>
 public abstract class ScopedFlow : IAsyncDisposable
 {
     protected const string Id = "one";

@@ -16,12 +16,13 @@ public sealed class QueuedStartTests
 
     [Theory]
     [MemberData(nameof(Senders))]
+    [ExpectsLog(LogId.EventsUnread)]
     public async Task A_paused_start_can_be_stopped_restarted_and_signaled(
         string sender,
         bool isKeyed
     )
     {
-        await using var host = await StartHostAsync("1.2", isKeyed);
+        await using var host = await StartHostAsync(isKeyed);
         var workflows = host.Services.GetRequiredService<IWorkflows>();
         await host.Flow.PauseAsync(Shop);
         foreach (var end in new[] { WorkflowState.Terminated, WorkflowState.Cancelled })
@@ -54,7 +55,7 @@ public sealed class QueuedStartTests
     [MemberData(nameof(Senders))]
     public async Task A_restart_follows_a_waiting_termination(string sender, bool isKeyed)
     {
-        await using var host = await StartHostAsync(null, isKeyed);
+        await using var host = await StartHostAsync(isKeyed);
         var workflows = host.Services.GetRequiredService<IWorkflows>();
         await host.Flow.PauseAsync(Shop);
 
@@ -74,7 +75,7 @@ public sealed class QueuedStartTests
     [InlineData(true)]
     public async Task A_restart_after_a_waiting_termination_keeps_its_delay(bool isKeyed)
     {
-        await using var host = await StartHostAsync(null, isKeyed);
+        await using var host = await StartHostAsync(isKeyed);
         var (workflows, hour) = (
             host.Services.GetRequiredService<IWorkflows>(),
             TimeSpan.FromHours(1)
@@ -96,9 +97,10 @@ public sealed class QueuedStartTests
 
     [Theory]
     [MemberData(nameof(Senders))]
+    [ExpectsLog(LogId.EventsUnread)]
     public async Task A_restart_and_its_event_wait_for_the_cleanup(string sender, bool isKeyed)
     {
-        await using var host = await StartHostAsync("1.2", isKeyed);
+        await using var host = await StartHostAsync(isKeyed);
         var workflows = host.Services.GetRequiredService<IWorkflows>();
         await StartAsync(host, sender, -1);
         await host.RunUntilIdleAsync();
@@ -120,7 +122,7 @@ public sealed class QueuedStartTests
     [InlineData(5)]
     public async Task A_restart_in_the_cleanup_has_its_own_lifetime(int seconds)
     {
-        await using var host = await StartHostAsync("1.2", isKeyed: true);
+        await using var host = await StartHostAsync(isKeyed: true);
         var workflows = host.Services.GetRequiredService<IWorkflows>();
         await StartAsync(host, "host", -1);
         await host.RunUntilIdleAsync();
@@ -145,13 +147,14 @@ public sealed class QueuedStartTests
     [InlineData("slow", false, "Succeeded slow next")]
     [InlineData("slow wait", false, "Succeeded slow next")]
     [InlineData("slow wait", true, "Cancelled slow")]
+    [ExpectsLog(LogId.EventsUnread)]
     public async Task Requests_after_a_restart_in_a_running_cleanup_reach_the_new_run(
         string cleanup,
         bool cancels,
         string expected
     )
     {
-        await using var s = new ScriptedFlow();
+        await using var s = new ScriptedFlow(start: RunStart.Current);
         await s.StartAsync(async flow =>
         {
             flow.OnFailure(() => s.RunAsync(flow, cleanup));
@@ -169,7 +172,7 @@ public sealed class QueuedStartTests
     [Fact]
     public async Task A_workflow_that_ends_in_a_pause_expires_in_that_pause()
     {
-        await using var host = await StartHostAsync("1.2", isKeyed: true);
+        await using var host = await StartHostAsync(isKeyed: true);
         var workflows = host.Services.GetRequiredService<IWorkflows>();
         await host.Flow.PauseAsync(Shop);
         await StartAsync(host, "host", 1);
@@ -181,9 +184,10 @@ public sealed class QueuedStartTests
     }
 
     [Fact]
+    [ExpectsLog(LogId.StepsRefused)]
     public async Task A_restart_before_a_cancellation_has_no_effect()
     {
-        await using var s = new ScriptedFlow();
+        await using var s = new ScriptedFlow(start: RunStart.Current);
         await s.StartAsync(flow => s.RunAsync(flow, "slow next"));
 
         await s.Flow.Workflows.StartAsync(FlowHost.Function, "", Again);
@@ -199,15 +203,12 @@ public sealed class QueuedStartTests
                     .StartAsync(Flow, new Order("acme", number), Again)
                 : await host.Invoke<string>(sender, new Order("acme", number));
 
-    private static Task<WaverlessTestHost> StartHostAsync(string? defaults, bool isKeyed) =>
+    private static Task<WaverlessTestHost> StartHostAsync(bool isKeyed) =>
         WaverlessTestHost.StartAsync(waverless =>
         {
             static ValueTask<string> Start(Order order, FunctionContext context) =>
                 context.StartWorkflowAsync(Flow, order, Again);
 
-            waverless.Configure(options =>
-                (options.Defaults, options.Compatibility.JoinServices) = (defaults, true)
-            );
             waverless
                 .AddWorkflow(
                     Flow,

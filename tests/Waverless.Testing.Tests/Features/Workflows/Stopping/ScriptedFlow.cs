@@ -5,7 +5,8 @@ using Waverless.Workflows;
 namespace Waverless.Testing.Workflows;
 
 /// <summary>A workflow whose work is logged. Work whose name begins with "slow" takes 4 s.</summary>
-internal sealed class ScriptedFlow(string kind = "step") : IAsyncDisposable
+internal sealed class ScriptedFlow(string kind = "step", RunStart start = RunStart.Strict)
+    : IAsyncDisposable
 {
     public static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private readonly ConcurrentQueue<string> _log = [];
@@ -43,9 +44,10 @@ internal sealed class ScriptedFlow(string kind = "step") : IAsyncDisposable
                         "other/script",
                         (WorkflowContext flow, string names) => RunAsync(flow, names)
                     )
-                    .Services.AddScoped(_ => new List<string>())
+                    .Services.AddScoped(_ => new List<string>()),
+            start: start
         );
-        await Flow.Workflows.StartAsync(FlowHost.Function, "", new WorkflowOptions { Id = "1" });
+        await Flow.StartRunAsync(id: "1");
         await Flow.AdvanceAsync(Second);
     }
 

@@ -11,7 +11,7 @@ internal sealed class OrderCase(int seed, OrderRule? mutation = null)
     private const int Moves = 20;
     private const int SettleMs = 15_000;
 
-    private readonly Sim _sim = new(seed) { Level = SimLevel.Latest };
+    private readonly Sim _sim = new(seed);
     private readonly Random _random = new(seed);
     private readonly OrderModel _model = new(mutation);
     private readonly List<string> _log = [];

@@ -26,7 +26,7 @@ public sealed class RefundIdTests
                 new("ship", PartKind.Step),
             ],
         };
-        var sim = new Sim { Level = SimLevel.Latest };
+        var sim = new Sim();
         var engine = new OrderEngine(sim, order.Flatten().ToDictionary(part => part.Name), 0);
         engine.Provider.Outages.UnionWith(new[] { "check", "ship" }[..retries]);
 
