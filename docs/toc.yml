@@ -185,4 +185,4 @@
     - { name: "Scaling", href: internals/scaling.md }
     - { name: "Load tests", href: internals/experiments.md }
     - { name: "Tests of the limits", href: internals/limits-tests.md }
-    - { name: "Released programs", href: internals/released-programs.md }
+    - { name: "Release checks", href: internals/release-checks.md }

@@ -1,0 +1,210 @@
+using System.Data.Common;
+using System.IO.Compression;
+using System.Text.RegularExpressions;
+using Microsoft.Data.Sqlite;
+using Microsoft.EntityFrameworkCore;
+using MySqlConnector;
+using Npgsql;
+using Waverless.Hosting;
+using Waverless.Shared;
+
+namespace Waverless.ReleaseNode.Recording;
+
+/// <summary>A temporary data folder and database, whose content is saved in a zip file.</summary>
+internal sealed partial class Store : IDisposable
+{
+    private readonly DirectoryInfo _root = Directory.CreateTempSubdirectory("wv-release-");
+    private readonly PostgresServer? _postgres;
+    private readonly MariaDbServer? _maria;
+    private string? _schema;
+
+    /// <param name="kind">One of <see cref="Kinds"/>.</param>
+    public Store(string kind)
+    {
+        Kind = kind;
+        Directory.CreateDirectory(Content);
+        if (kind.StartsWith("postgres", StringComparison.Ordinal))
+        {
+            _postgres = PostgresServer.Start("fsync=off");
+        }
+        else if (kind.StartsWith("mariadb", StringComparison.Ordinal))
+        {
+            _maria = MariaDbServer.Start("--innodb-flush-log-at-trx-commit=2");
+        }
+    }
+
+    /// <summary>The suffix selects UseDbContextStorage or UseDbContextOutbox.</summary>
+    public static IReadOnlyList<string> Kinds { get; } =
+    [
+        "folder",
+        "postgres",
+        "sqlite-storage",
+        "mariadb-storage",
+        "postgres-storage",
+        "sqlite-outbox",
+        "mariadb-outbox",
+        "postgres-outbox",
+    ];
+
+    public string Kind { get; }
+
+    public bool HasDatabase => Kind != "folder";
+
+    public bool HasContext => Kind.Contains('-', StringComparison.Ordinal);
+
+    /// <summary>Whether a transaction with a send can outlast the host. SQLite has only one writer.</summary>
+    public bool CanKeepSends => HasDatabase && Kind != "sqlite-storage";
+
+    private bool IsOutbox => Kind.EndsWith("-outbox", StringComparison.Ordinal);
+
+    private string Content => Path.Combine(_root.FullName, "content");
+
+    private string Dump => Path.Combine(Content, "database.sql");
+
+    // If a database has the data, the folder is only a cache, and is not saved.
+    private string DataFolder =>
+        Path.Combine(HasDatabase && !IsOutbox ? _root.FullName : Content, "data");
+
+    private string ConnectionString =>
+        _postgres?.ConnectionString
+        ?? _maria?.ConnectionString
+        ?? $"Data Source={Content}/database.db;Pooling=false";
+
+    public void Use(IWaverlessBuilder waverless, IConfiguration configuration)
+    {
+        configuration["Waverless:DataFolder"] = DataFolder;
+        if (IsOutbox)
+        {
+            AddContext<OutboxDb>(waverless);
+            waverless.UseDbContextOutbox<OutboxDb>();
+        }
+        else if (HasContext)
+        {
+            configuration["Waverless:Database:Address"] = "127.0.0.1";
+            AddContext<StorageDb>(waverless);
+            waverless.UseDbContextStorage<StorageDb>();
+        }
+        else if (HasDatabase)
+        {
+            configuration["Waverless:Postgres:Address"] = "127.0.0.1";
+            if (_schema is not null)
+            {
+                configuration["Waverless:Postgres:Schema"] = _schema;
+            }
+
+            waverless.UsePostgres(ConnectionString);
+        }
+    }
+
+    public DbConnection CreateConnection() =>
+        (_postgres, _maria) switch
+        {
+            (not null, _) => new NpgsqlConnection(ConnectionString),
+            (_, not null) => new MySqlConnection(ConnectionString),
+            _ => new SqliteConnection(ConnectionString),
+        };
+
+    public ShopDb CreateContext() =>
+        IsOutbox ? new OutboxDb(Options<OutboxDb>()) : new StorageDb(Options<StorageDb>());
+
+    public void Save(string zip)
+    {
+        if (_postgres is not null)
+        {
+            File.Copy(_postgres.Dump("postgres"), Dump);
+        }
+        else if (_maria is not null)
+        {
+            MariaDbDump.Write(ConnectionString, Dump);
+        }
+
+        // Diagnostic logs, reserved space and compiled code belong to the machine.
+        foreach (var pattern in (string[])["LOG*", "BALLAST", "*.cwasm"])
+        {
+            Array.ForEach(
+                Directory.GetFiles(Content, pattern, SearchOption.AllDirectories),
+                File.Delete
+            );
+        }
+
+        File.Delete(zip);
+        ZipFile.CreateFromDirectory(
+            Content,
+            zip,
+            CompressionLevel.SmallestSize,
+            includeBaseDirectory: false
+        );
+    }
+
+    public void Load(string zip)
+    {
+        ZipFile.ExtractToDirectory(zip, Content);
+        if (_postgres is not null)
+        {
+            _schema = File.ReadLines(Dump)
+                .Select(line => Schema().Match(line))
+                .FirstOrDefault(match => match.Success)
+                ?.Groups[1]
+                .Value;
+
+            // The server's user cannot read this store's folder.
+            var copy = Path.Combine(_postgres.Folder, "database.sql");
+            File.Move(Dump, copy);
+            _postgres.Restore(copy, "postgres");
+        }
+        else if (_maria is not null)
+        {
+            MariaDbDump.Restore(ConnectionString, Dump);
+        }
+    }
+
+    public void Dispose()
+    {
+        _postgres?.Dispose();
+        _maria?.Dispose();
+        _root.Delete(recursive: true);
+    }
+
+    [GeneratedRegex(@"^CREATE SCHEMA (\w+);")]
+    private static partial Regex Schema();
+
+    private void AddContext<TDb>(IWaverlessBuilder waverless)
+        where TDb : ShopDb
+    {
+        waverless.Services.AddDbContext<TDb>(Connect);
+        waverless.Services.AddWaverlessDbContext<TDb>();
+        waverless.AddFunction(
+            "shop/file",
+            async (string text, TDb db, Phase phase) =>
+            {
+                db.Rows.Add(new Row { Text = $"{text} in {phase.Name}" });
+                await db.SaveChangesAsync();
+            },
+            f => f.OnMessage()
+        );
+    }
+
+    private DbContextOptions<TDb> Options<TDb>()
+        where TDb : ShopDb
+    {
+        var builder = new DbContextOptionsBuilder<TDb>();
+        Connect(builder);
+        return builder.Options;
+    }
+
+    private void Connect(DbContextOptionsBuilder options)
+    {
+        if (_postgres is not null)
+        {
+            options.UseNpgsql(ConnectionString);
+        }
+        else if (_maria is not null)
+        {
+            options.UseMySql(ConnectionString, new MariaDbServerVersion("10.11"));
+        }
+        else
+        {
+            options.UseSqlite(ConnectionString);
+        }
+    }
+}
